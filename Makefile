@@ -90,7 +90,7 @@ test-stalled: $(INSTALLED) ## The tests of `test` and `test-processes`, or FILE=
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) hack/kubernetes/main.ts build
-	@$(RUN) hack/kubernetes/main.ts build helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager
+	@$(RUN) hack/kubernetes/main.ts build helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager enforcer
 	@$(RUN) test/archives/stores/azure/azurite-build.ts
 	@$(RUN) hack/kubernetes/main.ts etcd-images
 

@@ -1,3 +1,4 @@
+import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
 /**
@@ -22,6 +23,9 @@ export interface Addresses {
 /** False in a network namespace without IPv4, which tests create (test/operator/ipv6). */
 export const hasIPv4 = (): boolean =>
   Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ family }) => family === 'IPv4'));
+
+export const withPort = (address: string, port: number): string =>
+  `${isIPv6(address) ? `[${address}]` : address}:${port}`;
 
 export const SLOTS = 128;
 

@@ -38,6 +38,8 @@ export interface StartOptions {
   readonly ephemeral?: boolean;
   /** The storage of the API server. Default: an etcd for this cluster. */
   readonly storage?: StartStorage;
+  /** With false, the node, its pods and Services have only IPv6. Default: whether the machine has IPv4. */
+  readonly isIPv4?: boolean;
   readonly progress?: Progress;
 }
 
@@ -113,6 +115,7 @@ async function start(name: string, programs: Programs, options: StartOptions, pr
       sandbox,
       cache: cacheRoot(),
       ...(ready === undefined ? {} : { ready }),
+      isIPv4: options.isIPv4,
       complete: false,
     };
     writeRecord(record);
@@ -148,7 +151,7 @@ const takeAddresses = (record: ClusterRecord): Promise<Addresses> =>
       throw new Failure('NO_ADDRESSES', 'too many local clusters are up: take one down with `down --name NAME`');
     }
     writeRecord({ ...record, slot });
-    const addresses = addressesOf(slot);
+    const addresses = addressesOf(slot, record.isIPv4);
     await connect(record.sandbox, addresses);
     return addresses;
   });
@@ -164,7 +167,7 @@ async function runningCluster(name: string, depth: Depth): Promise<Cluster | und
     );
   }
   if (depthRank[record.depth] < depthRank[depth]) return undefined;
-  const addresses = addressesOf(record.slot);
+  const addresses = addressesOf(record.slot, record.isIPv4);
   const api = new Api(readAccess(clusterFolder(name), addresses));
   try {
     return (await api.answers('/readyz')) ? handle(name, addresses, programsIn(record.ready)) : undefined;
@@ -186,7 +189,7 @@ const handle = (name: string, addresses: Addresses, programs: Programs): Cluster
 export function findCluster(name: string): Cluster | undefined {
   const record = readRecord(name);
   return record?.slot !== undefined && isAlive(record.sandbox)
-    ? handle(name, addressesOf(record.slot), programsIn(record.ready))
+    ? handle(name, addressesOf(record.slot, record.isIPv4), programsIn(record.ready))
     : undefined;
 }
 
@@ -202,7 +205,7 @@ async function remove(name: string): Promise<void> {
   const record = readRecord(name);
   await removeFurtherNodes(name);
   if (record && isAlive(record.sandbox)) {
-    await stopSandbox(record.sandbox, record.slot === undefined ? undefined : addressesOf(record.slot));
+    await stopSandbox(record.sandbox, record.slot === undefined ? undefined : addressesOf(record.slot, record.isIPv4));
   }
   await removeCgroups(name);
   rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });

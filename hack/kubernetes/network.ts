@@ -1,3 +1,4 @@
+import { isIPv6 } from 'node:net';
 import type { Addresses } from './addresses.ts';
 import { run } from './command.ts';
 import { runInside, type Sandbox } from './sandbox.ts';
@@ -8,6 +9,7 @@ import { runInside, type Sandbox } from './sandbox.ts';
  */
 export async function connect(sandbox: Sandbox, addresses: Addresses): Promise<void> {
   const { link, host, node, dns, whole, onLink } = addresses;
+  if (isIPv6(node)) await runInside(sandbox, ['sh', '-c', 'echo 1 > /proc/sys/net/ipv6/conf/all/forwarding']);
   // An existing link of this name belongs to a cluster that is being removed.
   await run('ip', ['link', 'delete', link]).catch(() => {});
   await run('ip', ['link', 'add', link, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(sandbox.pid)]);

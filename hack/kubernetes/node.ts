@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { until } from '../../test/setup/until.ts';
-import type { Addresses } from './addresses.ts';
+import { type Addresses, withPort } from './addresses.ts';
 import type { Api } from './api.ts';
 import { cgroupOf, isVersion2, makeCgroups } from './cgroups.ts';
 import { NODE_NAME, pki } from './credentials.ts';
@@ -71,7 +72,7 @@ export interface Machine {
   readonly taints?: readonly { readonly key: string; readonly effect: string }[];
 }
 
-function environmentOf(debian: string): Record<string, string> {
+export function environmentOf(debian: string): Record<string, string> {
   const { PATH, LD_LIBRARY_PATH } = debianEnvironment(debian);
   return { PATH: `${PATH}:${process.env['PATH'] ?? ''}`, LD_LIBRARY_PATH };
 }
@@ -152,7 +153,7 @@ export async function startNodeParts(context: NodeContext): Promise<StartedNode>
         until('the node to be ready', () => nodeIsReady(api, machine), { withinMs: 120_000, everyMs: 50, check }),
       );
       await progress.step('DNS', () =>
-        until('CoreDNS to be ready', () => answers(`http://${addresses.dns}:8181/ready`), {
+        until('CoreDNS to be ready', () => answers(`http://${withPort(addresses.dns, 8181)}/ready`), {
           withinMs: 60_000,
           check,
         }),
@@ -219,7 +220,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
 `;
 
 /** Every pod has its own link to the node, and its packets are routed. So neither a bridge nor the module br_netfilter is needed. */
-const podNetwork = ({ pods }: Machine) => ({
+const podNetwork = ({ address, pods }: Machine) => ({
   cniVersion: '0.4.0',
   name: 'pods',
   plugins: [
@@ -230,7 +231,7 @@ const podNetwork = ({ pods }: Machine) => ({
         type: 'host-local',
         dataDir: '/run/cni',
         ranges: [[{ subnet: pods }]],
-        routes: [{ dst: '0.0.0.0/0' }],
+        routes: [{ dst: isIPv6(address) ? '::/0' : '0.0.0.0/0' }],
       },
     },
   ],
@@ -240,7 +241,7 @@ const podNetwork = ({ pods }: Machine) => ({
 const corefile = (addresses: Addresses): string => `.:53 {
   bind ${addresses.dns}
   errors
-  ready ${addresses.dns}:8181
+  ready ${withPort(addresses.dns, 8181)}
   kubernetes cluster.local in-addr.arpa {
     kubeconfig ${pki.kubeconfig('dns')}
     pods insecure

@@ -9,6 +9,7 @@ export const versions = {
   npm: '11.19.1',
   registry: '3.1.3',
   certManager: '1.21.3',
+  kubeRouter: '2.1.0',
 } as const;
 
 /** The minor versions of Kubernetes that Raftsman supports and that conda-forge has ready built. */
@@ -145,6 +146,13 @@ export const goParts = {
     version: versions.certManager,
     names: ['cert-manager'],
   },
+  enforcer: {
+    module: 'build-enforcer',
+    package: './',
+    output: 'enforcer',
+    version: versions.kubeRouter,
+    names: ['enforcer'],
+  },
   // Kubernetes is built with this version.
   ...etcd('3.6.8', 'build'),
   ...etcd('3.5.36'),
@@ -218,6 +226,7 @@ export const oldestGlibc = '2.34';
 export const debianPackages = {
   node: ['containerd', 'runc', 'containernetworking-plugins', 'nftables', 'busybox-static'],
   image: ['buildah'],
+  enforcer: ['iptables', 'ipset'],
   prometheus: ['prometheus'],
   debootstrap: ['debootstrap', 'debian-archive-keyring'],
 } as const;

@@ -15,6 +15,8 @@ export interface ClusterRecord {
   readonly ready?: string;
   /** The number of its address range. Absent until it has one. */
   readonly slot?: number;
+  /** False if it has only IPv6. Default: whether the machine has IPv4. */
+  readonly isIPv4?: boolean | undefined;
   /** All parts have been seen working. */
   readonly complete: boolean;
 }

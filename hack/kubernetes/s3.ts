@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { until } from '../../test/setup/until.ts';
-import type { Addresses } from './addresses.ts';
+import { type Addresses, withPort } from './addresses.ts';
 import type { Api, Manifest } from './api.ts';
 import { partFolder, toolPath } from './go-settings.ts';
 import { cachedImage, writeImage } from './images.ts';
@@ -79,7 +79,7 @@ export function prepareObjectStore(folder: string): void {
 }
 
 /** The address of the Service. It has the same place in every cluster's range, so that the host knows it without the cluster's DNS. */
-export const s3Address = (addresses: Addresses): string => addresses.firstService.replace(/\.1$/, '.7');
+export const s3Address = (addresses: Addresses): string => addresses.firstService.replace(/1$/, '7');
 
 export const objectStore = (addresses: Addresses, { image, args, user, health }: S3Server): Manifest[] => {
   const labels = { 'app.kubernetes.io/name': 's3' };
@@ -148,7 +148,7 @@ export const objectStoreReady = (
       const answer = await api.request('GET', `/apis/apps/v1/namespaces/${s3.namespace}/deployments/${s3.service}`);
       const deployment = JSON.parse(answer.body) as { status?: { readyReplicas?: number } };
       if ((deployment.status?.readyReplicas ?? 0) < 1) return false;
-      const url = `http://${s3Address(addresses)}:${s3.port}${health}`;
+      const url = `http://${withPort(s3Address(addresses), s3.port)}${health}`;
       return fetch(url, { signal: AbortSignal.timeout(1000) }).then(
         (response) => response.ok,
         () => false,

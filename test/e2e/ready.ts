@@ -2,10 +2,12 @@
 import { basename } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import { nothingWasRefused, withOperator } from './operator.ts';
-import { findNode } from './setup.ts';
+import { findNode, type NodeNetwork, startOwnNode } from './setup.ts';
 
 /** They begin with a Kubernetes without Raftsman. */
 const installByThemselves = [
+  'ipv6.long.test.ts',
+  'network-policies.long.test.ts',
   'oldest-kubernetes.long.test.ts',
   'readme.test.ts',
   'release.long.test.ts',
@@ -15,6 +17,14 @@ const installByThemselves = [
   'company.long.test.ts',
 ];
 
-await findNode();
-if (!installByThemselves.includes(basename(expect.getState().testPath!))) beforeAll(withOperator);
+/** They need another network, or leave firewall rules that would disturb the next file. */
+const ownNodes: Readonly<Record<string, NodeNetwork>> = {
+  'ipv6.long.test.ts': { isIPv4: false },
+  'network-policies.long.test.ts': {},
+};
+
+const file = basename(expect.getState().testPath!);
+const removeNode = await (ownNodes[file] ? startOwnNode(ownNodes[file]) : findNode());
+if (!installByThemselves.includes(file)) beforeAll(withOperator);
 afterAll(nothingWasRefused);
+if (removeNode) afterAll(removeNode);

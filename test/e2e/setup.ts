@@ -4,7 +4,7 @@
  */
 import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { startCluster, stopCluster } from '../../hack/kubernetes/cluster.ts';
+import { type StartOptions, startCluster, stopCluster } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import { buildImage, importImage } from '../../hack/kubernetes/image-build.ts';
@@ -35,18 +35,15 @@ export default function setup(): void {
   process.env['RAFTSMAN_E2E_FOLDER'] = folder;
   const output = join(folder, 'raftsman.tar');
   const built = buildImage({ file: join(root, 'Dockerfile'), tag: image, output }, toStderr()).then(() => output);
-  built.catch(() => {}); // reported by each node
+  const published = publish(
+    join(folder, 'image'),
+    built.then((archive) => ({ archive })),
+  );
   // The name belongs to this run, so that a demo and other runs can have clusters at the same time.
   const nameOf = (worker: string) => `e2e-${process.pid}-${worker}`;
   const starts = new Map<string, Promise<void>>();
 
-  async function answer(worker: string): Promise<void> {
-    const result = await start(nameOf(worker), built).catch((error: Error) => ({
-      failed: error.stack ?? error.message,
-    }));
-    writeFileSync(join(folder, `${worker}.new`), JSON.stringify(result));
-    renameSync(join(folder, `${worker}.new`), join(folder, `${worker}.json`));
-  }
+  const answer = (worker: string) => publish(join(folder, worker), start(nameOf(worker), built));
 
   const watcher = watch(folder, (_, file) => {
     const worker = /^(\d+)\.wanted$/.exec(file ?? '')?.[1];
@@ -56,7 +53,7 @@ export default function setup(): void {
     listWorkers: () => [...starts.keys()],
     async stop() {
       watcher.close();
-      await Promise.allSettled([built, ...starts.values()]);
+      await Promise.allSettled([published, ...starts.values()]);
       await Promise.all([...starts.keys()].map((worker) => stopCluster(nameOf(worker))));
       rmSync(folder, { recursive: true, force: true });
     },
@@ -66,21 +63,51 @@ export default function setup(): void {
 /** A new machine compiles Kubernetes first, beside other tests. */
 const startsWithinMs = 3_600_000;
 
+type Answer = Readonly<Record<string, string>>;
+
+/** Hands a result or its error to the workers. */
+async function publish(file: string, work: Promise<Answer>): Promise<void> {
+  const result = await work.catch((error: Error) => ({ failed: error.stack ?? error.message }));
+  writeFileSync(`${file}.new`, JSON.stringify(result));
+  renameSync(`${file}.new`, `${file}.json`);
+}
+
+async function awaitPublished(file: string, what: string): Promise<Answer> {
+  await until(what, () => existsSync(`${file}.json`), { withinMs: startsWithinMs, everyMs: 200 });
+  const { failed, ...found } = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Answer;
+  if (failed !== undefined) throw new Error(`${what} has failed: ${failed}`);
+  return found;
+}
+
 /** Waits for a worker's node, and tells this process where it is. */
 export async function findNode(worker = process.env['JEST_WORKER_ID']!): Promise<void> {
   const file = join(process.env['RAFTSMAN_E2E_FOLDER']!, worker);
-  const what = `the node of worker ${worker}`;
   writeFileSync(`${file}.wanted`, '');
-  await until(what, () => existsSync(`${file}.json`), { withinMs: startsWithinMs, everyMs: 200 });
-  const { failed, ...found } = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Record<string, string>;
-  if (failed !== undefined) throw new Error(`${what} does not start: ${failed}`);
-  Object.assign(process.env, found);
+  Object.assign(process.env, await awaitPublished(file, `the node of worker ${worker}`));
+}
+
+export type NodeNetwork = Pick<StartOptions, 'isIPv4'>;
+
+/** Gives this file a node in place of its worker's. Resolves to the function that removes it. */
+export async function startOwnNode(network: NodeNetwork): Promise<() => Promise<void>> {
+  const name = `own-${process.pid}`;
+  const { archive } = await awaitPublished(
+    join(process.env['RAFTSMAN_E2E_FOLDER']!, 'image'),
+    'the build of the image',
+  );
+  try {
+    Object.assign(process.env, await start(name, archive!, network));
+  } catch (error) {
+    await stopCluster(name);
+    throw error;
+  }
+  return () => stopCluster(name);
 }
 
 /** Resolves to the environment variables for the tests. */
-async function start(name: string, archive: Promise<string>): Promise<Readonly<Record<string, string>>> {
+async function start(name: string, archive: string | Promise<string>, network: NodeNetwork = {}): Promise<Answer> {
   const progress = toStderr();
-  const { kubeconfig } = await startCluster(name, { depth: 'node', ephemeral: true, progress });
+  const { kubeconfig } = await startCluster(name, { depth: 'node', ephemeral: true, progress, ...network });
   const kubectlPath = await tool('kubectl');
   const helm = await tool('helm');
   await etcdImage(name, versions.etcd, progress);

@@ -19,9 +19,9 @@ export interface Theirs {
 
 export function localNode(kubeconfig: string): { readonly folder: string; readonly addresses: Addresses } {
   const folder = dirname(kubeconfig);
-  const slot = readRecord(basename(folder))?.slot;
+  const { slot, isIPv4 } = readRecord(basename(folder)) ?? {};
   if (slot === undefined) throw new Error(`${kubeconfig} is not of a local Kubernetes`);
-  return { folder, addresses: addressesOf(slot) };
+  return { folder, addresses: addressesOf(slot, isIPv4) };
 }
 
 export const trusting = (authority: Authority, { certificate, key }: Pair): Required<Pick<Target, 'tls'>> => ({
