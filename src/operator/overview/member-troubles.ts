@@ -1,6 +1,6 @@
 /** What a cluster's status says is wrong with its members. Pure. */
 import { type AnyCluster, hibernates, isExternal, type MemberStatus, quotaOf } from '../../api/cluster.ts';
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
@@ -87,10 +87,23 @@ export function isBelowQuota(cluster: AnyCluster): boolean {
   return Number.isFinite(quotaBytes) && sizeBytes <= (quotaBytes / 100) * DISARM_BELOW_PERCENT;
 }
 
+/** The scheduler's words if a pod's volume belongs to a node or zone that is gone. They differ between its versions. */
+const VOLUME_CONFLICT = /volume node affinity conflict|PersistentVolume's node affinity|nodeinfo not found for node/;
+/** The volume's node may only be drained, away for a moment, or full. */
+const NODE_MAY_RETURN = /were unschedulable|node\.kubernetes\.io\/|Insufficient/;
+const isStranded = (message: string): boolean => VOLUME_CONFLICT.test(message) && !NODE_MAY_RETURN.test(message);
+
 function findObstacle(cluster: AnyCluster) {
-  const { name = '', obstacle: kind } = cluster.status?.members?.find(({ obstacle }) => obstacle !== undefined) ?? {};
+  const {
+    name = '',
+    message = '',
+    obstacle: kind,
+  } = cluster.status?.members?.find(({ obstacle }) => obstacle !== undefined) ?? {};
   if (kind === undefined) return undefined;
   const named = namedAs(cluster);
+  // A new disk gets its data from the others, so they have to serve.
+  if (kind === 'Unschedulable' && isStranded(message) && isTrue(cluster.status?.conditions, 'Available'))
+    return { kind, title: `No node fits the volume of ${name}`, command: pluginCommand('replace', named, name) };
   const commands = {
     PodRefused: kubectlCommand('describe', 'StatefulSet', named),
     Unschedulable: kubectlCommand('describe', 'Pod', { ...named, name }),

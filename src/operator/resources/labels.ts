@@ -147,6 +147,8 @@ export function objectLabels(cluster: string, component: Component): Labels {
   };
 }
 
+/** On member pods: the image that their template names. Admission may rewrite the container's own, as for a mirror. */
+export const IMAGE = 'raftsman.dev/image';
 /** On a cluster that a RaftRestore made: the revision that its archive holds. */
 export const RESTORE_REVISION = 'raftsman.dev/restore-revision';
 /** On a snapshot that was taken before a change of version: the version that members run after it. */

@@ -1,14 +1,16 @@
 /** Whether members have outgrown their memory limit or their disks. They may serve, and still fail at their next start. Pure. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { findCondition, isTrue, type Observation } from '../../api/conditions.ts';
-import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import type { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { Dependencies } from './dependencies.ts';
 import { memberPods } from './pods/pod-template-merge.ts';
+import { findMemoryLimit } from './pods/pods.ts';
 import { type Load, sizeMember } from './pods/sizing.ts';
 
 interface Seen extends Pick<Dependencies, 'settings'> {
   readonly cluster: Live<RaftCluster>;
+  readonly pods?: readonly Live<Pod>[];
   readonly disks: readonly PersistentVolumeClaim[];
   /** See `VersionCounts.ask`. */
   readonly load?: Load | undefined;
@@ -22,13 +24,13 @@ export function findUndersized(seen: Seen): Observation | undefined {
   return shortage && { type: 'Undersized', status: 'True', reason: shortage.reason, message: shortage.message };
 }
 
-function findMemoryShortage({ cluster, settings, load }: Seen): Shortage | undefined {
-  const podTemplate = memberPods(settings, cluster.spec);
-  const limit = podTemplate.resources?.limits?.['memory'];
+function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Shortage | undefined {
+  const asked = memberPods(settings, cluster.spec).resources?.limits?.['memory'];
+  const limit = findMemoryLimit(pods, asked);
   if (limit === undefined || (load?.versions === 0 && load.valueBytes === undefined)) return undefined;
   if (load?.versions === undefined) return recallShortage(cluster, 'MemoryLow');
   const { memory } = sizeMember(
-    { ...cluster.spec, podTemplate },
+    { ...cluster.spec, podTemplate: { resources: { limits: { memory: limit } } } },
     { ...load, dataBytes: cluster.status?.sizeBytes ?? 0 },
   );
   if (memory.fits) return undefined;
@@ -36,7 +38,12 @@ function findMemoryShortage({ cluster, settings, load }: Seen): Shortage | undef
     memory.logBytes > memory.bytes / 2
       ? `A member keeps its log in memory, and with values of this size it may run out. Set the limit to ${memory.suggested}, or keep fewer entries with spec.log.snapshotThreshold and spec.log.trailingLogs`
       : `With this many keys and older versions, a member may run out of memory when it starts and catches up. Set the limit to ${memory.suggested}, or delete keys and compact the cluster`;
-  return { reason: 'MemoryLow', message: `spec.podTemplate.resources.limits.memory is ${limit}. ${advice}` };
+  const admitted =
+    limit === asked ? '' : `, but members run with ${limit}, from a LimitRange, a webhook or an earlier spec`;
+  return {
+    reason: 'MemoryLow',
+    message: `spec.podTemplate.resources.limits.memory is ${asked ?? 'not set'}${admitted}. ${advice}`,
+  };
 }
 
 /** Members that have run out of memory or disk tell nothing. */

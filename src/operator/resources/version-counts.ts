@@ -6,7 +6,7 @@ import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { Polls } from '../runtime/polls.ts';
 import type { Dependencies } from './dependencies.ts';
 import { memberPods } from './pods/pod-template-merge.ts';
-import { podReady } from './pods/pods.ts';
+import { findMemoryLimit, podReady } from './pods/pods.ts';
 import type { Load } from './pods/sizing.ts';
 
 /** Less data have too few keys to matter. */
@@ -35,7 +35,8 @@ export class VersionCounts {
     const { certificates, settings } = this.#deps;
     const key = keyOf(cluster);
     const { sizeBytes = 0, clusterId = '' } = cluster.status ?? {};
-    const hasLimit = memberPods(settings, cluster.spec).resources?.limits?.['memory'] !== undefined;
+    const hasLimit =
+      findMemoryLimit(pods, memberPods(settings, cluster.spec).resources?.limits?.['memory']) !== undefined;
     const engine = this.#deps.engine(cluster.spec.engine.type);
     if (sizeBytes < MIN_BYTES || !(hasLimit || engine.readValueBytes)) {
       this.forget(key);

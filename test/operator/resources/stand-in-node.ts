@@ -244,7 +244,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     const state: Running = { uid, ip: addressOf(name), stopped: false, output: '' };
     running.set(name, state);
     const spec = pod.spec as { containers: Container[]; initContainers?: Container[] };
-    const [container] = spec.containers;
+    // A proxy that admission has added is not run.
+    const container = spec.containers.find((one) => one.name !== 'proxy');
     if (!container) return;
     await provision(pod);
     await certificates.provide(pod);

@@ -22,7 +22,7 @@ import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from '../../resources/cluster-backups.ts';
 import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
-import { podReady } from '../../resources/pods/pods.ts';
+import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
@@ -149,7 +149,7 @@ function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterSt
 }
 
 function listImages(members: readonly MemberObserved[]): string | undefined {
-  const images = members.flatMap(({ pod }) => pod?.spec.containers?.[0]?.image ?? []);
+  const images = members.flatMap(({ pod }) => findOwn(pod?.spec.containers)?.image ?? []);
   return upTo(1024, [...new Set(images)].sort().join(', ')) || undefined;
 }
 

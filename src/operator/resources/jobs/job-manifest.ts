@@ -34,9 +34,10 @@ import { listBulkVariables } from '../pods/bulk-variables.ts';
 import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
 import { jobResources } from '../pods/pod-resources.ts';
 import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
+import { JOB_CONTAINER } from '../pods/pods.ts';
 import { containerSecurityContext, type PodSettings } from '../pods/restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from '../stores/store-access.ts';
-import { JOB_CONTAINER, POINTLESS } from './job-state.ts';
+import { POINTLESS } from './job-state.ts';
 import {
   listStoreMounts,
   listStoreVariables,

@@ -14,11 +14,10 @@ import { controllerOf, type Live, type Manifest } from '../../../kube/objects.ts
 import { inShort } from '../../runtime/event-words.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
-import { obstacleOf, podEnded } from '../pods/pods.ts';
+import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
 import type { RefusedPods } from '../refused-pods.ts';
 
-export const JOB_CONTAINER = 'job';
 /** Exit statuses that say that another try is pointless: a corrupt archive stays corrupt. */
 export const POINTLESS = [2, 3];
 /** How long a Job and its log can still be read after its result is recorded. */
@@ -296,6 +295,7 @@ export function expiries(jobs: readonly Live<Job>[], now: Date): ExpireJob[] {
 }
 
 export function argumentsOf({ spec }: Live<Job>): readonly string[] {
-  const { containers = [] } = (spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
-  return containers[0]?.args ?? [];
+  const { containers = [] } =
+    (spec['template'] as { spec?: { containers?: { name: string; args?: string[] }[] } })?.spec ?? {};
+  return findOwn(containers)?.args ?? [];
 }

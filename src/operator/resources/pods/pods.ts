@@ -2,18 +2,47 @@
 
 import { isFailure, parseOutcome } from '../../../archives/contract/job-result.ts';
 import { lastLine } from '../../../engines/last-log-line.ts';
+import { memberContainer } from '../../../engines/member-containers.ts';
 import type { ContainerStatus, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { quantity } from '../../../kube/quantity.ts';
 
-/** What the operator keeps of a pod. All the rest of a spec is in the template too, and takes several times as much memory. */
+export const JOB_CONTAINER = 'job';
+
+/** Raftsman's own container, or its status. Admission may put others before it, such as the proxy of a service mesh. */
+export const findOwn = <T extends { readonly name?: unknown }>(containers: readonly T[] = []): T | undefined =>
+  containers.find(({ name }) => name === memberContainer || name === JOB_CONTAINER) ?? containers[0];
+
+/** What the operator keeps of a pod. All the rest of a spec takes several times as much memory. */
 export function briefly(pod: Live<Pod>): Live<Pod> {
   const { nodeName, containers } = pod.spec;
+  const own = findOwn(pod.status?.containerStatuses);
   const status = pod.status && {
     ...pod.status,
-    containerStatuses: pod.status.containerStatuses?.map(brieflyOf),
+    // Another container matters only while it keeps the pod from starting. Its ends and restarts are not the member's.
+    containerStatuses: pod.status.containerStatuses?.flatMap((one) =>
+      one === own ? [brieflyOf(one)] : one.state?.waiting ? [{ name: one.name, state: one.state }] : [],
+    ),
     initContainerStatuses: pod.status.initContainerStatuses?.map(brieflyOf),
   };
-  return { ...pod, spec: { nodeName, containers: containers?.map(({ name, image }) => ({ name, image })) }, status };
+  const container = findOwn(containers);
+  const memory = container?.resources?.limits?.['memory'];
+  const kept = container && {
+    name: container.name,
+    image: container.image,
+    ...(memory && { resources: { limits: { memory } } }),
+  };
+  return { ...pod, spec: { nodeName, containers: kept && [kept] }, status };
+}
+
+/** The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no spec names. */
+export function findMemoryLimit(
+  pods: readonly Live<Pod>[],
+  asked: string | number | undefined,
+): string | number | undefined {
+  return [asked, ...pods.map(({ spec }) => findOwn(spec.containers)?.resources?.limits?.['memory'])]
+    .filter((limit) => limit !== undefined)
+    .sort((a, b) => (quantity(a) ?? 0) - (quantity(b) ?? 0))[0];
 }
 
 function brieflyOf({ name, ready, started, restartCount, image, state, lastState }: ContainerStatus): ContainerStatus {

@@ -11,7 +11,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { MEMBER } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
-import { endsOf, podReady } from '../../resources/pods/pods.ts';
+import { endsOf, findOwn, podReady } from '../../resources/pods/pods.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { RecoveryObserved } from './recovery-types.ts';
 
@@ -127,7 +127,7 @@ function describeSurvivor(recorded: QuorumLoss['members'][number], disk: Disk, r
 /** No member has answered from this claim yet. It may have data all the same: a user can bind it to an old volume. */
 function mayBeEmpty(pod: Live<Pod>, disk: Disk, now: Date): boolean {
   if (!disk || disk.metadata.annotations?.[MEMBER] || endsOf(pod).some(({ exitCode }) => exitCode !== 0)) return false;
-  const { startedAt = pod.metadata.creationTimestamp } = pod.status?.containerStatuses?.[0]?.state?.running ?? {};
+  const { startedAt = pod.metadata.creationTimestamp } = findOwn(pod.status?.containerStatuses)?.state?.running ?? {};
   return now.getTime() - Date.parse(startedAt) < ASKS_MS;
 }
 
@@ -152,7 +152,7 @@ interface Seen {
 function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = false): Seen {
   const { metadata, status } = pod;
   const ends = endsOf(pod);
-  const [main] = status?.containerStatuses ?? [];
+  const main = findOwn(status?.containerStatuses);
   const runs = main?.state?.running !== undefined;
   const lacksData = (message?: string) => crash(message).verdict !== undefined || saysEmpty(parseLastWords(message));
   // A member that is ready has data, however an earlier start ended.

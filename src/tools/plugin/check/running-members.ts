@@ -1,9 +1,9 @@
 /** What the members run with. It differs from the spec while a change waits, or cannot be made. Pure. */
 import { hibernates } from '../../../api/cluster.ts';
-import { memberContainer } from '../../../engines/member-containers.ts';
 import { type PersistentVolumeClaim, pods as podKind } from '../../../kube/kinds.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { diskOf } from '../../../operator/resources/names.ts';
+import { findOwn } from '../../../operator/resources/pods/pods.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight } from './finding.ts';
 
 export interface RunningMember {
@@ -18,8 +18,7 @@ export interface RunningMember {
 export const listRunning = ({ cluster, pods, claims }: CheckFacts): RunningMember[] =>
   (cluster.status?.members ?? []).map(({ name }) => {
     const containers = pods.find(({ metadata }) => metadata.name === name)?.spec.containers;
-    // A service mesh may put its own container first.
-    const container = containers?.find((one) => one.name === memberContainer) ?? containers?.[0];
+    const container = findOwn(containers);
     const claim = claims.find(({ metadata }) => metadata.name === diskOf(name));
     return {
       name,

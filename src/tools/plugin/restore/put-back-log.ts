@@ -2,6 +2,7 @@
 import type { RaftRestore } from '../../../api/restore.ts';
 import { ApiError, TransportError } from '../../../kube/errors.ts';
 import { pods } from '../../../kube/kinds.ts';
+import { findOwn } from '../../../operator/resources/pods/pods.ts';
 import { type NameList, parseLoggedHint, parseLoggedNames } from '../../put-back/name-list.ts';
 import { linesOf } from '../inspect/log-sources.ts';
 import type { Session } from '../session.ts';
@@ -22,10 +23,10 @@ async function readLog(session: Session, job: string | undefined, hasSucceeded: 
   const own = await session.visible(pods, { labelSelector: `job-name=${job}` });
   // An attempt that failed may have made another plan. A pod's phase follows its container's end later than the restore's status does.
   const pod = own.find(({ status }) => {
-    const end = status?.containerStatuses?.[0]?.state?.terminated;
+    const end = findOwn(status?.containerStatuses)?.state?.terminated;
     return end !== undefined && (end.exitCode === 0) === hasSucceeded;
   });
-  const container = pod?.spec.containers?.[0]?.name;
+  const container = findOwn(pod?.spec.containers)?.name;
   if (pod === undefined || container === undefined) return [];
   const lines: string[] = [];
   try {

@@ -227,6 +227,7 @@ spec:
         note: x
         raftsman.dev/runs: 6928297ae6b13bf6
         raftsman.dev/asked: 2713fb6c1a6ef836
+        raftsman.dev/image: raftsman:test
         raftsman.dev/restore-template: b58078c0c6d9934a
     spec:
       automountServiceAccountToken: false

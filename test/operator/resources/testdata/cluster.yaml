@@ -225,6 +225,7 @@ spec:
       annotations:
         raftsman.dev/runs: 775603f921aa798a
         raftsman.dev/asked: 7f226a046d2d565a
+        raftsman.dev/image: raftsman:test
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

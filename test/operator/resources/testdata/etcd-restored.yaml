@@ -44,6 +44,7 @@ spec:
       annotations:
         raftsman.dev/runs: a65895bb7311c84e
         raftsman.dev/asked: "1871e53053085710"
+        raftsman.dev/image: quay.io/coreos/etcd:v3.5.35
         raftsman.dev/restore-template: 6df0f82a570fc19d
     spec:
       automountServiceAccountToken: false

@@ -2,7 +2,8 @@
 
 import { type Job, jobs } from '../../../../src/kube/kinds.ts';
 import { controllerOf, type Live, ownedBy } from '../../../../src/kube/objects.ts';
-import { JOB_CONTAINER, POINTLESS } from '../../../../src/operator/resources/jobs/job-state.ts';
+import { POINTLESS } from '../../../../src/operator/resources/jobs/job-state.ts';
+import { JOB_CONTAINER } from '../../../../src/operator/resources/pods/pods.ts';
 import type { Ground } from '../ground.ts';
 import { Life, SECOND } from '../time.ts';
 import type { ApiServer } from './api-server.ts';

@@ -9,7 +9,7 @@ import type { Pod } from '../../../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { isMember } from '../../../resources/labels.ts';
-import { podReady } from '../../../resources/pods/pods.ts';
+import { findOwn, podReady } from '../../../resources/pods/pods.ts';
 import { VersionCounts } from '../../../resources/version-counts.ts';
 import { messageOf } from '../../../runtime/event-words.ts';
 import { type PollAnswer, Polls, type Question } from '../../../runtime/polls.ts';
@@ -303,7 +303,7 @@ export class MemberPolls {
     const endpoint = certificates.endpoint(cluster, pod);
     if (!endpoint) return undefined;
     // A restarted container is a new process: answers of the one before do not count.
-    const restarts = pod.status?.containerStatuses?.[0]?.restartCount ?? 0;
+    const restarts = findOwn(pod.status?.containerStatuses)?.restartCount ?? 0;
     return {
       id: name,
       of: `${uid} ${pod.status?.podIP} ${restarts}`,

@@ -8,7 +8,7 @@ import type { Crash } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
-import { obstacleOf, podReady } from '../../../resources/pods/pods.ts';
+import { findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
 
@@ -141,6 +141,10 @@ export function unreachableIn(views: MemberViews): ReadonlySet<string> {
   return new Set(gone.map(([name]) => name));
 }
 
+/** Kubernetes hands a volume's files to the pod's group only when `fsGroup` changes. */
+const NOT_ITS_FILES =
+  '. If you have changed runAsUser, also give fsGroup and runAsGroup a new value in spec.podTemplate.securityContext';
+
 type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'message'>;
 
 function stateOf(
@@ -162,7 +166,7 @@ function stateOf(
   if (end && (end.waits || !answered)) {
     const { text, verdict } = withoutArchive(input, end) ?? input.crash(end.message);
     const cause = end.lack ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${lackWords[end.lack]}` : text;
-    const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}`;
+    const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}${/EACCES|permission denied/.test(cause) ? NOT_ITS_FILES : ''}`;
     const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
     // A learner's first start may have come too early, and it has no data to lose yet.
     const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
@@ -368,7 +372,8 @@ function endOf(pod: Live<Pod>): End | undefined {
 
 /** Whether all that runs before the member has done its work on the disk. */
 export function isPrepared({ status }: Live<Pod>): boolean {
-  const { initContainerStatuses: inits = [], containerStatuses: [main] = [] } = status ?? {};
+  const { initContainerStatuses: inits = [], containerStatuses } = status ?? {};
+  const main = findOwn(containerStatuses);
   const isDone = inits.length > 0 && inits.every(({ state }) => state?.terminated?.exitCode === 0);
   return isDone || main?.state?.running !== undefined || main?.lastState?.terminated !== undefined;
 }

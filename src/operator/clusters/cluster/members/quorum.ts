@@ -8,7 +8,7 @@ import { timestamp } from '../../../../api/timestamp.ts';
 import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
-import { endsOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
+import { endsOf, findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import { defined } from '../shared-status.ts';
 import type { LastHeard } from './ask-members.ts';
 import { findLack, type Lack, lackWords, type MemberObserved, STEADY_MS } from './cluster-members.ts';
@@ -206,7 +206,7 @@ function findCurableLack(voters: readonly MemberObserved[], before: Lack | undef
   const pods = withData.filter(({ status }) => status === undefined).map(({ pod }) => pod);
   const ends = pods
     .flatMap((pod) => (pod && !isStuck(pod, now) ? pod : []))
-    .filter(({ status }) => !isOld(status?.containerStatuses?.[0]?.state?.running?.startedAt))
+    .filter(({ status }) => !isOld(findOwn(status?.containerStatuses)?.state?.running?.startedAt))
     .flatMap(endsOf);
   const isReturning = pods.some((pod) => !isOld(pod?.metadata.creationTimestamp));
   return ends.map(findLack).find(Boolean) ?? (isReturning ? before : undefined);

@@ -10,6 +10,7 @@ import { profileOf } from '../../../../engines/register.ts';
 import { certificatesMount, certificatesVolume, memberTls, rootSecretName } from '../../../resources/certificates.ts';
 import {
   ASKED,
+  IMAGE,
   type Labels,
   LINEAGE,
   memberSelector,
@@ -24,6 +25,7 @@ import { clusterNames, DISK, memberHost, schemeOf } from '../../../resources/nam
 import { furnitureOf, podFields, withTemplateSettings } from '../../../resources/pods/pod-fields.ts';
 import { initResources } from '../../../resources/pods/pod-resources.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
+import { findOwn } from '../../../resources/pods/pods.ts';
 import { containerSecurityContext, type PodSettings } from '../../../resources/pods/restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from '../../../resources/stores/store-access.ts';
 import { resetsRoot } from '../../../resources/users-state.ts';
@@ -92,6 +94,7 @@ export function memberTemplate(input: TemplateInput) {
     ...(restart === undefined ? {} : { [RESTART]: restart }),
     [TEMPLATE]: runsHash(pods, parts.container),
     [ASKED]: askedHash(cluster),
+    [IMAGE]: String(container['image']),
     ...(restore ? { [RESTORE_TEMPLATE]: hashOf(restore) } : {}),
     ...(input.lineage ? { [LINEAGE]: String(input.lineage.number) } : {}),
   };
@@ -208,6 +211,7 @@ export function placement(cluster: string, template: PodTemplate | undefined): J
 }
 
 interface Container extends Json {
+  readonly name?: string;
   readonly args?: readonly string[];
   readonly env?: readonly Json[];
   readonly volumeMounts?: readonly Json[];
@@ -231,7 +235,7 @@ export function withLineageOf(asked: Json, held: Json): Json {
   const { [LINEAGE]: lineage, [RESTORE_TEMPLATE]: archive } = wanted.metadata.annotations ?? {};
   const { [LINEAGE]: keptLineage, [RESTORE_TEMPLATE]: keptArchive, ...annotations } = kept.metadata.annotations ?? {};
   if (lineage === undefined || (lineage === keptLineage && archive === keptArchive)) return held;
-  const [[next = {}], [present = {}]] = [wanted.spec.containers, kept.spec.containers];
+  const [next = {}, present = {}] = [wanted, kept].map(({ spec }) => findOwn(spec.containers));
   const member = {
     ...present,
     args: swapping(present.args, next.args, isLineageFlag),
@@ -267,7 +271,8 @@ const swapping = <T>(present: readonly T[] = [], next: readonly T[] = [], counts
 const isLineageFlag = (flag: string) => /^--(initial-cluster-token|restore-archive|restore-until)=/.test(flag);
 
 const isLineageVariable = ({ name }: Json) =>
-  [lineageVariable, keepAsideVariable, keepAsideListVariable, 'RAFTSMAN_RESTORE_ARCHIVE_ONCE'].includes(name as string);
+  [lineageVariable, keepAsideVariable, keepAsideListVariable].includes(name as string) ||
+  String(name).startsWith('RAFTSMAN_RESTORE_');
 
 /** An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may be why. */
 function furnishedLike(member: Container, asked: Container, init: Container): Container {

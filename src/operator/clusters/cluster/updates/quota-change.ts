@@ -3,6 +3,7 @@ import { quotaOf, type RaftCluster } from '../../../../api/cluster.ts';
 import type { Explanation } from '../../../../api/conditions.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { StatefulSet } from '../../../../kube/kinds.ts';
+import { findOwn } from '../../../resources/pods/pods.ts';
 import { inUnits } from '../../../resources/units.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 import type { Container } from './template-revision.ts';
@@ -15,8 +16,10 @@ export function findQuotaTooSmall(
   members: readonly MemberObserved[],
 ): Explanation | undefined {
   const { engine } = cluster.spec;
-  const template = statefulSet?.spec['template'] as { spec?: { containers?: readonly Container[] } } | undefined;
-  const args = template?.spec?.containers?.[0]?.args;
+  const template = statefulSet?.spec['template'] as
+    | { spec?: { containers?: readonly (Container & { name: string })[] } }
+    | undefined;
+  const args = findOwn(template?.spec?.containers)?.args;
   if (args === undefined) return undefined;
   // Before 3.6, etcd does not report its quota.
   const quotaBytes = Number(args.find((arg) => arg.startsWith(FLAG))?.slice(FLAG.length)) || undefined;

@@ -11,6 +11,7 @@ import type { Live } from '../../../../kube/objects.ts';
 import {
   ASKED,
   FIRST_TEMPLATE,
+  IMAGE,
   type Labels,
   RESTART,
   RESTARTED_AT,
@@ -19,6 +20,7 @@ import {
   TRUST,
 } from '../../../resources/labels.ts';
 import { schemeOf } from '../../../resources/names.ts';
+import { findOwn } from '../../../resources/pods/pods.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 
 export type Container = ManifestPart & { readonly args: readonly string[] };
@@ -117,9 +119,15 @@ function runOf({ image, command, args, env, envFrom }: Container): ManifestPart 
   return { image, command, args, env, envFrom };
 }
 
-/** The image of the member's own container, as the template names it. */
-export function imageOf({ spec }: { readonly spec?: Live<Pod>['spec'] }): string | undefined {
-  return spec?.containers?.[0]?.image;
+/** The image of the member's own container, as the template names it. Pods from before 0.6.0 tell only the admitted one. */
+export function imageOf({
+  metadata,
+  spec,
+}: {
+  readonly metadata?: { readonly annotations?: Labels };
+  readonly spec?: Live<Pod>['spec'];
+}): string | undefined {
+  return metadata?.annotations?.[IMAGE] ?? findOwn(spec?.containers)?.image;
 }
 
 export function templateAnnotations(statefulSet: Live<StatefulSet> | undefined): Labels {

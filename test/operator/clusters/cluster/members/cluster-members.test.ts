@@ -8,6 +8,7 @@ import {
   observeMembers,
   unreachableIn,
 } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { briefly } from '../../../../../src/operator/resources/pods/pods.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, profile, viewsOf } from '../../../resources/objects.ts';
 
 interface Look extends Partial<Omit<MembersInput, 'views' | 'pods'>> {
@@ -296,4 +297,19 @@ test('if all members answer and none knows a leader, the message names what keep
   expect(look({ views }).message).toMatch(/none reaches another.*DNS.*egress.*2380/);
   views.set('c-0', { ...views.get('c-0')!, failures: 3 });
   expect(look({ views }).message).toBe('it answers, but knows no leader');
+});
+
+test('a member that may not open its files is told of fsGroup', () => {
+  expect(
+    look({ pod: ended("EACCES: permission denied, open '/data/x'", { init: true }), view: null }).message,
+  ).toContain('fsGroup');
+  expect(look({ pod: ended('out of memory'), view: null }).message).not.toContain('fsGroup');
+});
+
+test("the end of a proxy before the member's container is not the member's", () => {
+  const { status, ...rest } = ended('the proxy has crashed', { runs: true });
+  const containerStatuses = [...status!.containerStatuses!, { name: 'member', state: { running: {} } }];
+  expect(look({ pod: briefly({ ...rest, status: { ...status, containerStatuses } }), view: null }).message).toBe(
+    'it is not ready yet',
+  );
 });

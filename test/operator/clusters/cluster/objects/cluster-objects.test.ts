@@ -5,7 +5,7 @@ import {
   type ClusterInput,
   clusterObjects,
 } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import { memberTemplate } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate, withLineageOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 import { DEFRAGMENT_TIMEOUT_MS } from '../../../../../src/operator/compaction/compaction-plan.ts';
 import { RESTORE_TEMPLATE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { expectGolden } from '../../../resources/golden.ts';
@@ -190,4 +190,24 @@ describe('the objects of a RaftCluster', () => {
         capabilities: { drop: ['ALL'] },
       });
   });
+});
+
+test('a template that is held back gets every variable of a restore, and loses them afterwards', () => {
+  const spec = { tls: { mode: 'Disabled' }, engine: { embedded: { users: { enabled: true } } } };
+  const lineage = {
+    number: 2,
+    revision: 1e9,
+    members: ['demo-0'],
+    origin: { archive: { storeName: 's', key: bootstrap.key } },
+  };
+  const [before, during, after] = [{}, { lineage, bootstrap }, { lineage }].map((more) =>
+    memberTemplate(input(spec, more)),
+  );
+  const names = (template: unknown) =>
+    (template as { spec: { containers: { env: { name: string }[] }[] } }).spec.containers[0]!.env.map(
+      ({ name }) => name,
+    ).sort();
+  const held = withLineageOf(during!, before!);
+  expect(names(held)).toContain('RAFTSMAN_RESTORE_ROOT_PASSWORD');
+  expect([names(held), names(withLineageOf(after!, held))]).toEqual([names(during), names(after)]);
 });

@@ -8,6 +8,7 @@ import {
   networkPolicySpec,
 } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { placement } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { operatorPeer } from '../../../../../src/operator/resources/labels.ts';
 
 const quorum = (voters: number) => Math.floor(voters / 2) + 1;
 
@@ -101,8 +102,11 @@ describe('the NetworkPolicy of the members', () => {
     expect(fromOf(2379, 'c', [], undefined)).toEqual([own]);
   });
 
-  test('metrics may be read from anywhere, and no other port is open', () => {
-    expect(rules('c', [], 'system').flatMap(({ ports }) => ports.map(({ port }) => port))).toEqual([2380, 2379, 2381]);
+  test('metrics may be read from anywhere, progress by the operator, and no other port is open', () => {
+    expect(rules('c', [], 'system').flatMap(({ ports }) => ports.map(({ port }) => port))).toEqual([
+      2380, 2379, 2381, 8082,
+    ]);
+    expect(rules('c', [], 'system').at(-1)?.from).toEqual([operatorPeer('system')]);
     expect(fromOf(2381, 'c', [], 'system')).toBeUndefined();
   });
 });
