@@ -32,6 +32,11 @@ const stubs = [
   '@grpc/proto-loader',
   // The AWS SDK: the name of a browser.
   'bowser',
+  // Google's logins: requests, which `src/tools/archive/logins` sends itself.
+  'node-fetch',
+  // Azure's logins: with a certificate, and in a browser.
+  'jsonwebtoken',
+  'open',
 ];
 const unmatchedStubs = new Set(stubs);
 const stubPackages = {

@@ -143,6 +143,13 @@ describe('rooms and their imports', () => {
     expect(wayTo('member/start/process.ts', (target) => /^@(grpc|kubernetes)\//.test(target), targets)).toBeUndefined();
   });
 
+  test('only `raftsman archive` can load the libraries for cloud logins', () => {
+    const targets = targetsOf(imports.filter(({ typesOnly }) => !typesOnly));
+    const isLibrary = (target: string) => /^(@azure\/|google-auth-library)/.test(target);
+    const commands = [...targets.get('main.ts')!, 'tools/plugin/one-file.ts'];
+    expect(commands.filter((file) => wayTo(file, isLibrary, targets))).toEqual(['tools/archive/archive.ts']);
+  });
+
   test('no file is called utils, helpers or common', () => {
     const everything = [...texts.keys(), ...tests.texts.keys()];
     expect(everything.filter((path) => /(^|[/\\.-])(utils?|helpers?|common|misc)([/\\.-]|$)/i.test(path))).toEqual([]);

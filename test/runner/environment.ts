@@ -14,6 +14,9 @@ const { TestEnvironment } = createRequire(import.meta.url)(
   'jest-environment-node',
 ) as typeof import('jest-environment-node');
 
+// Test files and the processes that they start inherit this, so none of them uses a cloud login of this machine.
+process.env['RAFTSMAN_LOGIN_ENDPOINT'] = 'none';
+
 export default class Environment extends TestEnvironment {
   readonly #folder = newFolder();
   readonly #testMs: number;

@@ -1,4 +1,5 @@
 import { byPlace } from '../../api/store.ts';
+import type { TokenSource } from './access-token.ts';
 import { AzureStore } from './azure/azure.ts';
 import { GcsStore } from './gcs/gcs.ts';
 import { S3Store } from './s3/s3.ts';
@@ -10,6 +11,8 @@ import { VolumeStore } from './volume/volume.ts';
 export interface OpenOptions {
   /** Variables with the credentials. Without any, the store uses the identity of this process. */
   readonly environment?: Environment;
+  /** For Azure and Google: replaces the identity of this process. */
+  readonly tokens?: TokenSource;
   /** Reads the certificates that `spec.s3.ca` names. Undefined if they do not exist. Without this option, only public CAs are trusted. */
   readonly authorities?: () => Promise<Uint8Array | undefined>;
   /** Where the volume of a `volume` store is mounted. Default `/store`. */
@@ -21,13 +24,13 @@ export interface OpenOptions {
 /** Opens without touching the store: `check` tells whether it is there. */
 export function openStore(spec: StoreSpec, options: OpenOptions = {}): Store {
   const { namespace } = spec;
-  const { environment = {}, authorities, isNewPod } = options;
+  const { environment = {}, authorities, isNewPod, tokens } = options;
   const waiting = { awayMs: patienceIn(environment), isNewPod };
   return byPlace(spec, {
     volume: ({ path, claimName }): Store =>
       new VolumeStore(options.volumeMount ?? '/store', path, namespace, claimName),
-    azure: (azure) => new AzureStore(azure, environment, namespace, waiting),
-    gcs: (gcs) => new GcsStore(gcs, environment, namespace, waiting),
+    azure: (azure) => new AzureStore(azure, environment, namespace, { ...waiting, tokens }),
+    gcs: (gcs) => new GcsStore(gcs, environment, namespace, { ...waiting, tokens }),
     s3: (s3) => {
       const credentials = credentialsFrom(environment);
       return new S3Store(s3, { credentials, authorities, namespace, patience: { ...patience, ...waiting } });

@@ -25,10 +25,15 @@ import type { TypedPlace } from './source-flags.ts';
 import { nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
 import { endWithReader, type Terminal, terminal } from './terminal.ts';
 
+const withLogins: Terminal = {
+  ...terminal,
+  findLogin: async (...given) => (await import('./logins/logins.ts')).findLogin(...given),
+};
+
 /** `raftsman archive`. Exit status 0: it succeeded, and the archive is good; 1: it failed, or the archive is bad; 2: wrong usage. */
 export async function runArchive(
   argv: readonly string[],
-  io: Terminal = terminal,
+  io: Terminal = withLogins,
   onLoaded: () => void = () => {},
 ): Promise<number> {
   let command: ArchiveCommand;
@@ -38,7 +43,7 @@ export async function runArchive(
     if (!(error instanceof UsageError)) throw error;
     return refuseUsage(error, io);
   }
-  if (io === terminal) endWithReader();
+  if (io === withLogins) endWithReader();
   const stop = new AbortController();
   const onSignal = () => stop.abort(new Error('interrupted'));
   process.once('SIGINT', onSignal);
@@ -97,7 +102,13 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       io.stdout(`${nameOf(command.place)} is good: ${formatSummary(await read(command, io, signal))}\n`);
       return;
     case 'list':
-      return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
+      return (await import('./list.ts')).list(
+        command,
+        io.env,
+        { write: io.stdout, note: noteTo(io) },
+        signal,
+        io.findLogin,
+      );
     case 'delete-changes':
       return (await import('./delete-changes.ts')).deleteChanges(command, io, signal);
     case 'log':

@@ -80,7 +80,8 @@ also accept an object of archived changes.
   --with-history             export: also the values that archived changes have replaced. The file may then exceed etcd's quota
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
   --store FILE               the manifest of a RaftSnapshotStore. Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
-                             and AWS_SESSION_TOKEN, or else from the store's Secret, if FILE has it too
+                             and AWS_SESSION_TOKEN, or else from the store's Secret, if FILE has it too. For Google and Azure,
+                             the login of gcloud or az works too, and so does the identity of this machine
   --key KEY                  the name of the archive in the store, with or without the store's prefix
   --mount FOLDER             the folder where the volume of the store is mounted (default /store)
   --namespace NAME           list: only archives of this namespace

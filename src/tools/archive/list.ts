@@ -8,6 +8,7 @@ import { type SurveyedFolder, surveyChanges } from '../../archives/moments/surve
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { openStoreFile } from './store-file.ts';
+import type { FindLogin } from './terminal.ts';
 
 export interface ListCommand {
   readonly verb: 'list';
@@ -30,8 +31,9 @@ export async function list(
   environment: Environment,
   { write, note }: ListOutput,
   signal: AbortSignal,
+  findLogin?: FindLogin,
 ): Promise<void> {
-  const store = await openStoreFile(command, environment, note);
+  const store = await openStoreFile(command, environment, note, findLogin);
   try {
     const { namespace, cluster, clusterId, last } = command;
     const all = await survey(store, {

@@ -11,6 +11,7 @@ import { type Environment, type Store, StoreError, type StoreSpec } from '../../
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { parseStoreSpec } from '../../archives/stores/store-spec.ts';
 import { isObject } from '../../base/is-object.ts';
+import type { FindLogin } from './terminal.ts';
 
 const kind = 'RaftSnapshotStore';
 
@@ -37,6 +38,7 @@ export async function openStorePlace(
   place: { readonly manifest: string; readonly mount: string | undefined },
   env: Environment,
   note: (text: string) => void = () => {},
+  findLogin?: FindLogin,
 ): Promise<StorePlace> {
   const { manifest, mount } = place;
   const objects = objectsIn(manifest, textOf(await read(manifest)));
@@ -52,8 +54,10 @@ export async function openStorePlace(
   const spec = specIn(manifest, found);
   const environment = environmentOf(manifest, objects, found, env, note);
   const authorities = authoritiesIn(manifest, objects, found);
+  // No login stands in for a Secret in the file, even if that is incomplete.
+  const tokens = environment === env ? await findLogin?.(spec, env, note) : undefined;
   return {
-    store: openStore(spec, { environment, authorities, volumeMount: mount }),
+    store: openStore(spec, { environment, tokens, authorities, volumeMount: mount }),
     compression: spec.compression,
     ...(spec.encryption?.secretName !== undefined
       ? { keys: keysIn(manifest, objects, found, spec.encryption.secretName), keyId: spec.encryption.keyId }

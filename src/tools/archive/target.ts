@@ -69,7 +69,7 @@ export async function openStoreAt(
   io: Terminal,
 ) {
   const { openStorePlace } = await import('./store-file.ts');
-  return openStorePlace(place, io.env, noteTo(io));
+  return openStorePlace(place, io.env, noteTo(io), io.findLogin);
 }
 
 export const noteTo = (io: Terminal) => (text: string) => io.stderr(`raftsman archive: ${escapeControls(text)}\n`);

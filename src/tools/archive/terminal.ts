@@ -1,4 +1,13 @@
 import { isatty } from 'node:tty';
+import type { TokenSource } from '../../archives/stores/access-token.ts';
+import type { Environment, StoreSpec } from '../../archives/stores/store.ts';
+
+/** Undefined if the store finds its credentials by itself. */
+export type FindLogin = (
+  spec: StoreSpec,
+  env: Environment,
+  note: (text: string) => void,
+) => Promise<TokenSource | undefined>;
 
 /** The output and the environment of the command line. */
 export interface Terminal {
@@ -9,6 +18,8 @@ export interface Terminal {
   /** Absent if `stdout` is no terminal. */
   readonly columns?: number | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Absent if the logins of this machine must not be used. */
+  readonly findLogin?: FindLogin;
 }
 
 /** Ends the process quietly when its reader has seen enough, as `head` does. */
