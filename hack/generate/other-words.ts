@@ -4,12 +4,12 @@ const groups = {
   'types and values of conditions': `Available BackedUp CertificatesReady Copied Degraded Deleting Progressing Ready Reconciling Stalled
     Stored Undersized UsersReady Verified True False Unknown`,
   'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
-    Awaited Candidate CannotStart CertManager Checksum Consul Dead Defragmented Delete DiskSpace Done Embedded Etcd Follower Hung Ignored Leader
+    Awaited Candidate CannotStart CertManager Checksum Confirm Consul Dead Defragmented Delete DiskSpace Done Embedded Etcd Follower Hung Ignored Leader
     Learner Learning Lost Managed Memory Missing OwnNamespace Owned PodRefused Proven PutBack Retain Returned Secrets Serving Skipped Slow
     Stuck Unproven Unseen Update Vault`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
-    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad`,
+    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unclear`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled

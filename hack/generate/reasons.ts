@@ -19,6 +19,10 @@ export const reasons: Vocabulary['reasons'] = {
     MembersReady: 'All members serve.',
     MembersNotReady: 'Some members do not serve. `kubectl raftsman status` shows what each waits for.',
   },
+  'RaftCluster: `Ready`': {
+    ServiceMissing:
+      'The members serve, but the Service for clients does not exist. If Kubernetes refuses it, the message quotes why: check quotas and admission rules. A paused cluster gets it when you resume it.',
+  },
   'RaftCluster: `Available`, `Ready`': {
     MembersStarting:
       'The cluster has not formed yet. The message says what each member waits for: see [a cluster does not start](README.md#a-cluster-does-not-start).',
@@ -89,6 +93,18 @@ export const reasons: Vocabulary['reasons'] = {
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd), and keep theirs. Correct `spec.engine.version`.',
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
+    LookingForBackup: 'A Job looks for backups in the store of [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
+    StoreNotListed:
+      'The store of `spec.autoRestore` has not told whether it has a backup, so no member starts. The message says why.',
+    StoreNotQuiet:
+      'The cluster that wrote the backup [may still run](../recover/auto-restore.md#if-the-old-cluster-may-still-run). Wait, or type the command in the message.',
+    StoreInUse: 'Another cluster with this name writes to the store. Stop it, then type the command in the message.',
+    BackupFound: '`spec.autoRestore.mode` is `Confirm`, and the store has a backup. Type the command in the message.',
+    BackupUnclear:
+      'The store has several histories, or its newest data cannot be read. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
+    AutoRestoring: 'A RaftRestore verifies the data that the members will start with. Wait.',
+    RestoreEnded:
+      'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
     DisksInUse:
       'An earlier cluster of this name has left [disks](../run/disks.md#creating-a-cluster-again). Delete them if you do not need their data, or choose another name.',
     DisksDiffer:

@@ -4,6 +4,8 @@ import { count, integer, listOf, text, time } from './schema.ts';
 
 const defaults = { everySeconds: 10, keepDays: 7 };
 export const MAX_KEEP_DAYS = 3650;
+/** Even for a cluster without writes, the store gets an object this often. */
+export const MARKER_MS = 300_000;
 
 export const changesSpec = Type.Object(
   {

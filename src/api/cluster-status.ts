@@ -1,6 +1,6 @@
 /** `status` of a RaftCluster. */
 import * as Type from 'typebox';
-import { archiveKey } from './archive.ts';
+import { archiveKey, checksum } from './archive.ts';
 import { conditions } from './conditions.ts';
 import { choice, count, flag, integer, listOf, memberName, nameOf, text, time } from './schema.ts';
 
@@ -186,6 +186,30 @@ const health = Type.Object(
 
 export const MAX_PAST_RESTORES = 32;
 
+const autoRestore = Type.Object(
+  {
+    lookedTime: Type.Optional(time('The time when the operator first had a result from the store.')),
+    restoreName: Type.Optional(
+      nameOf('The last RaftRestore for the first data. Once it is set, the operator creates none.'),
+    ),
+    from: Type.Optional(
+      Type.Object(
+        {
+          restoreUid: text('The UID of the RaftRestore that has verified these data.', 64),
+          storeName: nameOf('The RaftSnapshotStore with the archive.'),
+          key: archiveKey('The key of the archive in the store.'),
+          checksum: Type.Optional(checksum('The SHA-256 checksum of the archive, in hex.')),
+          changes: Type.Optional(archiveKey('The folder with the archived changes that follow the archive.')),
+          until: Type.Optional(count('The last revision that members take. Default: the newest one in the archive.')),
+          revision: Type.Optional(count('The revision of the data.')),
+        },
+        { description: 'The data that the members start with. Until it is set, no member starts.' },
+      ),
+    ),
+  },
+  { description: 'The progress of spec.autoRestore. Absent if the cluster has started empty, or on earlier disks.' },
+);
+
 export const clusterStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
@@ -298,6 +322,7 @@ export const clusterStatus = Type.Object(
         'The time when its policies were, or are, due for a snapshot after the last good one. An hour later, that one is overdue.',
       ),
     ),
+    autoRestore: Type.Optional(autoRestore),
     restoredFrom: Type.Optional(
       Type.Object(
         {

@@ -142,6 +142,21 @@ const bootstrap = Type.Object(
   { description: 'The data that a new cluster starts with. Usually set by a RaftRestore. Default: no data.' },
 );
 
+const autoRestore = Type.Object(
+  {
+    storeName: nameOf('The RaftSnapshotStore in which the operator looks for backups with the name of this cluster.'),
+    mode: choice(
+      ['Automatic', 'Confirm'],
+      'What happens if the store has a backup. Automatic restores its last moment. Confirm waits until you create a RaftRestore.',
+      { default: 'Automatic' },
+    ),
+  },
+  {
+    description:
+      'The store that gives this cluster its data back when it is created again without disks. It has no effect on a cluster that has started, or that has spec.bootstrap. Default: a new cluster starts empty.',
+  },
+);
+
 export const usualReplicas = 3;
 
 const replicas = integer(
@@ -182,6 +197,7 @@ export const clusterSpec = Type.Object(
     ...members,
     storage: Type.Optional({ ...storage, description: 'The volume of each member. Required, unless external is set.' }),
     bootstrap: Type.Optional(bootstrap),
+    autoRestore: Type.Optional(autoRestore),
     external: Type.Optional(external),
   },
   {
@@ -204,6 +220,12 @@ export const clusterSpec = Type.Object(
         message:
           'spec.clientService has no effect with spec.external, for which the operator creates no Service: remove it',
         fieldPath: '.clientService',
+      },
+      {
+        rule: '!has(self.external) || !has(self.autoRestore)',
+        message:
+          'spec.autoRestore has no effect with spec.external, whose members the operator does not start: remove it',
+        fieldPath: '.autoRestore',
       },
       {
         rule: 'has(self.external) == has(oldSelf.external)',
@@ -244,7 +266,7 @@ export const clusterChanges: readonly Rule[] = [
 /** The spec of a cluster that a restore will create: everything but where its data come from. */
 export const newClusterSpec = withoutTransitions(
   Type.Object(members, {
-    description: 'The spec of the new RaftCluster. It takes every field but bootstrap and external.',
+    description: 'The spec of the new RaftCluster. It takes every field but autoRestore, bootstrap and external.',
   }),
 );
 
@@ -252,7 +274,7 @@ export type NewClusterSpec = Type.Static<typeof newClusterSpec>;
 type Written = Type.Static<typeof clusterSpec>;
 
 /** The spec of a cluster whose members this operator runs. */
-export type RaftClusterSpec = NewClusterSpec & Pick<Written, 'bootstrap'>;
+export type RaftClusterSpec = NewClusterSpec & Pick<Written, 'bootstrap' | 'autoRestore'>;
 export type RaftCluster = Resource<'RaftCluster', RaftClusterSpec, RaftClusterStatus>;
 
 /**
@@ -298,3 +320,10 @@ export function quotaOf({ spec }: { readonly spec: Pick<NewClusterSpec, 'engine'
   const flag = Number(engine.flags?.['quota-backend-bytes']);
   return engine.quotaBytes ?? (flag > 0 ? flag : DEFAULT_QUOTA_BYTES);
 }
+
+/** What the first members start from. Undefined if they start empty, or if that is not decided yet. */
+export const firstArchiveOf = ({ spec, status }: RaftCluster) => spec.bootstrap?.restore ?? status?.autoRestore?.from;
+
+/** Whether `spec.autoRestore` keeps the members from starting, until it is decided which data they get. */
+export const awaitsData = ({ status }: AnyCluster): boolean =>
+  status?.autoRestore !== undefined && status.autoRestore.from === undefined;

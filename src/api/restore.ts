@@ -19,6 +19,17 @@ const clusterId = Type.Optional(
   }),
 );
 
+export const namespacePattern = '^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$';
+
+const namespace = Type.Optional(
+  Type.String({
+    description:
+      'The namespace in which that cluster was backed up, for a clone. Only the store is read, so the namespace does not have to exist here. A store with spec.archives: OwnNamespace refuses other namespaces. Default: this namespace.',
+    maxLength: 63,
+    ...spelled(namespacePattern, 'must be the name of a namespace: lower-case letters, digits and "-"'),
+  }),
+);
+
 const moment = Type.Object(
   {
     clusterName: nameOf('The RaftCluster whose data to restore. It does not have to exist any longer.', {
@@ -30,6 +41,7 @@ const moment = Type.Object(
         { maxLength: 63 },
       ),
     ),
+    namespace,
     clusterId,
     revision: Type.Optional({
       ...count('The last revision to restore. kubectl raftsman changes lists revisions.'),
@@ -67,6 +79,11 @@ const moment = Type.Object(
         rule: '!has(self.clusterId) || has(self.storeName)',
         message: 'spec.source.moment.clusterId names a history in a store: set storeName, too',
       },
+      {
+        // CEL reserves the word.
+        rule: '!has(self.__namespace__) || has(self.storeName)',
+        message: 'spec.source.moment.namespace names backups in a store: set storeName, too',
+      },
     ),
   },
 );
@@ -96,6 +113,7 @@ const source = exactlyOne(
         clusterName: nameOf('The RaftCluster that the snapshots were taken of. It does not have to exist any longer.', {
           maxLength: 63,
         }),
+        namespace,
         clusterId,
         notAfter: Type.Optional(time('Ignore archives that were taken after this time. Default: none are ignored.')),
         verified: flag(
@@ -441,6 +459,9 @@ export const restoreStatus = Type.Object(
         {
           uid: text('The UID of the RaftCluster.', 64),
           lineage: integer('The lineage of its data.', { minimum: 1, maximum: 1_000_000 }),
+          firstStart: Type.Optional(
+            flag('Whether the cluster had no data yet, and waited for them (spec.autoRestore).'),
+          ),
         },
         { description: 'The data that the cluster held when the operator first saw this restore.' },
       ),
@@ -468,6 +489,16 @@ export type RaftRestore = Resource<'RaftRestore', RaftRestoreSpec, RaftRestoreSt
 export const storeNameIn = ({ archive, newest, moment: found }: RaftRestoreSpec['source']): string | undefined =>
   archive?.storeName ?? newest?.storeName ?? found?.storeName;
 
+/** The namespace that a restore clones from. Undefined if it is its own. Otherwise no cluster beside the restore is its source, whatever its name. */
+export function otherNamespaceOf({ metadata, spec: { source } }: RaftRestore): string | undefined {
+  const named = (source.moment ?? source.newest)?.namespace;
+  return named === (metadata.namespace ?? 'default') ? undefined : named;
+}
+
+/** The source's cluster, for messages. */
+export const qualifiedName = (source: Pick<MomentSpec, 'namespace' | 'clusterName'>): string =>
+  source.namespace === undefined ? source.clusterName : `${source.namespace}/${source.clusterName}`;
+
 /** The store that a restore reads, with or without changes. Undefined if it is not known yet, or the data come from the members. */
 export const storeNameOf = (archive: RaftRestoreStatus['archive']): string | undefined =>
   archive?.changes?.storeName ?? archive?.storeName;
@@ -494,4 +525,17 @@ export const standInFor = (name: string) => ({ name, spec: { replicas: 0, storag
 export function withStandIn(restore: RaftRestore): RaftRestore {
   const target = { ...restore.spec.target, newCluster: standInFor(targetName(restore)) };
   return { ...restore, spec: { ...restore.spec, target } } as RaftRestore;
+}
+
+/** What members start from. Undefined if the data do not come from a store. */
+export function toOrigin({ spec }: RaftRestore, archive: NonNullable<RaftRestoreStatus['archive']>) {
+  const { checksum, revision, changes } = archive;
+  const [storeName, key] = [storeNameOf(archive), baseKeyOf(archive)];
+  if (storeName === undefined || key === undefined) return undefined;
+  const { moment } = spec.source;
+  const isWhole = !changes && (moment === undefined || moment.last);
+  return {
+    archive: { storeName, key, checksum, ...(changes && { changes: changes.folder }) },
+    ...(!isWhole && revision !== undefined && { until: revision }),
+  };
 }

@@ -30,20 +30,25 @@ spec:
 {{- $clusters := "authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)" }}
 {{- /* "confirmed" lets members delete the replaced data, and "outcome" becomes the object's status. Only the operator may write a status. */}}
 {{- $annotates := "(['raftsman.dev/confirmed', 'raftsman.dev/outcome'].exists(name, dyn(object.metadata).?annotations[?name].hasValue() && dyn(object.metadata).?annotations[?name] != dyn(oldObject.metadata).?annotations[?name]) && !authorizer.requestResource.subresource('status').check('update').allowed())" }}
+{{- /* This label marks a restore test: no overview shows it, and the operator deletes the disks of its cluster. */}}
+{{- $marksAsTest := "(dyn(object.metadata).?labels[?'raftsman.dev/proof'].hasValue() && (oldObject == null || dyn(object.metadata).?labels[?'raftsman.dev/proof'] != dyn(oldObject.metadata).?labels[?'raftsman.dev/proof']))" }}
 
 {{- include "raftsman.authorPolicy" (dict "root" . "name" "restores" "resource" "raftrestores") }}
   matchConditions:
     - name: replaces-data
       expression: has(object.spec.target.cluster) || has(object.spec.target.keys) || has(object.spec.target.objects)
     - name: orders-it
-      expression: oldObject == null || object.spec.?acknowledge != oldObject.spec.?acknowledge || {{ $annotates }}
+      expression: oldObject == null || object.spec.?acknowledge != oldObject.spec.?acknowledge || {{ $annotates }} || {{ $marksAsTest }}
   variables:
     - name: field
       expression: "has(object.spec.target.cluster) ? 'cluster' : has(object.spec.target.keys) ? 'keys' : 'objects'"
     - name: cluster
       expression: object.spec.target.?cluster.?name.or(object.spec.target.?keys.?clusterName).or(object.spec.target.?objects.?clusterName).orValue('')
   validations:
-    - expression: {{ $clusters }}.name(variables.cluster).check('update').allowed()
+    # The operator creates the restores for spec.autoRestore. It may update only the status of a cluster.
+    - expression: >-
+        {{ $clusters }}.name(variables.cluster).check('update').allowed()
+        || {{ $clusters }}.subresource('status').name(variables.cluster).check('update').allowed()
       reason: Forbidden
       messageExpression: "'spec.target.' + variables.field + (variables.field == 'cluster' ? ': this replaces the data of' : ': this writes into') + ' RaftCluster ' + variables.cluster + ', which you are not allowed to update'"
 
@@ -62,7 +67,7 @@ spec:
     - name: creates-a-cluster
       expression: "!has(object.spec.target.cluster) && !has(object.spec.target.keys) && !has(object.spec.target.objects)"
     - name: orders-it
-      expression: oldObject == null || object.spec != oldObject.spec || {{ $annotates }}
+      expression: oldObject == null || object.spec != oldObject.spec || {{ $annotates }} || {{ $marksAsTest }}
   variables:
     - name: spec
       expression: dyn(object.spec.target.newCluster.spec)
@@ -84,7 +89,12 @@ spec:
     - expression: size(variables.guarded) == 0 || variables.mayCreate
       reason: Forbidden
       messageExpression: "'spec.target.newCluster.spec.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
-    - expression: "!dyn(object.metadata).?annotations[?'raftsman.dev/outcome'].hasValue() || variables.mayCreate"
+    - expression: "!{{ $marksAsTest }} || variables.mayCreate"
+      reason: Forbidden
+      message: The label raftsman.dev/proof needs the right to create RaftClusters. Leave it out.
+    - expression: >-
+        !dyn(object.metadata).?annotations[?'raftsman.dev/outcome'].hasValue() || variables.mayCreate || (oldObject != null
+        && dyn(object.metadata).?annotations[?'raftsman.dev/outcome'] == dyn(oldObject.metadata).?annotations[?'raftsman.dev/outcome'])
       reason: Forbidden
       message: The annotation raftsman.dev/outcome needs the right to create RaftClusters. Leave it out.
 

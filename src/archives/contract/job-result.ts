@@ -235,6 +235,21 @@ export interface WrittenCounts {
   readonly changedByOthers: number;
 }
 
+/** What a store has under one cluster's name. */
+export type FoundBackups =
+  | { readonly kind: 'None' }
+  | {
+      readonly kind: 'One';
+      /** Of the cluster that has written last. */
+      readonly clusterId: string;
+      /** In milliseconds since 1970. */
+      readonly writtenAt: number;
+      /** The latest time that the backup's own dates have. Earlier than `writtenAt` in a bucket that was copied. */
+      readonly datedAt: number;
+    }
+  /** Only a person can tell which data are the right ones. `histories`: the newest that can be restored. */
+  | { readonly kind: 'Unclear'; readonly why: string; readonly histories: readonly string[] };
+
 export interface DeleteResult {
   readonly key: string;
   /** For `check`: what will not work although the store does. For `find --newest`: why no archive was chosen. */
@@ -245,6 +260,8 @@ export interface DeleteResult {
   readonly presence?: string;
   /** For `check --trial`. */
   readonly trial?: TrialResult;
+  /** For `survey`. */
+  readonly backups?: FoundBackups;
 }
 
 /** `{"error":{"code":"ARCHIVE_TRUNCATED","message":"…","permanent":true}}` */
@@ -287,7 +304,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
   if ('putBack' in value) return parsePutBack(key, value);
   const checksum = value['changes' in value ? 'baseChecksum' : 'checksum'];
   if (checksum === undefined) {
-    const { contents, presence, trial } = value;
+    const { contents, presence, trial, backups } = value;
     const moment = momentIn(value);
     if (moment.recordsHash !== undefined)
       return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage', 'stateBytes']), ...notesIn(value) };
@@ -297,6 +314,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
       ...(contents === undefined ? {} : { contents: contents as PackedContents }),
       ...(typeof presence === 'string' && { presence }),
       ...(trial === undefined ? {} : { trial: trial as TrialResult }),
+      ...(isObject(backups) && { backups: backups as FoundBackups }),
     };
   }
   const { index, term, sizeBytes } = value;

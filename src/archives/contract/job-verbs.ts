@@ -47,6 +47,7 @@ export const jobFlags = {
   time: { type: 'string' },
   'before-deletion-of': { type: 'string' },
   last: { type: 'boolean' },
+  'no-older': { type: 'boolean' },
   times: { type: 'string' },
   aside: { type: 'string' },
   volume: { type: 'string' },
@@ -180,12 +181,33 @@ const rows = {
              --restores LIST            when the cluster was created (milliseconds since 1970), then NAME:RESTORED:REPLACED with
                                         the revisions of each of its restores. Archives that these gave up are ignored`,
   },
+  survey: {
+    writesStore: false,
+    readsArchive: false,
+    permanentCodes: 'all',
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
+    required: ['prefix'],
+    optional: [],
+    help: `tell whether the store has backups of a cluster, and when they were last written. None is verified
+             --prefix PREFIX            the prefix of the cluster's archives`,
+  },
   moment: {
     writesStore: false,
     readsArchive: true,
     deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
-    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume', ...hints],
+    optional: [
+      'prefix',
+      'endpoints',
+      'engine',
+      ...access,
+      ...moments,
+      'no-older',
+      'times',
+      'aside',
+      'volume',
+      ...hints,
+    ],
     exactlyOneOf: [['prefix', 'endpoints'], moments],
     help: `find a moment in the past of a cluster, and verify the data as they were then
              --prefix PREFIX            the prefix of the cluster's archives. The first one that contains the moment is verified,
@@ -203,6 +225,7 @@ const rows = {
              --before-deletion-of KEY   the moment: right before the newest deletion of this key. For an object of Kubernetes:
                                         before it became Terminating
              --last                     the moment: the newest revision
+             --no-older                 with --last: if the newest snapshot is bad, fail instead of taking older data
              --times LIST               when revisions were reached, as the archive stores it
              --aside N[,N...]           with --endpoints: if the members' history lacks the moment, look in the data of these earlier
                                         lineages, the newest first

@@ -14,7 +14,8 @@ export type Moment =
   | { readonly kind: 'time'; readonly time: number; readonly reached?: number }
   /** Deletions that began before the revision `notBefore` do not count. */
   | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
-  | { readonly kind: 'last' };
+  /** `noOlder`: older data may not stand in for a snapshot that is bad. */
+  | { readonly kind: 'last'; readonly noOlder?: true };
 
 export const momentMissing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);
 

@@ -143,7 +143,7 @@ function listForNewest(all: Histories, { notAfter }: NewestArchive, hints: Histo
 }
 
 /** No client has written to it. */
-const isBlank = ({ last }: ClusterHistory): boolean => last.revision <= 1;
+export const isBlank = ({ last }: ClusterHistory): boolean => last.revision <= 1;
 
 const hasData = (one: ClusterHistory): boolean =>
   !isBlank(one) && (one.snapshots.length > 0 || one.origin?.from !== undefined);

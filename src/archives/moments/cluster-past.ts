@@ -39,6 +39,8 @@ export interface ClusterPast {
   readonly notes: readonly string[];
   /** They are in none of the histories. The newest first. */
   readonly cold?: readonly ColdObject[];
+  /** The credentials may not list the archived changes. */
+  readonly lacksChanges?: boolean;
   reach(folder: Folder, from: RevisionTime, isEnough?: ReachOptions['isEnough']): Promise<Reach>;
 }
 
@@ -55,6 +57,7 @@ export async function readPast(store: Store, prefix: string, options: PastOption
       cold.push({ key, time: modifiedAt?.getTime() ?? 0 });
   };
   let [folders, origins]: [Folder[], ReadonlyMap<string, HistoryOrigin>] = [[], new Map()];
+  let lacksChanges = false;
   try {
     [folders, origins] = await Promise.all([
       readFolders(store, changes, snapshots, signal),
@@ -63,6 +66,7 @@ export async function readPast(store: Store, prefix: string, options: PastOption
   } catch (error) {
     // A user who archives no changes may have granted only the namespace's own prefix.
     if (!(error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED')) throw error;
+    lacksChanges = true;
     notes.push(`the credentials may not list ${changes}, so archived changes were not looked for`);
   }
   cold.sort((a, b) => b.time - a.time);
@@ -78,6 +82,7 @@ export async function readPast(store: Store, prefix: string, options: PastOption
     histories: guessed.length > 1 ? groupHistories(snapshots, folders, origins) : guessed,
     notes,
     cold,
+    lacksChanges,
     reach: ({ folder }, { revision }, isEnough) => findReach(store, folder, revision, { isEnough, signal }),
   };
 }

@@ -14,6 +14,7 @@ export async function* planLast(
   past: ClusterPast,
   { snapshots: samples, folder }: ClusterHistory,
   restores: Restores | undefined,
+  noOlder = false,
 ): Plans {
   const isKept = (one: Candidate) => findGivingUp(restores, one) === undefined;
   const [kept, givenUp] = [samples.filter(isKept).slice(0, MAX_READ), samples.filter((one) => !isKept(one))];
@@ -23,7 +24,9 @@ export async function* planLast(
     .slice(0, 1)
     .map((one) => `${one.key} has a state that RaftRestore "${findGivingUp(restores, one)}" gave up`);
   if (base === undefined) throw momentMissing(`${notes[0]}, and so have all other archives. Name a revision or a time`);
-  const alone = kept.map(({ key }): MomentPlan => ({ objects: [key], samples, notes }));
+  const alone = kept
+    .filter(({ revision }) => !noOlder || revision >= base.revision)
+    .map(({ key }): MomentPlan => ({ objects: [key], samples, notes }));
 
   const reach = folder && (await past.reach(folder, base));
   if (folder === undefined || reach === undefined || !continuesAfter(base, reach)) {
@@ -39,7 +42,7 @@ export async function* planLast(
     };
   yield { ...planBehind(base, reach, until), notes };
   // The changes may be of an earlier history under the same ID, which only their records show.
-  if (until > base.revision && base.time > reach.safeUntil) yield alone[0]!;
+  if (!noOlder && until > base.revision && base.time > reach.safeUntil) yield alone[0]!;
   for (const older of kept.filter((one) => one !== base && one.revision <= base.revision)) {
     const its = await past.reach(folder, older, ({ last }) => last >= until);
     if (its.last >= until) yield { ...planBehind(older, its, until), notes };

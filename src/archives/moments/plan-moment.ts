@@ -39,7 +39,7 @@ export function planMoment(
     case 'time':
       return planTime(past, history, moment.time, safe);
     case 'last':
-      return planLast(past, history, restores);
+      return planLast(past, history, restores, moment.noOlder);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. Pure. */
 
-import { type AnyCluster, hibernates, type RaftClusterStatus } from '../../api/cluster.ts';
+import { type AnyCluster, awaitsData, hibernates, type RaftClusterStatus } from '../../api/cluster.ts';
 import { deletesHistory } from '../../api/compaction.ts';
 import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import { findIgnoredInCluster, findIgnoredInPolicy, type IgnoredSetting } from '../../api/ignored-settings.ts';
@@ -59,6 +59,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
+    findUnprovenStart(cluster, runs),
     ofSpace,
     findSizeTrouble(cluster),
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
@@ -181,7 +182,8 @@ function findStandstill(cluster: AnyCluster, patience: Patience): ShownTrouble |
   if (change === undefined || operation?.holder !== undefined) return undefined;
   const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
   const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
-  const limitMs = ['StoreNotFound', 'StoreNotReady'].includes(reason)
+  if (reason === 'AutoRestoring') return undefined;
+  const limitMs = ['StoreNotFound', 'StoreNotReady', 'StoreNotListed'].includes(reason)
     ? limitsMs.settling
     : limitsMs.step + allowTimeFor(sizeBytes);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
@@ -211,11 +213,30 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   return [
     ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
-    ...warning('A change cannot go on', isTold ? undefined : cause, cause?.command ?? edit),
+    ...warning(
+      awaitsData(cluster) ? 'It waits for its data' : 'A change cannot go on',
+      isTold ? undefined : cause,
+      cause?.command ?? edit,
+    ),
     ...warning('It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
     ...warning('Certificates are not in order', certificates, describe),
     ...warning('Users are not in order', users, describe),
   ];
+}
+
+/** The members serve data that their restore could not confirm. No person may have watched it. */
+function findUnprovenStart({ status }: AnyCluster, runs: readonly Run[]): ShownTrouble | undefined {
+  const { from } = status?.autoRestore ?? {};
+  const restore =
+    from && status?.lineage === undefined && runs.find(({ metadata }) => metadata.uid === from.restoreUid);
+  if (!restore || outcomeOf(restore) !== 'Failed') return undefined;
+  return {
+    isOutage: false,
+    title: 'The restore of its data has failed',
+    message: findCondition(restore.status?.conditions, 'Complete')?.message ?? '',
+    command: kubectlCommand('describe', restore.kind, namedAs(restore)),
+    about: nameWithKind(restore),
+  };
 }
 
 function findSizeTrouble(cluster: AnyCluster): ShownTrouble | undefined {

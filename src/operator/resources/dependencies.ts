@@ -4,6 +4,7 @@ import {
   type AnyCluster,
   type EngineType,
   type ExternalCluster,
+  firstArchiveOf,
   isExternal,
   isOwn,
   type RaftCluster,
@@ -179,7 +180,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   const clusters = manager.cache(raftCluster as ResourceType<AnyCluster>, {
     ...own,
     indexes: {
-      store: byName((one) => (isExternal(one) ? undefined : one.spec.bootstrap?.restore.storeName)),
+      store: byName((one) => (isExternal(one) ? undefined : (firstArchiveOf(one) ?? one.spec.autoRestore)?.storeName)),
       /** In all namespaces. */
       clusterId: ({ status }) => (status?.clusterId === undefined ? [] : [status.clusterId]),
     },

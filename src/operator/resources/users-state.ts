@@ -1,5 +1,5 @@
 /** What is known of the users of every cluster, for the controller that writes the clusters' status, and for restores. */
-import type { RaftCluster } from '../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import type { Observation } from '../../api/conditions.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { same } from '../runtime/manifests.ts';
@@ -40,9 +40,9 @@ export const wantsUsers = ({ spec: { engine } }: RaftCluster): boolean | undefin
 export const resetsRoot = (cluster: RaftCluster): boolean =>
   cluster.spec.tls.mode === 'Disabled' && wantsUsers(cluster) === true;
 
-/** Whether the members of a new cluster are about to do that, so that the Secret must exist before their pods. */
+/** Whether the members of a new cluster may be about to do that, so that the Secret must exist before their pods. */
 export const needsRootSecret = (cluster: RaftCluster): boolean =>
-  resetsRoot(cluster) && cluster.spec.bootstrap?.restore !== undefined && !cluster.status?.formed;
+  resetsRoot(cluster) && (firstArchiveOf(cluster) ?? cluster.spec.autoRestore) !== undefined && !cluster.status?.formed;
 
 export class UsersState {
   readonly #known = new Map<Key, KnownUsers & { readonly uid: string; readonly lineage: number }>();

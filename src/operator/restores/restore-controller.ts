@@ -1,7 +1,7 @@
 /** Reconciles RaftRestores: verify, create, compare. */
 
 import { fillChangesDefaults } from '../../api/changes.ts';
-import { isExternal, type RaftCluster } from '../../api/cluster.ts';
+import { awaitsData, isExternal, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
@@ -42,6 +42,7 @@ import { createOnce } from '../runtime/writes.ts';
 import type { InPlaceObserver } from './in-place/observe-members.ts';
 import { inPlaceObserver } from './in-place/observe-members.ts';
 import { isOfRestore } from './new-cluster/cluster-name.ts';
+import { isForFirstStart } from './new-cluster/first-start.ts';
 import { type RestoredMembers, restoredMembers } from './new-cluster/new-members.ts';
 import { observePutBack } from './put-back/observe-put-back.ts';
 import { isWriting } from './put-back/put-back-status.ts';
@@ -196,8 +197,10 @@ async function observe(
   const mine = target && !hasEnded(restore) && isOfRestore(restore, target) ? target : undefined;
   const memberPods = mine ? views.pods.byIndex('cluster', targetKey).filter(isMember) : [];
   const newest = source.moment?.last ? source.moment : source.newest;
+  const sourceCluster = newest && anyCluster(views, keyBeside(restore, newest.clusterName));
   const jobs = own.of(restore);
-  const isInPlace = !isNew && target !== undefined && !isExternal(target) && !hasEnded(restore);
+  const isFirst = isForFirstStart(restore, target);
+  const isInPlace = !isNew && !isFirst && target !== undefined && !isExternal(target) && !hasEnded(restore);
   if (!isInPlace) inPlace.forget(key);
   return {
     ...jobs,
@@ -212,7 +215,7 @@ async function observe(
     copies: source.snapshotName === undefined ? [] : copiesOf(views, restore, source.snapshotName),
     store,
     target,
-    newestOf: newest && anyCluster(views, keyBeside(restore, newest.clusterName)),
+    newestOf: sourceCluster && !awaitsData(sourceCluster) ? sourceCluster : undefined,
     changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,
     changesStores: isInPlace ? listChangesStores(views, target) : [],
     report:

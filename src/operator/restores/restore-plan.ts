@@ -12,6 +12,7 @@ import { note } from '../runtime/event-words.ts';
 import type { ExistingObserved } from './existing-cluster/existing-cluster.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { whatIsThere } from './new-cluster/cluster-name.ts';
+import { isForFirstStart, planFirstStart } from './new-cluster/first-start.ts';
 import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
 import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
 import { planIntoProduct } from './product/product-plan.ts';
@@ -41,6 +42,7 @@ function planByKind(observed: AnyRestoreObserved, now: Date): RestorePlan {
   }
   if (isPutBack(restore)) return planPutBackRestore(observed, now);
   if (!restore.spec.target.cluster) return planNewCluster(observed, now);
+  if (isForFirstStart(restore, observed.target)) return planFirstStart(observed, now);
   const product = productOf(observed.target);
   return product || restore.status?.sending ? planIntoProduct(observed, product, now) : planInPlace(observed, now);
 }

@@ -1,5 +1,6 @@
 /** Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up no other. */
 import { setMaxListeners } from 'node:events';
+import { MARKER_MS } from '../../api/changes.ts';
 import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -31,7 +32,7 @@ export interface Following {
 }
 
 const usualLimits: Limits = {
-  markerMs: 300_000,
+  markerMs: MARKER_MS,
   objectBytes: 8 * 1024 * 1024,
   allBytes: 32 * 1024 * 1024,
   spoolBytes: SPOOL_BYTES,

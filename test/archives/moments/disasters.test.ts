@@ -3,6 +3,7 @@
 import { expect, test } from '@jest/globals';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
+import { findBackups } from '../../../src/archives/moments/find-backups.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { Keeping } from '../../../src/tools/follow/keeping/keeping.ts';
 import { Chance } from '../../stress/soak/random.ts';
@@ -77,6 +78,15 @@ async function checkLast(world: Disasters): Promise<void> {
   const known = world.histories.filter((one) => hasSnapshot(one) || storedOf(world, one) > 1);
   const newest = known.at(-1)!;
   const { found, refusal } = await ask(world, last);
+  if (world.keyNumber === 1) {
+    const { kind } = await findBackups(world.bucket.store, 'prod/demo/', {
+      keys: world.keys,
+      signal: new AbortController().signal,
+    });
+    expect(kind === 'None').toBe(known.length === 0);
+    if (found) expect(kind).toBe('One');
+    if (refusal?.code === 'ARCHIVE_HISTORY_AMBIGUOUS') expect(kind).toBe('Unclear');
+  }
   if (found) {
     expect(found.data).toEqual(dataOf({ history: newest, revision: storedOf(world, newest) }));
     // A cluster that was created again never passes for the lost one.

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "672"
+    raftsman.dev/extent: "688"
 spec:
   group: raftsman.dev
   names:
@@ -166,6 +166,9 @@ spec:
                 - rule: "!has(self.external) || !has(self.clientService)"
                   message: "spec.clientService has no effect with spec.external, for which the operator creates no Service: remove it"
                   fieldPath: .clientService
+                - rule: "!has(self.external) || !has(self.autoRestore)"
+                  message: "spec.autoRestore has no effect with spec.external, whose members the operator does not start: remove it"
+                  fieldPath: .autoRestore
                 - rule: has(self.external) == has(oldSelf.external)
                   message: "spec.external cannot be added to or removed from a RaftCluster: create another RaftCluster instead"
                   fieldPath: .external
@@ -2547,6 +2550,30 @@ spec:
                           x-kubernetes-validations:
                             - rule: "!self.matches(r'[\\x00-\\x1f\\x7f]|(^|/)[.][.]?(/|$)')"
                               message: spec.bootstrap.restore.changes must have no line breaks, and no part that is . or ..
+                autoRestore:
+                  description: "The store that gives this cluster its data back when it is created again without disks. It has no effect
+                    on a cluster that has started, or that has spec.bootstrap. Default: a new cluster starts empty."
+                  type: object
+                  required:
+                    - storeName
+                  properties:
+                    storeName:
+                      description: The RaftSnapshotStore in which the operator looks for backups with the name of this cluster.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: 'spec.autoRestore.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits,
+                            "-" and "."'
+                    mode:
+                      description: "What happens if the store has a backup. Automatic restores its last moment. Confirm waits until you create
+                        a RaftRestore. Default: Automatic."
+                      type: string
+                      enum:
+                        - Automatic
+                        - Confirm
+                      default: Automatic
                 external:
                   description: An etcd, Vault, Nomad or Consul that you already run. The operator takes snapshots of it and compacts an
                     etcd, but never creates, changes, restarts or removes its members. Deleting this RaftCluster does
@@ -3271,6 +3298,66 @@ spec:
                     one is overdue.
                   type: string
                   format: date-time
+                autoRestore:
+                  description: The progress of spec.autoRestore. Absent if the cluster has started empty, or on earlier disks.
+                  type: object
+                  properties:
+                    lookedTime:
+                      description: The time when the operator first had a result from the store.
+                      type: string
+                      format: date-time
+                    restoreName:
+                      description: The last RaftRestore for the first data. Once it is set, the operator creates none.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    from:
+                      description: The data that the members start with. Until it is set, no member starts.
+                      type: object
+                      required:
+                        - restoreUid
+                        - storeName
+                        - key
+                      properties:
+                        restoreUid:
+                          description: The UID of the RaftRestore that has verified these data.
+                          type: string
+                          maxLength: 64
+                        storeName:
+                          description: The RaftSnapshotStore with the archive.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        key:
+                          description: The key of the archive in the store.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        checksum:
+                          description: The SHA-256 checksum of the archive, in hex.
+                          type: string
+                          minLength: 64
+                          maxLength: 64
+                          pattern: ^[0-9a-f]{64}$
+                        changes:
+                          description: The folder with the archived changes that follow the archive.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        until:
+                          description: "The last revision that members take. Default: the newest one in the archive."
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        revision:
+                          description: The revision of the data.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
                 restoredFrom:
                   description: The archive that this cluster was restored from. It is set once a member has started from it.
                   type: object

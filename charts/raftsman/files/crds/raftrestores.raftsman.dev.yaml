@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "713"
+    raftsman.dev/extent: "716"
 spec:
   group: raftsman.dev
   names:
@@ -187,6 +187,15 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.source.newest.clusterName must be the name of an object, as kubectl prints it: lower-case letters,
                                 digits, "-" and "."'
+                        namespace:
+                          description: "The namespace in which that cluster was backed up, for a clone. Only the store is read, so the namespace
+                            does not have to exist here. A store with spec.archives: OwnNamespace refuses other
+                            namespaces. Default: this namespace."
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
+                              message: 'spec.source.newest.namespace must be the name of a namespace: lower-case letters, digits and "-"'
                         clusterId:
                           description: "Which history is meant, if the store has several under this name, such as a lost cluster and one that was
                             created again. Default: the only one that fits. Otherwise the restore is rejected, and lists
@@ -215,6 +224,8 @@ spec:
                           message: spec.source.moment must have exactly one of revision, time, before, last
                         - rule: "!has(self.clusterId) || has(self.storeName)"
                           message: "spec.source.moment.clusterId names a history in a store: set storeName, too"
+                        - rule: "!has(self.__namespace__) || has(self.storeName)"
+                          message: "spec.source.moment.namespace names backups in a store: set storeName, too"
                       required:
                         - clusterName
                       properties:
@@ -238,6 +249,15 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.source.moment.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits,
                                 "-" and "."'
+                        namespace:
+                          description: "The namespace in which that cluster was backed up, for a clone. Only the store is read, so the namespace
+                            does not have to exist here. A store with spec.archives: OwnNamespace refuses other
+                            namespaces. Default: this namespace."
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
+                              message: 'spec.source.moment.namespace must be the name of a namespace: lower-case letters, digits and "-"'
                         clusterId:
                           description: "Which history is meant, if the store has several under this name, such as a lost cluster and one that was
                             created again. Default: the only one that fits. Otherwise the restore is rejected, and lists
@@ -316,7 +336,7 @@ spec:
                             - rule: self.matches('^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
                               message: spec.target.newCluster.name must begin with a letter and have only lower-case letters, digits and "-"
                         spec:
-                          description: The spec of the new RaftCluster. It takes every field but bootstrap and external.
+                          description: The spec of the new RaftCluster. It takes every field but autoRestore, bootstrap and external.
                           type: object
                           required:
                             - storage
@@ -3139,6 +3159,9 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 1000000
+                    firstStart:
+                      description: Whether the cluster had no data yet, and waited for them (spec.autoRestore).
+                      type: boolean
                 acknowledge:
                   description: The value for spec.acknowledge, while the restore asks for it.
                   type: string

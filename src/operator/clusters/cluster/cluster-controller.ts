@@ -1,6 +1,6 @@
 /** Reconciles RaftClusters: observes, asks the plan, does what it says. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import {
   raftCluster,
   raftCompaction,
@@ -18,6 +18,7 @@ import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict, isNotFound } from '../../../kube/errors.ts';
 import {
   configMaps,
+  jobs,
   networkPolicies,
   persistentVolumeClaims,
   podDisruptionBudgets,
@@ -29,8 +30,9 @@ import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, ref
 import { changesHealth, changesProblem } from '../../overview/health.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
 import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
 import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
-import { PodRefusals, shortOfPods } from '../../resources/refused-pods.ts';
+import { PodRefusals, shortOfPods, withoutPods } from '../../resources/refused-pods.ts';
 import { waitsForLock } from '../../resources/replacement/lock.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
@@ -45,7 +47,8 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { WakeUps } from '../../runtime/wake-ups.ts';
-import { writeStatus } from '../../runtime/writes.ts';
+import { createOnce, writeStatus } from '../../runtime/writes.ts';
+import { DeletedClusters, observeBackups } from './auto-restore/observe-backups.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observeCluster, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
@@ -70,6 +73,7 @@ export function clusterController(deps: Dependencies): ClusterController {
   const polls = new MemberPolls(deps, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
   const memories = new Map<Key, ClusterMemory>();
   const refusals = new Refusals(deps.clock);
+  const deleted = new DeletedClusters();
   const updating = new UpdatingClusters(deps, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
   const refusedPods = new PodRefusals(deps, CLUSTER_CONTROLLER);
   const wakeUps = new WakeUps(deps.clock, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
@@ -77,6 +81,7 @@ export function clusterController(deps: Dependencies): ClusterController {
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const now = new Date(context.now);
     const cluster = views.clusters.get(key);
+    deleted.note(key, cluster, context.now);
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
       polls.forget(key);
       memories.delete(key);
@@ -91,10 +96,13 @@ export function clusterController(deps: Dependencies): ClusterController {
     memories.set(key, memory);
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
+    const backups = observeBackups(views, cluster, deleted.idsOf(key));
+    const idle = backups?.job ? withoutPods([backups.job], backups.jobPods) : [];
     const observed = {
       ...seen,
+      backups,
       ...refusals.of(key),
-      refusedPods: refusedPods.of(key, shortOfPods(seen.children.statefulSet, seen.pods)),
+      refusedPods: refusedPods.of(key, [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle]),
       pace: () => updating.paceOf(key, now),
       lastHeard: () => polls.lastHeard(key),
     };
@@ -143,13 +151,18 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     selector: managed,
     keys: byLabel(CLUSTER),
   });
+  const isWaiting = (key: Key) => {
+    const cluster = views.clusters.get(key);
+    return cluster !== undefined && awaitsData(cluster);
+  };
   return [
     ofCluster(statefulSets),
     ofCluster(services),
     ofCluster(configMaps),
     ofCluster(podDisruptionBudgets),
     ofCluster(networkPolicies),
-    { ...ofCluster(pods), keys: (pod) => (isMember(pod) ? byLabel(CLUSTER)(pod) : []) },
+    { ...ofCluster(pods), keys: (pod) => byLabel(CLUSTER)(pod).filter((key) => isMember(pod) || isWaiting(key)) },
+    { ...ofCluster(jobs), keys: (job) => byLabel(CLUSTER)(job).filter(isWaiting) },
     ofCluster(persistentVolumeClaims),
     watch({
       kind: raftSnapshotStore,
@@ -187,7 +200,10 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
       kind: raftRestore,
       selector: own,
       keys: (restore) => [keyOf({ ...refOf(keyOf(restore)), name: targetName(restore) })],
-      changed: (before, after) => replaces(before, after) || changesHealth(before, after, clock.now()),
+      changed: (before, after) =>
+        after.status?.orderedFor?.firstStart === true ||
+        replaces(before, after) ||
+        changesHealth(before, after, clock.now()),
     }),
     watch({
       kind: raftSnapshotPolicy,
@@ -295,9 +311,15 @@ export async function act(
         latest.gone(keyOf(ref));
         return;
       }
-      case 'event':
-        deps.events.record(cluster, action.event);
+      case 'createRestore':
+        await createOnce<RaftRestore>(client, raftRestore, views.restores, cluster, action.restore);
         return;
+      case 'event':
+      case 'createJob':
+      case 'deleteJob':
+      case 'expireJob':
+      case 'endPod':
+        return actForOwner(deps, cluster, action, signal);
       case 'step': {
         const outcome = await performStep(deps, cluster, action.step, signal);
         if (outcome === 'done') {

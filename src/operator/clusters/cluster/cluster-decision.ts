@@ -8,6 +8,7 @@ import { diskOf } from '../../resources/names.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { isSound } from '../../resources/restorable.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
+import { type AutoRestorePlan, planAutoRestore } from './auto-restore/auto-restore-plan.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
 import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
@@ -31,6 +32,7 @@ import { templateAnnotations } from './updates/template-revision.ts';
 export const CLUSTER_RECHECK_MS = 10_000;
 
 export interface Decision {
+  readonly autoRestore: AutoRestorePlan;
   readonly membership: MembershipPlan;
   readonly newDisks: NewDisks;
   readonly update: UpdatePlan;
@@ -66,9 +68,10 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   const membership = planMembership({ ...input, goal: newDisks.goal });
   const passing = planPassingUpdate(observed, facts, membership, now);
   const { loss, update } = passing ?? planLossAndUpdate(observed, facts, membership, now);
-  const blocked = blockedBy(observed, facts, update);
+  const autoRestore = planAutoRestore(observed, facts.ownership, now);
+  const blocked = autoRestore.blocked ?? blockedBy(observed, facts, update);
   const acts = blocked === undefined && !cluster.spec.paused;
-  const decision = { membership, newDisks, update, bypass: passing?.bypass, blocked, acts, loss };
+  const decision = { autoRestore, membership, newDisks, update, bypass: passing?.bypass, blocked, acts, loss };
   if (!acts) return { ...decision, work: {} };
   const work = workOf(observed, facts, decision, now);
   const known = { voters: membership.voters, outdated: update.outdated };

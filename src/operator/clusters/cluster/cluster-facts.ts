@@ -1,6 +1,6 @@
 /** Facts derived from a cluster's objects and its members' answers, before anything is decided. Pure. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import type { Lineage } from '../../../base/lineage.ts';
 import { type Member, type MemberStatus, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -106,7 +106,7 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
   // Members read `until` from their lineage. Only the container that fetches changes needs it as a flag.
   if (replaces && store)
     return { archive: { store: store.spec, ...replaces, ...(replaces.changes && { until: last }) } };
-  const restore = cluster.spec.bootstrap?.restore;
+  const restore = firstArchiveOf(cluster);
   if (!restore || formed) return {};
   if (!store)
     return {

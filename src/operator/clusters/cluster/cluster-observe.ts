@@ -3,7 +3,7 @@
  * API server.
  */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import { raftCluster } from '../../../api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -41,6 +41,7 @@ import type { UsersReport } from '../../resources/users-state.ts';
 import { type Latest, readAgain } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
+import type { BackupsObserved } from './auto-restore/observe-backups.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
@@ -70,6 +71,8 @@ export interface ClusterObserved {
   readonly foreignDisks?: readonly string[];
   /** The store of the archive that members start from. */
   readonly store?: Live<RaftSnapshotStore>;
+  /** For `spec.autoRestore`, until the cluster has formed. */
+  readonly backups?: BackupsObserved | undefined;
   readonly views: MemberViews;
   readonly snapshots: readonly Live<RaftSnapshot>[];
   readonly policies: readonly Live<RaftSnapshotPolicy>[];
@@ -154,7 +157,7 @@ export async function observeCluster(
   if (!memory.asked) return undefined;
   const { namespace = '' } = cluster.metadata;
   const replacement = replacementOf(cluster, views);
-  const storeName = (replacement?.lineage?.origin?.archive ?? cluster.spec.bootstrap?.restore)?.storeName;
+  const storeName = (replacement?.lineage?.origin?.archive ?? firstArchiveOf(cluster))?.storeName;
   const children = await childrenOf(deps, cluster, signal);
   const disks = await confirmDisks(deps, cluster, children.statefulSet, signal);
   if (disks === undefined || (await showsDeleted(deps, { cluster, children, pods }, signal))) return undefined;

@@ -17,6 +17,7 @@ import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resou
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
+import type { AutoRestoreAction } from './auto-restore/auto-restore-plan.ts';
 import { CLUSTER_RECHECK_MS, type Decision, decide } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
 import { createsPodsOfLineage, superseded } from './cluster-lineage.ts';
@@ -79,6 +80,7 @@ export type ClusterAction =
   /** `events` are reported once the step is done, besides those of the step itself. */
   | { readonly kind: 'step'; readonly step: ClusterStep; readonly events?: readonly EventInput[] }
   | EndPods
+  | AutoRestoreAction
   | { readonly kind: 'status'; readonly status: RaftClusterStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 
@@ -106,24 +108,27 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const isWaking = decision.loss === undefined && degraded === 'QuorumLost';
   const isReopening = observed.replacement === undefined && degraded === 'Restoring';
   return {
-    actions: inOrder({
-      owners: owners(observed, facts),
-      marks: acts && facts.formed ? marks(observed, facts, decision) : [],
-      status: toWrite ? [{ kind: 'status', status: toWrite }] : [],
-      objects: acts
-        ? [
-            ...unbound(observed),
-            ...extraDisks(observed, facts),
-            ...applies(cluster, objectsOf(observed, facts, decision, keeping), children, decision),
-            ...podsToEnd(observed, facts.lineage),
-          ]
-        : [],
-      events: planEvents(observed, facts, decision, toWrite && report).map((event) => ({ kind: 'event', event })),
-      steps: work.step ? [{ kind: 'step', step: work.step, events: work.events }] : [],
-      isFormedNow: facts.formed && cluster.status?.formed !== true,
-      isReplaced: facts.lineage?.number !== cluster.status?.lineage,
-      isRefused: observed.refused !== undefined,
-    }),
+    actions: [
+      ...inOrder({
+        owners: owners(observed, facts),
+        marks: acts && facts.formed ? marks(observed, facts, decision) : [],
+        status: toWrite ? [{ kind: 'status', status: toWrite }] : [],
+        objects: acts
+          ? [
+              ...unbound(observed),
+              ...extraDisks(observed, facts),
+              ...applies(cluster, objectsOf(observed, facts, decision, keeping), children, decision),
+              ...podsToEnd(observed, facts.lineage),
+            ]
+          : [],
+        events: planEvents(observed, facts, decision, toWrite && report).map((event) => ({ kind: 'event', event })),
+        steps: work.step ? [{ kind: 'step', step: work.step, events: work.events }] : [],
+        isFormedNow: facts.formed && cluster.status?.formed !== true,
+        isReplaced: facts.lineage?.number !== cluster.status?.lineage,
+        isRefused: observed.refused !== undefined,
+      }),
+      ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
+    ],
     operatorUpdate: acts ? decision.update.operatorUpdate : undefined,
     healthChangesAt: changesAt,
     requeueAfterMs: soonest(
@@ -214,6 +219,7 @@ function statusOf(
     outdated: acts ? update.outdated : [],
     blocked,
     waiting: work.waiting,
+    autoRestore: decision.autoRestore.record,
     hasExtra: decision.newDisks.extra !== undefined,
     operation: operationOf(observed, loss ? { step: work.step } : work, now),
     loss,

@@ -1,10 +1,11 @@
 /** What a RaftCluster's status says, and which events a change of it is worth. Pure. */
-import type {
-  ClusterOperation,
-  MemberState,
-  MemberStatus,
-  QuorumLoss,
-  RaftClusterStatus,
+import {
+  type ClusterOperation,
+  firstArchiveOf,
+  type MemberState,
+  type MemberStatus,
+  type QuorumLoss,
+  type RaftClusterStatus,
 } from '../../../api/cluster.ts';
 import {
   type Condition,
@@ -22,6 +23,7 @@ import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from '../../resources/cluster-backups.ts';
 import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
+import { clusterNames } from '../../resources/names.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
@@ -57,6 +59,7 @@ export interface StatusInput {
   /** Members that do not run what the spec says. */
   readonly outdated: readonly string[];
   readonly blocked?: Blocked;
+  readonly autoRestore?: RaftClusterStatus['autoRestore'];
   /** Why the next step waits. */
   readonly waiting?: Explanation;
   readonly operation?: ClusterOperation;
@@ -132,6 +135,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     lastSnapshot: last,
     nextSnapshotTime: next,
     snapshotDueTime: findDueTime(observed, clusterId),
+    autoRestore: input.autoRestore,
     restoredFrom: restoredFrom(input),
   });
   return { status, degraded: degraded({ ...facts, cause: facts.why }).message };
@@ -139,11 +143,11 @@ export function clusterStatus(input: StatusInput): StatusReport {
 
 /** The archive that the cluster is restored from. Set as soon as a member may have data of it: from then on spec cannot name another. */
 function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterStatus['restoredFrom'] {
-  const { metadata, spec, status: old } = observed.cluster;
-  const restore = spec.bootstrap?.restore;
+  const { metadata, status: old } = observed.cluster;
+  const restore = firstArchiveOf(observed.cluster);
   const hasBegun = formed || members.some(({ pod }) => pod !== undefined && isPrepared(pod));
   if (restore === undefined || !hasBegun || old?.restoredFrom?.revision !== undefined) return old?.restoredFrom;
-  const revision = Number(metadata.annotations?.[RESTORE_REVISION] ?? Number.NaN);
+  const revision = old?.autoRestore?.from?.revision ?? Number(metadata.annotations?.[RESTORE_REVISION] ?? Number.NaN);
   const { storeName, key } = old?.restoredFrom ?? restore;
   return { storeName, key, ...(Number.isSafeInteger(revision) ? { revision } : {}) };
 }
@@ -329,11 +333,19 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   const { input, ready, leader, serve, why } = facts;
   const { blocked, formed, members, observed } = input;
   const { replicas } = observed.cluster.spec;
+  // These messages end with a command, and no member exists.
+  if (blocked && input.autoRestore && !formed)
+    return { status: 'False', reason: blocked.reason, message: blocked.message };
   if (blocked) return { status: 'False', reason: blocked.reason, message: `${blocked.message} (${serve})` };
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
   // The cluster is as spec says once the last pod is gone.
   if (hibernates(input))
     return { status: stopping(input).length === 0 ? 'True' : 'False', reason: 'Hibernated', message: hibernated };
+  if (ready === replicas && observed.children.client === undefined) {
+    const missing = `Service "${clusterNames(observed.cluster.metadata.name).client}" for clients does not exist`;
+    const cause = observed.refused === undefined ? '' : `: ${observed.refused}`;
+    return { status: 'False', reason: 'ServiceMissing', message: `${serve}, but ${missing}${cause}` };
+  }
   if (ready === replicas && members.length === replicas && votingStrangers(input).length === 0)
     return {
       status: 'True',
@@ -438,6 +450,8 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
 const STALLED: ReadonlySet<string> = new Set([
   'AuthenticationRequired',
   'AuthorityInvalid',
+  'BackupFound',
+  'BackupUnclear',
   'CertificateNameless',
   'DataKeptAside',
   'DataLost',
@@ -455,8 +469,10 @@ const STALLED: ReadonlySet<string> = new Set([
   'QuotaTooSmall',
   'Refused',
   'ReplaceInvalid',
+  'RestoreEnded',
   'SnapshotFailed',
   'StorageClassNotFound',
+  'StoreInUse',
   'VersionRefused',
 ]);
 

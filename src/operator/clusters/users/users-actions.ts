@@ -1,6 +1,6 @@
 /** Turns the users of a cluster of etcd on and off, and makes the operator one of them. */
 import { randomBytes } from 'node:crypto';
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { textOf } from '../../../engines/connection-credentials.ts';
 import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../../engines/engine.ts';
@@ -67,7 +67,7 @@ export async function askRoot(
     if (asClient && (await letIn(`the rights of the certificate in Secret "${clients}"`, asClient, { name })))
       return asTheyAre;
   }
-  const isRestored = isRenewed || (cluster.spec.bootstrap?.restore ?? cluster.status?.restoredFrom) !== undefined;
+  const isRestored = isRenewed || (firstArchiveOf(cluster) ?? cluster.status?.restoredFrom) !== undefined;
   const byRoot = isRestored && endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
   if (byRoot && (await letIn('a certificate for root, a user from the archive', byRoot, { name }))) return asTheyAre;
   return shutOut(name, words, secretName, rootPassword !== undefined);

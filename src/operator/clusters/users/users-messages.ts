@@ -1,5 +1,5 @@
 /** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import { upTo } from '../../../api/conditions.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { rootSecretName } from '../../resources/certificates.ts';
@@ -34,7 +34,7 @@ export function shutOutInPlainText(cluster: RaftCluster, hasPassword: boolean, i
     : isRenewed
       ? `Root has another password in the restored data than in ${secret}: add that password to the Secret under the key ${OLD_PASSWORD}`
       : `The password in ${secret} is not root's: correct it`;
-  const isRestored = isRenewed || cluster.spec.bootstrap?.restore !== undefined;
+  const isRestored = isRenewed || firstArchiveOf(cluster) !== undefined;
   const instead =
     isRestored && !wantsUsers(cluster)
       ? `If the archive's password is lost, restore again with spec.engine.${cluster.spec.engine.type.toLowerCase()}.users.enabled true. `

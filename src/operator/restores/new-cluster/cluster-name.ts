@@ -1,6 +1,6 @@
 /** Whether the name of the new cluster is free, and which cluster has it. Pure. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -18,6 +18,10 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
   if (target && !isOfRestore(restore, target)) {
     const { deletionTimestamp, finalizers = [] } = target.metadata;
     if (deletionTimestamp !== undefined) return describeTerminating(`RaftCluster "${name}"`, finalizers);
+    if (awaitsData(target)) {
+      const message = `spec.target.newCluster.name: RaftCluster "${name}" exists, and waits for its data. To give it these, use spec.target.cluster in a new RaftRestore`;
+      return { final: true, reason: 'TargetExists', message };
+    }
     const never = 'a restore never touches an existing cluster';
     return {
       final: true,
@@ -50,7 +54,8 @@ function describeTerminating(what: string, finalizers: readonly string[]): Taken
 }
 
 export function isOfRestore(restore: Live<RaftRestore>, cluster: RaftCluster): boolean {
-  return cluster.metadata.annotations?.[RESTORE_UID] === restore.metadata.uid;
+  const uid = cluster.status?.autoRestore?.from?.restoreUid ?? cluster.metadata.annotations?.[RESTORE_UID];
+  return uid === restore.metadata.uid;
 }
 
 const EARLIER = 'was created by an earlier RaftRestore of this name';

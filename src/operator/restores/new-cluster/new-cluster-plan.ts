@@ -3,7 +3,7 @@
 import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
-import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
+import { type RaftRestore, type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -26,7 +26,7 @@ import {
 } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan, TargetPhrases } from '../restore-types.ts';
 import { archivedVersion, restoredSpec } from '../source/archive-fits.ts';
-import { lookUpSource, planWithoutArchive, toOrigin } from '../source/named-archive.ts';
+import { lookUpSource, planWithoutArchive } from '../source/named-archive.ts';
 import { planVerification } from '../source/verifying-archive.ts';
 import { isOfRestore, takenTarget } from './cluster-name.ts';
 import type { MemberFingerprint, NewClusterObserved } from './new-cluster-types.ts';
@@ -48,7 +48,7 @@ export function planNewCluster(observed: NewClusterObserved, now: Date): Restore
   const target = { ...newClusterOf(restore), phrases: phrasesOfNew };
   const source = lookUpSource(observed);
   if (source.kind !== 'archive') return planWithoutArchive(observed, source, now);
-  if (isTrue(restore.status?.conditions, 'Verified')) return planCluster(observed, source.archive, now);
+  if (isTrue(restore.status?.conditions, 'Verified')) return planRestoredCluster(observed, source.archive, now);
   const problem = orderProblem(target.spec);
   if (problem !== undefined) return planEnd(observed, 'Rejected', `${problem}. Nothing was created`, now);
   return planIfTaken(observed, now) ?? planVerification(observed, target, source.archive, now);
@@ -62,9 +62,10 @@ function planIfTaken(observed: NewClusterObserved, now: Date): RestorePlan | und
     : planWait(observed, taken.reason, taken.message, now);
 }
 
-function planCluster(observed: NewClusterObserved, archive: Archive, now: Date): RestorePlan {
+/** All that follows the verification. */
+export function planRestoredCluster(observed: NewClusterObserved, archive: Archive, now: Date): RestorePlan {
   const { restore, target } = observed;
-  const { name } = newClusterOf(restore);
+  const name = targetName(restore);
   const mine = target && isOfRestore(restore, target) ? target : undefined;
   // Version 0.3 drops the record of an archive with changes.
   if (archive.revision === undefined) {

@@ -2,7 +2,7 @@
 
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { type Explanation, findCondition, upTo } from '../../../api/conditions.ts';
-import { baseKeyOf, type RaftRestore, storeNameIn, storeNameOf } from '../../../api/restore.ts';
+import { baseKeyOf, storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
@@ -125,17 +125,4 @@ export function withSource(
 ): Archive {
   if (!changes) return { ...facts, storeName, key };
   return { ...facts, changes: { storeName, baseKey: key, folder: changes.folder, count: changes.count } };
-}
-
-/** What members start from. Undefined if the data do not come from a store. */
-export function toOrigin({ spec }: RaftRestore, archive: Archive) {
-  const { checksum, revision, changes } = archive;
-  const [storeName, key] = [storeNameOf(archive), baseKeyOf(archive)];
-  if (storeName === undefined || key === undefined) return undefined;
-  const { moment } = spec.source;
-  const isWhole = !changes && (moment === undefined || moment.last);
-  return {
-    archive: { storeName, key, checksum, ...(changes && { changes: changes.folder }) },
-    ...(!isWhole && revision !== undefined && { until: revision }),
-  };
 }

@@ -2,13 +2,14 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
-import { type MomentSpec, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
+import { type MomentSpec, otherNamespaceOf, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { formatOrigin } from '../../../archives/stores/history-origins.ts';
 import { formatRestores, restoresFlag, restoresOf } from '../../../base/given-up.ts';
 import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
+import { isAutomatic } from '../../resources/first-data.ts';
 import { type JobInput, jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { LINEAGE, RESTORE } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
@@ -98,17 +99,24 @@ function taskOf(input: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
   if (moment)
     return {
       verb: 'moment',
-      args: [prefixFlag(restore, moment.clusterName), momentFlag(moment), ...historyFlags(input)],
+      args: [
+        prefixFlag(restore, moment),
+        momentFlag(moment),
+        ...(isAutomatic(restore) ? ['--no-older'] : []),
+        ...historyFlags(input),
+      ],
     };
   if (key !== undefined || !newest) return { verb: 'verify', args: [keyFlag(key ?? '')] };
-  const { clusterName, notAfter, verified } = newest;
+  const { notAfter, verified } = newest;
   const only = [...(notAfter === undefined ? [] : [`--not-after=${notAfter}`]), ...(verified ? ['--proven'] : [])];
-  return { verb: 'find', args: ['--newest', prefixFlag(restore, clusterName), ...only, ...historyFlags(input)] };
+  return { verb: 'find', args: ['--newest', prefixFlag(restore, newest), ...only, ...historyFlags(input)] };
 }
 
 /** For the Job that looks among the archives of a cluster. */
-export const prefixFlag = ({ metadata }: RaftRestore, clusterName: string): string =>
-  `--prefix=${metadata.namespace ?? 'default'}/${clusterName}/`;
+export const prefixFlag = (
+  { metadata }: RaftRestore,
+  { namespace, clusterName }: Pick<MomentSpec, 'namespace' | 'clusterName'>,
+): string => `--prefix=${namespace ?? metadata.namespace ?? 'default'}/${clusterName}/`;
 
 /** For the Job that finds a moment. */
 export function momentFlag({ revision, time, before }: MomentSpec): string {
@@ -121,12 +129,15 @@ export function momentFlag({ revision, time, before }: MomentSpec): string {
 export function historyFlags({ restore, newestOf, target, report }: HistoryFacts): string[] {
   const { moment, newest } = restore.spec.source;
   const { clusterId } = moment ?? newest ?? {};
+  const named = clusterId === undefined ? [] : [`--cluster-id=${clusterId}`];
+  // The operator's facts are about the cluster of that name in the restore's own namespace.
+  if (otherNamespaceOf(restore) !== undefined) return named;
   const { folder, archivedRevision, safeUntil = '' } = report ?? {};
   const safeTime = Date.parse(safeUntil) || 0;
   const isSafe = folder && archivedRevision && (moment?.last || safeTime >= Date.parse(moment?.time ?? ''));
   return [
     ...restoresFlag(newestOf),
-    ...(clusterId === undefined ? [] : [`--cluster-id=${clusterId}`]),
+    ...named,
     // Without a store, the user has asked for the cluster's own past.
     ...(moment && !moment.storeName && target ? [`--created-at=${target.metadata.creationTimestamp}`] : []),
     ...(isSafe ? [`--safe=${folder},${archivedRevision},${safeTime}`] : []),
@@ -162,7 +173,7 @@ export function originJob(
     component: 'restore',
     labels: { [RESTORE]: restore.metadata.name },
     verb: 'note',
-    args: [prefixFlag(restore, target.metadata.name), `--origin=${origin}`],
+    args: [prefixFlag(restore, { clusterName: target.metadata.name }), `--origin=${origin}`],
     store: store.spec,
     storeName: store.metadata.name,
     worksFor: target.spec,

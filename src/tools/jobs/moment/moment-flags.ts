@@ -11,11 +11,12 @@ import type { JobFlags } from '../job-flags.ts';
 
 /** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
 export function parseMoment(
-  { revision, time: timeText, 'before-deletion-of': key }: JobFlags,
+  { revision, time: timeText, 'before-deletion-of': key, 'no-older': noOlder }: JobFlags,
   now = systemClock.now(),
 ): Moment {
   if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
-  if (timeText === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
+  if (timeText === undefined)
+    return key === undefined ? { kind: 'last', ...(noOlder && { noOlder }) } : { kind: 'beforeDeletion', key };
   const time = timeOf(timeText)!.getTime();
   expectPast(time, now);
   return { kind: 'time', time };

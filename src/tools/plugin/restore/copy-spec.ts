@@ -21,7 +21,17 @@ interface Copy {
 }
 
 export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
-  const { bootstrap: _, paused: __, replicas, tls, engine, podTemplate, clientService, ...same } = spec;
+  const {
+    bootstrap: _,
+    paused: __,
+    autoRestore: ___,
+    replicas,
+    tls,
+    engine,
+    podTemplate,
+    clientService,
+    ...same
+  } = spec;
   const leftOut: string[] = [];
   const leaveOut: LeaveOut = (path, object, isOwn) => {
     const entries = Object.entries(object);

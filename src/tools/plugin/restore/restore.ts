@@ -1,6 +1,7 @@
 /** `restore`: turns a moment into a RaftRestore, says what that will do, asks, and waits. */
 import {
   type AnyCluster,
+  awaitsData,
   clusterNamePattern,
   engineTypeOf,
   isExternal,
@@ -28,6 +29,7 @@ import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseCluster
 import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
+import { otherNamespace, planClone } from './clone.ts';
 import { copySpec } from './copy-spec.ts';
 import { lookUpMoment } from './moment-preview.ts';
 import { resumePutBack } from './put-back.ts';
@@ -45,12 +47,18 @@ export async function restore(
   const snapshots =
     momentWords.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
   const moment = momentIn(momentWords, session.now, { snapshots });
+  const from = otherNamespace(session);
+  if (from !== undefined && ('undo' in moment || 'snapshot' in moment))
+    throw new UsageError(
+      '--from-namespace reads only the store: name a moment, such as "last moment", and no snapshot or undo',
+    );
   if ('undo' in moment) {
     refuseClusterId(flags, 'undo');
     const undone = cluster && flags.into === undefined && (await findKeysToUndo(session, cluster, moment.of, keys));
     if (undone) return undoKeys(session, undone);
   } else if (keys) return restoreKeys(session, name, moment, keys);
   const isNew = flags.into !== undefined || cluster === undefined;
+  const isFirstStart = !isNew && awaitsData(cluster);
   if (!isNew && (flags.size ?? flags.engine) !== undefined)
     throw new UsageError('--size and --engine are for a new cluster: add --into');
   if (!isNew && isExternal(cluster) && !productOf(cluster))
@@ -63,21 +71,24 @@ export async function restore(
   const found =
     'undo' in moment
       ? await undoOf(session, isNew ? undefined : cluster, moment.of)
-      : await findSource(session, name, moment, isNew ? undefined : cluster);
+      : await findSource(session, name, moment, isNew || isFirstStart ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
   await expectRights(session, raftRestore, productOf(cluster) !== undefined);
   // The living cluster's times and revisions say nothing about another history.
-  const isOwnHistory = flags['cluster-id'] === undefined;
+  const isOwnHistory = (flags['cluster-id'] ?? from) === undefined && !isFirstStart;
   const known = { ...found, ...(cluster && isOwnHistory && (await lookUpMoment(session, cluster, moment, found))) };
   const facts = describeSource(known);
   if (isNew) {
     const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
-    const heading = `This creates a cluster with the data of ${name}. No existing cluster changes.`;
+    const heading = `This creates a cluster with the data of ${from === undefined ? '' : `${from}/`}${name}. No existing cluster changes.`;
     tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
+  } else if (isFirstStart) {
+    tellFacts(session, STARTS, name, facts);
+    if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
-    if (!('undo' in moment)) adviseGentleWay(session, name, moment, momentWords);
+    if (!('undo' in moment) && from === undefined) adviseGentleWay(session, name, moment, momentWords);
     tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
     if (!flags.yes) await askToGoOn(session);
   }
@@ -97,6 +108,7 @@ export async function restore(
 }
 
 const REPLACES = 'This replaces all data of a cluster.';
+const STARTS = 'This gives a cluster the data that it waits for. If it starts meanwhile, this replaces its data.';
 
 function adviseGentleWay(
   { screen, namespace, flags }: Session,
@@ -188,6 +200,8 @@ function checkNewCluster({ into, size, engine }: PluginFlags): EngineType | unde
 async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: MomentOrUndo) {
   const { into = name, size } = session.flags;
   const engine = checkNewCluster(session.flags);
+  const from = otherNamespace(session);
+  if (from !== undefined) return planClone(session, { namespace: from, name }, engine);
   if (cluster && !isExternal(cluster)) {
     const { spec, leftOut } = copySpec(cluster, into);
     const storage = { ...spec.storage, size: size ?? spec.storage.size };

@@ -16,6 +16,7 @@ const variants: Record<JobInput['verb'], readonly Partial<JobInput>[]> = {
   copy: [{ source: onVolume('first') }],
   verify: [{}, { args: ['--key=a.snap', '--note=proof'] }],
   find: [{ args: ['--newest', '--prefix=default/c/'] }],
+  survey: [{ args: ['--prefix=default/c/'] }],
   moment: [
     { args: ['--revision=7'] },
     { args: ['--revision=7'], store: undefined, storeName: undefined, speaksWith: cluster },

@@ -1,5 +1,5 @@
 /** What is known of each member: from its pod, and from the member itself. Pure. */
-import type { MemberState, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
+import { firstArchiveOf, type MemberState, type QuorumLoss, type RaftCluster } from '../../../../api/cluster.ts';
 import { isFailure, parseOutcome } from '../../../../archives/contract/job-result.ts';
 import type { Unavailable } from '../../../../base/engine-error.ts';
 import { type AlarmVerdict, parseAlarmVerdict } from '../../../../base/lineage.ts';
@@ -145,6 +145,11 @@ export function unreachableIn(views: MemberViews): ReadonlySet<string> {
 const NOT_ITS_FILES =
   '. If you have changed runAsUser, also give fsGroup and runAsGroup a new value in spec.podTemplate.securityContext';
 
+const adviseOnSpread = (obstacle: string): string =>
+  obstacle.includes('topology spread constraints')
+    ? '. Add nodes, or remove spec.podTemplate.topologySpreadConstraints to let members share one'
+    : '';
+
 type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'message'>;
 
 function stateOf(
@@ -176,7 +181,8 @@ function stateOf(
     return { state: 'Starting', message: `it was restarted: ${words}` };
   }
   const obstacle = obstacleOf(pod);
-  if (obstacle !== undefined) return { state: away, message: `${obstacle}${withoutVolume(input, name)}` };
+  if (obstacle !== undefined)
+    return { state: away, message: `${obstacle}${withoutVolume(input, name)}${adviseOnSpread(obstacle)}` };
   if ((pod.status?.phase ?? 'Pending') === 'Pending') return { state: 'Starting', message: 'its pod is starting' };
   if (answered && view.failures < SILENT_AFTER) return ofAnswer(input, name, view, answered, newest);
   // Kubernetes probes each member in another way, and without a certificate. If the probe succeeds while the member refuses the operator,
@@ -294,10 +300,12 @@ function withoutVolume({ disks, missingClasses }: MembersInput, member: string):
 
 /** A Job's program fetches the archive that a member starts from. Its error has a form for programs, and is put into words here. */
 function withoutArchive({ cluster, formed }: MembersInput, { message }: End): Crash | undefined {
-  const restore = cluster.spec.bootstrap?.restore;
+  const restore = firstArchiveOf(cluster);
   const outcome = parseOutcome(message);
   if (formed || restore === undefined || outcome === undefined || !isFailure(outcome)) return undefined;
   const { error } = outcome;
+  if (!cluster.spec.bootstrap)
+    return { text: `archive "${restore.key}" in RaftSnapshotStore "${restore.storeName}": ${error.message}` };
   const cure = error.permanent ? '. Correct the key: kubectl get raftsnapshots --output=wide lists them' : '';
   return {
     text: `spec.bootstrap.restore names archive "${restore.key}" in RaftSnapshotStore "${restore.storeName}": ${error.message}${cure}`,

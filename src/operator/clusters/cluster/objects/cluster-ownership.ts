@@ -1,5 +1,5 @@
 /** Finds out whose data the disks of a RaftCluster hold, and whether all objects under its names are the operator's to manage. Pure. */
-import type { RaftCluster } from '../../../../api/cluster.ts';
+import { firstArchiveOf, type RaftCluster } from '../../../../api/cluster.ts';
 import type { ManifestPart } from '../../../../engines/profile.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
@@ -55,7 +55,7 @@ function inTheWay(
   if (going.length > 0) return disksGo(going);
   if (foreignDisks.length > 0 && statefulSet === undefined) return foreignDisk(foreignDisks);
   if (tokens.length > 1) return mixedDisks(kept);
-  if (begins && usesOld && (cluster.spec.bootstrap || onlyAbove(cluster, kept))) return usedDisks(cluster, kept);
+  if (begins && usesOld && (firstArchiveOf(cluster) || onlyAbove(cluster, kept))) return usedDisks(cluster, kept);
   return plainText(cluster, statefulSet);
 }
 
@@ -141,9 +141,9 @@ function onlyAbove({ metadata, spec }: Live<RaftCluster>, disks: readonly Live<P
   return spec.replicas > 0 && ordinals.length > 0 && ordinals.every((ordinal) => ordinal >= spec.replicas);
 }
 
-function usedDisks({ spec }: Live<RaftCluster>, disks: readonly Live<PersistentVolumeClaim>[]): Blocked {
-  const why = spec.bootstrap
-    ? 'spec.bootstrap.restore needs empty disks'
+function usedDisks(cluster: Live<RaftCluster>, disks: readonly Live<PersistentVolumeClaim>[]): Blocked {
+  const why = firstArchiveOf(cluster)
+    ? `${cluster.spec.bootstrap ? 'spec.bootstrap.restore' : 'the restore'} needs empty disks`
     : 'none of the members that spec.replicas asks for has a disk with data';
   return {
     reason: 'DisksInUse',

@@ -1,0 +1,76 @@
+/** Observes what `spec.autoRestore` needs, and remembers which clusters were deleted here. */
+import type { RaftCluster } from '../../../../api/cluster.ts';
+import type { RaftRestore } from '../../../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../../../api/store.ts';
+import { HOUR_MS } from '../../../../base/time-units.ts';
+import type { Job, Pod } from '../../../../kube/kinds.ts';
+import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
+import type { Views } from '../../../resources/dependencies.ts';
+import { automaticName } from '../../../resources/first-data.ts';
+import { followerLabels } from '../../../resources/labels.ts';
+import { jobNames } from '../../../resources/names.ts';
+import { podEnded } from '../../../resources/pods/pods.ts';
+
+export interface BackupsObserved {
+  readonly store: Live<RaftSnapshotStore> | undefined;
+  /** The Job that surveys the store. */
+  readonly job: Live<Job> | undefined;
+  readonly jobPods: readonly Live<Pod>[];
+  /** Those with this cluster's name as their target. */
+  readonly restores: readonly Live<RaftRestore>[];
+  /** The IDs of earlier clusters with this name that this operator has seen deleted. */
+  readonly deletedIds: readonly string[];
+  /** A pod may still write the last changes of an earlier cluster. */
+  readonly isFollowed: boolean;
+}
+
+/** Undefined for a cluster that has nothing to do with `spec.autoRestore` any more. */
+export function observeBackups(
+  views: Views,
+  cluster: Live<RaftCluster>,
+  deletedIds: readonly string[],
+): BackupsObserved | undefined {
+  const { metadata, spec, status } = cluster;
+  if (status?.formed || (spec.autoRestore ?? status?.autoRestore) === undefined) return undefined;
+  const name = automaticName(cluster);
+  const job = views.jobs.get(keyBeside(cluster, jobNames.find(name)));
+  const keys = new Set([
+    keyBeside(cluster, name),
+    ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
+  ]);
+  const [follows = ''] = Object.keys(followerLabels(metadata.name));
+  const isFollower = (pod: Live<Pod>) =>
+    pod.metadata.namespace === metadata.namespace && pod.metadata.labels?.[follows] !== undefined && !podEnded(pod);
+  return {
+    store: spec.autoRestore && views.stores.get(keyBeside(cluster, spec.autoRestore.storeName)),
+    job: job && controllerOf(job)?.uid === metadata.uid ? job : undefined,
+    jobPods: views.pods.byIndex('cluster', keyOf(cluster)),
+    restores: [...keys].flatMap((key) => views.restores.get(key) ?? []),
+    deletedIds,
+    isFollowed: views.pods.list().some(isFollower),
+  };
+}
+
+/** Longer than any store has to be quiet. */
+const REMEMBERED_MS = 2 * HOUR_MS;
+
+/** A cluster that was deleted here writes no more. Without this knowledge, only some minutes of silence suggest that. */
+export class DeletedClusters {
+  readonly #running = new Map<Key, { readonly uid: string; readonly id: string }>();
+  #deleted: readonly { readonly key: Key; readonly id: string; readonly at: number }[] = [];
+
+  /** `cluster`: the one that has this key now. */
+  note(key: Key, cluster: Live<RaftCluster> | undefined, now: number): void {
+    const before = this.#running.get(key);
+    if (before && before.uid !== cluster?.metadata.uid) {
+      this.#deleted = [...this.#deleted.filter(({ at }) => now - at < REMEMBERED_MS), { key, id: before.id, at: now }];
+      this.#running.delete(key);
+    }
+    const id = cluster?.status?.clusterId;
+    if (cluster && id !== undefined) this.#running.set(key, { uid: cluster.metadata.uid, id });
+  }
+
+  idsOf(key: Key): string[] {
+    return this.#deleted.filter((one) => one.key === key).map(({ id }) => id);
+  }
+}

@@ -1,0 +1,102 @@
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: n-survey
+  namespace: default
+  labels:
+    app.kubernetes.io/name: raftsman
+    app.kubernetes.io/instance: c
+    app.kubernetes.io/component: snapshot
+    app.kubernetes.io/part-of: raftsman
+    app.kubernetes.io/managed-by: raftsman
+    raftsman.dev/cluster: c
+    app.kubernetes.io/version: VERSION
+  annotations:
+    raftsman.dev/store: s
+    raftsman.dev/runs: 582d0bab6d1d758f
+  ownerReferences:
+    - apiVersion: raftsman.dev/v1alpha1
+      kind: RaftSnapshot
+      name: "n"
+      uid: uid-of-n
+      controller: true
+      blockOwnerDeletion: true
+spec:
+  backoffLimit: 2
+  activeDeadlineSeconds: 3600
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          containerName: job
+          operator: In
+          values:
+            - 2
+            - 3
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: raftsman
+        app.kubernetes.io/instance: c
+        app.kubernetes.io/component: snapshot
+        app.kubernetes.io/part-of: raftsman
+        app.kubernetes.io/managed-by: raftsman
+        raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: Never
+      containers:
+        - name: job
+          image: raftsman:test
+          imagePullPolicy: IfNotPresent
+          args:
+            - job
+            - survey
+            - --prefix=default/c/
+          env:
+            - name: RAFTSMAN_STORE
+              value: '{"volume":{"claimName":"archives"}}'
+          ports:
+            - name: progress
+              containerPort: 8082
+          terminationMessagePolicy: File
+          resources:
+            requests:
+              cpu: 10m
+              memory: 128Mi
+            limits:
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+          volumeMounts:
+            - name: job-tmp
+              mountPath: /tmp
+            - name: store
+              mountPath: /store
+              readOnly: true
+      volumes:
+        - name: job-tmp
+          emptyDir: {}
+        - name: store
+          persistentVolumeClaim:
+            claimName: archives
+            readOnly: true
