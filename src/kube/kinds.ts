@@ -56,6 +56,7 @@ export interface Scheduling {
 export interface Pod extends KubeObject {
   readonly spec: Scheduling & {
     readonly nodeName?: string;
+    readonly initContainers?: readonly { readonly name?: string; readonly restartPolicy?: string }[];
     readonly containers?: readonly {
       readonly name?: string;
       readonly image?: string;

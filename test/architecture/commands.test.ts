@@ -57,7 +57,7 @@ const otherKinds =
     ' ',
   );
 const kubectlVerbs =
-  'annotate apply config cordon cp create debug delete describe edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
+  'annotate apply config cordon cp create debug delete describe drain edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
     ' ',
   );
 

@@ -93,6 +93,7 @@ const policy = (verification: object) => ({
   verification: { mode: 'Restore', ...verification },
 });
 const outcome = { annotations: { 'raftsman.dev/outcome': '{}' } };
+const proof = { labels: { 'raftsman.dev/proof': 'n' } };
 const podTemplate = { serviceAccountName: 'editor' };
 
 const guarded: [string, Kind, object, object?][] = [
@@ -106,6 +107,7 @@ const guarded: [string, Kind, object, object?][] = [
   ['spec.networkPolicy.clients', 'restore', into({ networkPolicy: { clients: [{ namespaceSelector: {} }] } })],
   ['spec.clientService', 'restore', into({ clientService: { type: 'NodePort' } })],
   ['raftsman.dev/outcome', 'restore', into(), outcome],
+  ['raftsman.dev/proof', 'restore', into(), proof],
   ['spec.target.cluster', 'restore', { source, target: { cluster: { name: 'demo' } } }],
   ['spec.clusterName', 'recovery', { clusterName: 'demo' }],
   ['spec.podTemplate', 'store', { ...bucket('own'), podTemplate }],
@@ -165,6 +167,8 @@ test.each<[Kind, object, object]>([
   ['restore', { source, target: { cluster: { name: 'demo' } } }, confirmed],
   ['restore', { source, target: { cluster: { name: 'demo' } } }, { spec: { acknowledge: 'yes' } }],
   ['restore', into(), { metadata: outcome }],
+  ['restore', into(), { metadata: proof }],
+  ['restore', { source, target: { cluster: { name: 'demo' } } }, { metadata: proof }],
   ['recovery', { clusterName: 'demo' }, confirmed],
   ['recovery', { clusterName: 'demo' }, { spec: { acknowledge: 'yes' } }],
   ['store', bucket('other'), { spec: { s3: { endpoint: 'http://127.0.0.1:2' } } }],
@@ -180,8 +184,27 @@ test.each<[Kind, object, object]>([
   expect(await patch('narrow', { metadata: { labels: { team: 'shop' } } })).toBe('allowed');
 });
 
+test("the operator's record on a plain restore does not lock its author out", async () => {
+  const patch = (user: string, what: object) =>
+    as(user, (client) => client.patch(kinds.restore, here.ref('ended'), what as never));
+  await create('narrow', 'restore', into(), { name: 'ended' });
+  expect(await patch(OPERATOR, { metadata: outcome })).toBe('allowed');
+  expect(await patch('narrow', confirmed)).toBe('allowed');
+});
+
+test.each(guarded.map(([words, ...object]) => ({ words, object })))(
+  'the garbage collector can remove a finalizer in spite of $words',
+  async ({ object: [kind, spec, metadata] }) => {
+    const name = `collected-${made}`;
+    await create('owner', kind, spec, { ...metadata, name, finalizers: ['example.org/held'] });
+    const release = (client: KubeClient) =>
+      client.patch(kinds[kind] as ResourceType, here.ref(name), { metadata: { finalizers: [] } });
+    expect(await as('system:serviceaccount:kube-system:generic-garbage-collector', release)).toBe('allowed');
+  },
+);
+
 test('the operator may create the objects of its policies and restore tests', async () => {
-  expect(await create(OPERATOR, 'restore', into({ podTemplate }))).toBe('allowed');
+  expect(await create(OPERATOR, 'restore', into({ podTemplate }), proof)).toBe('allowed');
   expect(await create(OPERATOR, 'policy', policy({ priorityClassName: 'low' }))).toBe('allowed');
   expect(await create(OPERATOR, 'snapshot', take, { labels: { 'raftsman.dev/policy': 'p' } })).toBe('allowed');
 });

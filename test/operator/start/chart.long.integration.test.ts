@@ -395,7 +395,7 @@ describe('the admission policies of the chart', () => {
     client.close();
   });
 
-  test('refuse a restore into a cluster that its author may not update, and its recovery, and no restore into a new one', async () => {
+  test('refuse a restore into a cluster that its author may not update, and its recovery, and no plain restore into a new one', async () => {
     const home = await fresh('ops');
     await install('raftsman', home);
     const rule = (resources: string[], verbs: string[]) => ({ apiGroups: ['raftsman.dev'], resources, verbs });
@@ -437,7 +437,7 @@ describe('the admission policies of the chart', () => {
     expect(await tried('restorer', existing)).toContain(
       'replaces the data of RaftCluster prod, which you are not allowed',
     );
-    expect(await tried('restorer', { newCluster: { name: 'other', spec: small } })).toBe('done');
+    expect(await tried('restorer', { newCluster: { name: 'other', spec: { storage: small.storage } } })).toBe('done');
     expect(await tried('owner', existing)).toBe('done');
 
     const parts = { keys: { prefix: '/shop/' }, objects: { namespaces: ['shop'] } };

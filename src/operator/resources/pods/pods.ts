@@ -15,15 +15,17 @@ export const findOwn = <T extends { readonly name?: unknown }>(containers: reado
 
 /** What the operator keeps of a pod. All the rest of a spec takes several times as much memory. */
 export function briefly(pod: Live<Pod>): Live<Pod> {
-  const { nodeName, containers } = pod.spec;
+  const { nodeName, containers, initContainers = [] } = pod.spec;
   const own = findOwn(pod.status?.containerStatuses);
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always').map(({ name }) => name);
+  // Another container matters only while it keeps the pod from starting. Its ends and restarts are not the member's.
+  const ofOther = ({ name, state }: ContainerStatus) => (state?.waiting ? [{ name, state }] : []);
   const status = pod.status && {
     ...pod.status,
-    // Another container matters only while it keeps the pod from starting. Its ends and restarts are not the member's.
-    containerStatuses: pod.status.containerStatuses?.flatMap((one) =>
-      one === own ? [brieflyOf(one)] : one.state?.waiting ? [{ name: one.name, state: one.state }] : [],
+    containerStatuses: pod.status.containerStatuses?.flatMap((one) => (one === own ? [brieflyOf(one)] : ofOther(one))),
+    initContainerStatuses: pod.status.initContainerStatuses?.flatMap((one) =>
+      sidecars.includes(one.name) ? ofOther(one) : [brieflyOf(one)],
     ),
-    initContainerStatuses: pod.status.initContainerStatuses?.map(brieflyOf),
   };
   const container = findOwn(containers);
   const memory = container?.resources?.limits?.['memory'];

@@ -313,3 +313,14 @@ test("the end of a proxy before the member's container is not the member's", () 
     'it is not ready yet',
   );
 });
+
+test('nor is the end of a proxy that runs on as an init container', () => {
+  const { status, ...rest } = ended('the disk is broken');
+  const lastState = { terminated: { exitCode: 137, reason: 'OOMKilled' } };
+  const pod = briefly({
+    ...rest,
+    spec: { initContainers: [{ name: 'proxy', restartPolicy: 'Always' }] },
+    status: { ...status, initContainerStatuses: [{ name: 'proxy', state: { running: {} }, lastState }] },
+  });
+  expect(look({ pod, view: null }).message).toContain('the disk is broken');
+});
