@@ -46,6 +46,10 @@ export function example(file: string, replacements: Readonly<Record<string, stri
   return text;
 }
 
+/** production.yaml without its mandatory spread, as docs/start/production.md says for a single node. */
+export const productionOnOneNode = (replacements: Readonly<Record<string, string>> = {}): string =>
+  example('production.yaml', replacements).replace(/^ +topologySpreadConstraints:\n( +- .*\n)+/m, '');
+
 export async function ready(kubectl: Kubectl, cluster: string, timeoutMs = patienceMs): Promise<void> {
   await kubectl.untilCondition('raftcluster', cluster, { type: 'Ready', status: 'True' }, timeoutMs);
 }

@@ -12,7 +12,7 @@ import { differences, readData, type Written, writeData } from './data.ts';
 import { systemNamespace } from './install.ts';
 import { lacksServerTime, recordJobPods } from './job-pods.ts';
 import { condition, type Kubectl } from './kubectl.ts';
-import { anywhere, example, kubeconfig, localName, newNamespace, ready } from './namespace.ts';
+import { anywhere, example, kubeconfig, localName, newNamespace, productionOnOneNode, ready } from './namespace.ts';
 import { withOperator } from './operator.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
@@ -26,7 +26,7 @@ const denyAll = JSON.stringify({
   spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
 });
 const storePort = { '[{port: 443}]': `[{port: ${s3.port}}]` };
-const production = example('production.yaml', {
+const production = productionOnOneNode({
   'mycompany-backups': s3.bucket,
   '# endpoint: https://s3.example.com': `endpoint: http://${s3.service}.${s3.namespace}.svc:${s3.port}`,
   '# forcePathStyle': 'forcePathStyle',

@@ -13,8 +13,8 @@ import { until } from '../setup/until.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { rewriteKeys, untilArchived } from './archiving.ts';
 import { differences, digest, readData, writeData } from './data.ts';
-import { Kubectl } from './kubectl.ts';
-import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
+import { condition, Kubectl } from './kubectl.ts';
+import { kubeconfig, newNamespace, productionOnOneNode, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { onCluster, type Target } from './target.ts';
@@ -51,7 +51,7 @@ async function newReader({ kubeconfig, namespace }: Kubectl, { bucket, endpoint,
     '# forcePathStyle': 'forcePathStyle',
     ...more,
   };
-  writeFileSync(file, example('production.yaml', edits));
+  writeFileSync(file, productionOnOneNode(edits));
   const reader = await Reader.of(kubeconfig!, {
     REGISTRY: registry,
     NAMESPACE: namespace,
@@ -133,11 +133,17 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   const bucketPage = 'docs/recover/only-the-bucket.md';
   const start = Date.now();
   await reader.follow(bucketPage, '1. Install the operator');
-  // The second block is for encrypted archives.
-  await reader.type(commandsOf(pageOf(bucketPage), '2. Create the store')[0]!);
-  await reader.follow(bucketPage, '3. List the snapshots');
-  const [restore] = commandsOf(pageOf(regionPage), 'Restore');
-  await (await newPluginUser(there)).type(restore!.replace('kubectl raftsman ', '').trim());
+  await reader.type(`kubectl create namespace ${namespace}`);
+  const [apply, wait] = commandsOf(pageOf(regionPage), 'Restore')[0]!.split(/^(?=kubectl wait)/m);
+  await reader.type(apply!);
+  const hasLooked = '--for=jsonpath={.status.autoRestore.lookedTime}';
+  await there.run(['wait', 'raftcluster/demo', hasLooked, '--timeout=5m']);
+  // On a slow machine, the bucket has been quiet for long enough by now.
+  if (condition((await there.get('raftcluster', 'demo'))!, 'Ready')?.reason === 'StoreNotQuiet') {
+    const user = await newPluginUser(there);
+    await user.answer(/kubectl raftsman (restore [^\n]+)/.exec(await user.type('status demo'))![1]!, 'y');
+  }
+  await reader.type(wait!);
   report('RTO, from helm install to the restored cluster', Date.now() - start);
 
   const { items } = await onCluster(there, 'demo', readData);
@@ -147,13 +153,12 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   report(`RPO, with ${items.length} keys restored`, lostMs);
   expect(lostMs).toBeLessThan(MAX_LOST_MS);
 
-  await reader.follow(regionPage, 'Back up again');
   await untilArchived(there, 'demo');
   await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
   expect((await until('the data', () => onCluster(there, 'demo', readData))).items).toEqual(items);
 });
 
-describe('a busy cluster with users whose namespace is deleted and applied again', () => {
+describe('a busy cluster with users whose namespace is deleted and applied again without autoRestore', () => {
   const QUOTA_BYTES = 20 << 20;
 
   async function asRoot<T>(there: Kubectl, work: (target: Target) => Promise<T>): Promise<T> {
@@ -168,6 +173,7 @@ describe('a busy cluster with users whose namespace is deleted and applied again
       // Without TLS, the operator depends on root's password, which is lost with the namespace.
       'replicas: 3': `replicas: 3\n  tls: {mode: Disabled}\n  engine: ${JSON.stringify(engine)}`,
       'everySeconds: 10': 'everySeconds: 1',
+      'autoRestore:': '# autoRestore:',
     });
     await reader.follow('docs/start/production.md', 'One file');
     await untilArchived(there, 'demo', ({ wantsSnapshotFor }) => wantsSnapshotFor === undefined);

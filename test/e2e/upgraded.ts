@@ -24,6 +24,7 @@ export class Upgraded {
   readonly #images: Images;
   #archivedSince: string | undefined;
   #clients: Clients | undefined;
+  #processes: readonly string[] = [];
   #data: readonly KeyValue[] = [];
 
   static async of(kubectl: Kubectl, engine: string, images: Images): Promise<Upgraded> {
@@ -58,6 +59,14 @@ export class Upgraded {
       paceMs: 50,
     });
     await this.#clients.more(20, patienceMs);
+    this.#processes = await this.#listProcesses();
+  }
+
+  /** Changes when a pod is replaced, or its container restarts. */
+  async #listProcesses(): Promise<string[]> {
+    const { kubectl, name } = this.#cluster;
+    const output = '--output=jsonpath={.metadata.uid} {.status.containerStatuses[*].containerID}';
+    return Promise.all([0, 1, 2].map((ordinal) => kubectl.run(['get', `pod/${name}-${ordinal}`, output])));
   }
 
   /** For each member, the images of all its containers. */
@@ -80,6 +89,7 @@ export class Upgraded {
     );
     await this.#cluster.calm(3);
     expect(await this.images()).toEqual(Array(3).fill(expect.arrayContaining([this.#images.from])));
+    expect(await this.#listProcesses()).toEqual(this.#processes);
     await kubectl.run(['rollout', 'restart', set]);
   }
 

@@ -94,6 +94,17 @@ affinity:
 {{- with .Values.topologySpreadConstraints }}
 topologySpreadConstraints:
   {{- toYaml . | nindent 2 }}
+{{- else }}
+{{- /* AKS refuses several pods without a rule that spreads them. */}}
+{{- if and (gt (int .Values.replicas) 1) (not (.Values.affinity).podAntiAffinity) }}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels:
+        {{- include "raftsman.own" . | nindent 8 }}
+{{- end }}
 {{- end }}
 {{- end -}}
 

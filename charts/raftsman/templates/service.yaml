@@ -10,7 +10,8 @@ metadata:
   {{- include "raftsman.metadata" (dict "root" . "labels" $labels "annotations" $annotations) | nindent 2 }}
 spec:
   selector:
-    {{- include "raftsman.own" . | nindent 4 }}
+    {{- /* AKS refuses two Services with the same selector. This one and the page's each omit another label, so either can change first. */}}
+    {{- omit (include "raftsman.own" . | fromYaml) "app.kubernetes.io/name" | toYaml | nindent 4 }}
   ports:
     - name: http
       port: 8080

@@ -14,7 +14,7 @@ spec:
   activeDeadlineSeconds: 90
   template:
     metadata:
-      {{- include "raftsman.podMetadata" (dict "root" . "labels" $labels "annotations" dict) | nindent 6 }}
+      {{- include "raftsman.podMetadata" (dict "root" . "labels" $labels "annotations" (dict "karpenter.sh/do-not-disrupt" "true")) | nindent 6 }}
     spec:
       {{- include "raftsman.podSpec" (dict "root" . "spec" (include "raftsman.uninstallPod" .)) | nindent 6 }}
 

@@ -9,7 +9,7 @@ metadata:
   {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
 spec:
   selector:
-    {{- include "raftsman.own" . | nindent 4 }}
+    {{- omit (include "raftsman.own" . | fromYaml) "app.kubernetes.io/component" | toYaml | nindent 4 }}
   ports:
     - name: http
       port: 8080

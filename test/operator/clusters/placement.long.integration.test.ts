@@ -8,10 +8,11 @@ import {
   persistentVolumeClaims,
   podDisruptionBudgets,
   pods,
+  services,
   statefulSets,
   storageClasses,
 } from '../../../src/kube/kinds.ts';
-import type { Live, Manifest } from '../../../src/kube/objects.ts';
+import type { Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
@@ -225,4 +226,31 @@ test.concurrent('disks do not grow if the class forbids it: the condition says s
     await until(async () =>
       sizes((await client.listAll(persistentVolumeClaims, { namespace })).items).includes('128Mi'),
     );
+  }));
+
+const quotas: ResourceType<Manifest> = {
+  group: '',
+  version: 'v1',
+  kind: 'ResourceQuota',
+  plural: 'resourcequotas',
+  namespaced: true,
+};
+
+test.concurrent('a cluster whose client Service is refused is not Ready until it has one', () =>
+  server.on('no-service', async (ground) => {
+    const { client, namespace } = ground;
+    await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const metadata = { namespace, name: 'one' };
+    await client.create(quotas, { apiVersion: 'v1', kind: quotas.kind, metadata, spec: { hard: { services: '1' } } });
+    await ground.until(quotas, 'one', (one) => JSON.stringify(one?.['status']).includes('used'));
+    await client.delete(services, { namespace, name: 'c-client' });
+    const { status } = await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'Refused' });
+    expect(findCondition(status?.conditions, 'Ready')).toMatchObject({
+      status: 'False',
+      reason: 'ServiceMissing',
+      message: expect.stringMatching(/c-client.*exceeded quota/),
+    });
+    await client.delete(quotas, metadata);
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   }));

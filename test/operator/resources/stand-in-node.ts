@@ -66,6 +66,8 @@ export interface StandInNode {
   readonly badImages: Set<string>;
   /** Adds a proxy to the pods of Jobs, as service meshes do. It runs until its pod is deleted. */
   proxies: boolean;
+  /** Runs a pod only once a scheduler has given it a Node. */
+  awaitsScheduler: boolean;
   /** The last output of the pod's processes. */
   output(pod: string): string;
   stop(): Promise<void>;
@@ -353,10 +355,13 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       idle.delete(uid);
       void report(pod, end);
     }
+    // The API server leaves the deletion of a scheduled pod to its kubelet.
+    if (node.awaitsScheduler && deletionTimestamp !== undefined)
+      void client.delete(pods, { namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }).catch(() => {});
     if (running.get(name)?.uid === uid || deletionTimestamp !== undefined) return;
     if (podEnded(pod)) return;
     halt(name);
-    const work: Promise<void> = run(pod)
+    const work: Promise<void> = (node.awaitsScheduler && !pod.spec.nodeName ? provision(pod) : run(pod))
       .catch((error) => {
         if (!stop.signal.aborted) outputs.set(name, `stand-in: ${(error as Error).stack}`);
       })
@@ -384,6 +389,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
 
   const node: StandInNode = {
     proxies: false,
+    awaitsScheduler: false,
     disk,
     eraseDisk: (claim) => void disks.delete(claim),
     badImages,

@@ -146,7 +146,12 @@ const arrivals: readonly (readonly [value: string, set: unknown, where: string, 
   ['priorityClassName', 'system-cluster-critical', `${job}.priorityClassName`],
   ['runtimeClassName', 'gvisor', `${pod}.runtimeClassName`],
   ['podLabels', { mesh: 'no' }, 'Deployment spec.template.metadata.labels', expect.objectContaining({ mesh: 'no' })],
-  ['podAnnotations', { inject: 'no' }, 'Job spec.template.metadata.annotations', { inject: 'no', note: 'b' }],
+  [
+    'podAnnotations',
+    { inject: 'no' },
+    'Job spec.template.metadata.annotations',
+    { inject: 'no', note: 'b', 'karpenter.sh/do-not-disrupt': 'true' },
+  ],
   ['deploymentAnnotations', { reload: 'yes' }, 'Deployment metadata.annotations', { reload: 'yes', note: 'b' }],
   [
     'podSecurityContext',

@@ -156,9 +156,10 @@ export function jobManifest(input: JobInput): Manifest {
     },
     template,
   );
+  const allAnnotations = { ...keepNode(verb), ...annotations };
   const metadata = {
     labels: { ...labels, ...ownLabels },
-    ...(annotations === undefined ? {} : { annotations }),
+    ...(Object.keys(allAnnotations).length > 0 && { annotations: allAnnotations }),
   };
   const pod = {
     ...podFields(settings, template),
@@ -215,6 +216,17 @@ export function jobManifest(input: JobInput): Manifest {
 function listSeveralStores({ store, source, copies = [] }: JobInput): Stores | undefined {
   const others: Stores = source ? [['source', source]] : copies.map((copy, at) => [`copy${at + 1}`, copy]);
   return store && others.length > 0 ? [...others, ['target', store]] : undefined;
+}
+
+/** Asks autoscalers not to evict the pod to save a node. A Job that never ends would keep its node for ever. */
+function keepNode(verb: Verb): Labels {
+  const { runsOnce, deadlineSeconds } = jobVerbs[verb];
+  if (deadlineSeconds === undefined) return {};
+  return {
+    'karpenter.sh/do-not-disrupt': 'true',
+    // GKE Autopilot raises the request of such a pod to half a CPU. That is worth it only if the Job cannot start again.
+    ...(runsOnce && { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' }),
+  };
 }
 
 function limitTries(verb: Verb): Readonly<Record<string, unknown>> {

@@ -65,6 +65,17 @@ export function checkZoneLoss(facts: CheckFacts): CheckFinding {
   return findMissingRight(facts, nodeKind) ?? checkPlaces(facts, 'zone', (node) => zones.get(node));
 }
 
+/** An autoscaler adds no node for a preference. */
+function adviseSpread({ cluster }: CheckFacts): string {
+  const { affinity, topologySpreadConstraints = [] } = cluster.spec.podTemplate ?? {};
+  const isMandatory =
+    affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length ||
+    topologySpreadConstraints.some(({ minDomains = 1 }) => minDomains > 1);
+  return isMandatory
+    ? ''
+    : 'for an autoscaler to add nodes, copy topologySpreadConstraints from examples/production.yaml. The ';
+}
+
 function checkPlaces(
   facts: CheckFacts,
   kind: 'node' | 'zone',
@@ -86,10 +97,11 @@ function checkPlaces(
     const seen = facts.hidden.has(nodeKind.plural)
       ? 'If they have enough,'
       : `They can run ${preposition} ${usable.size}. Add more, then`;
+    const spread = kind === 'node' ? adviseSpread(facts) : '';
     return {
       result: 'Problem',
       message: `writes would stop: ${nameAll(members)} are ${preposition} ${name}`,
-      advice: usable.size >= needed ? undefined : `members need ${needed} ${kind}s. ${seen} move a member:`,
+      advice: usable.size >= needed ? undefined : `${spread}members need ${needed} ${kind}s. ${seen} move a member:`,
       command: pluginCommand('replace', facts.details, mover.name),
     };
   }

@@ -105,7 +105,7 @@ describe('a Job', () => {
     const { metadata, spec } = jobPod(withKeys, ofCluster);
     expect(metadata.labels).toMatchObject({ 'app.kubernetes.io/component': 'snapshot' });
     expect(metadata.labels).not.toHaveProperty('team');
-    expect(metadata).not.toHaveProperty('annotations');
+    expect(metadata).toHaveProperty('annotations', { 'karpenter.sh/do-not-disrupt': 'true' });
     expect(spec).toMatchObject({
       nodeSelector: { pool: 'data' },
       tolerations: [{ key: 'dedicated', operator: 'Exists' }],

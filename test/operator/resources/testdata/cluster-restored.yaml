@@ -54,6 +54,7 @@ spec:
     app.kubernetes.io/name: raftsman
     app.kubernetes.io/instance: demo
     app.kubernetes.io/component: member
+    raftsman.dev/cluster: demo
   ports:
     - name: client
       port: 2379
@@ -94,6 +95,7 @@ spec:
     app.kubernetes.io/name: raftsman
     app.kubernetes.io/instance: demo
     app.kubernetes.io/component: member
+    app.kubernetes.io/managed-by: raftsman
   ports:
     - name: client
       port: 2379

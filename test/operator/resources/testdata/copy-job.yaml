@@ -14,7 +14,7 @@ metadata:
     raftsman.dev/snapshot: "n"
   annotations:
     raftsman.dev/store: away
-    raftsman.dev/runs: c408573665a71df1
+    raftsman.dev/runs: d2572393b0b2b222
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -48,6 +48,8 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
         raftsman.dev/snapshot: "n"
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -14,7 +14,7 @@ metadata:
     raftsman.dev/snapshot: "n"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 68be041233483e3c
+    raftsman.dev/runs: 9ee71ab2e6ac13f2
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -48,6 +48,8 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
         raftsman.dev/snapshot: "n"
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -292,6 +292,7 @@ const rows: Row[] = [
     'node',
     /need 3 nodes. They can run on 2/,
   ],
+  ['a single node', { on: ['a1', 'a1', 'a1'] }, 'node', /autoscaler.*topologySpreadConstraints.*need 3 nodes/],
   [
     'five in two zones',
     { on: ['a1', 'a2', 'a3', 'b1', 'b2'] },

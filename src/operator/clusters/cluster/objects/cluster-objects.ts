@@ -12,6 +12,7 @@ import {
   followerLabels,
   KEPT,
   type Labels,
+  MANAGED_BY,
   memberSelector,
   objectLabels,
   operatorPeer,
@@ -135,7 +136,8 @@ function peers(input: ClusterInput): Manifest {
     spec: {
       clusterIP: 'None',
       publishNotReadyAddresses: true,
-      selector: memberSelector(name),
+      // AKS refuses two Services with the same selector. Each adds a label that members of every release have, so either can change first.
+      selector: { ...memberSelector(name), [CLUSTER]: name },
       ports: (['client', 'peer', 'metrics'] as const).map((each) => port(input, each)),
     },
   };
@@ -151,7 +153,7 @@ function client(input: ClusterInput): Manifest {
     spec: {
       type,
       ...(externalTrafficPolicy && { externalTrafficPolicy }),
-      selector: memberSelector(name),
+      selector: { ...memberSelector(name), [MANAGED_BY]: 'raftsman' },
       ports: [port(input, 'client')],
     },
   };

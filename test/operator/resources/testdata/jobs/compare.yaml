@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 8b1cf44a3b403f47
+    raftsman.dev/runs: 1c05882d66e8eaa7
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +46,8 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

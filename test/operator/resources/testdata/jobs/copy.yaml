@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 1951537667320d6c
+    raftsman.dev/runs: 9ba386bbe96b9a43
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +46,8 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: e5ff61c1bdd1f270
+    raftsman.dev/runs: f362b147b1e77aca
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +46,8 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

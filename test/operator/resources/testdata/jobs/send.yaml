@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 8b1cf44a3b403f47
+    raftsman.dev/runs: e94f0b2d936005e7
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -42,6 +42,9 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 307132b6249f24ac
+    raftsman.dev/runs: 024d48f3129af3b0
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +46,8 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -122,7 +124,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 17913f5a0901b6cd
+    raftsman.dev/runs: 7a10476dfc56ee5b
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -155,6 +157,8 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
