@@ -396,6 +396,7 @@ export const examples: readonly Example[] = [
           storeName: 'archives',
           clusterName: 'demo',
           clusterId: '8e9e',
+          namespace: 'production',
           notAfter: '2026-12-21T03:00:00Z',
           verified: true,
         },
@@ -406,6 +407,12 @@ export const examples: readonly Example[] = [
     title: 'a restore of a revision',
     manifest: restore({
       source: { moment: { storeName: 'archives', clusterName: 'demo', clusterId: '8e9e-2', revision: 812_344 } },
+    }),
+  },
+  {
+    title: 'a clone from another namespace',
+    manifest: restore({
+      source: { moment: { storeName: 'archives', namespace: 'production', clusterName: 'demo', last: true } },
     }),
   },
   {
@@ -854,6 +861,17 @@ export const refused: readonly Refused[] = [
   refuse(
     restore({ source: { snapshotName: 's', archive: { storeName: 's', key: 'k' } } }),
     'spec.source must have exactly one of snapshotName, archive',
+  ),
+  refuse(
+    restore({
+      source: { moment: { namespace: 'production', clusterName: 'demo', last: true } },
+      target: { cluster: { name: 'demo' } },
+    }),
+    'spec.source.moment.namespace names backups in a store: set storeName, too',
+  ),
+  refuse(
+    restore({ source: { newest: { storeName: 's', namespace: 'production/demo', clusterName: 'demo' } } }),
+    'spec.source.newest.namespace',
   ),
   refuse(restore({ source: { archive: { storeName: 's' } } }), 'spec.source.archive.key', 'Required value'),
   refuse(

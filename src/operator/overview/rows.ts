@@ -4,7 +4,7 @@ import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../api/changes.ts';
 import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
-import { isPutBack, type RaftRestore } from '../../api/restore.ts';
+import { isPutBack, qualifiedName, type RaftRestore } from '../../api/restore.ts';
 import { type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
@@ -59,16 +59,20 @@ export function describeSource(run: RaftRestore): string {
   if (snapshotName !== undefined) return `snapshot ${snapshotName}`;
   if (archive) return `archive ${archive.key} in store ${archive.storeName}`;
   if (newest)
-    return `the newest backup of ${newest.clusterName}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
+    return `the newest backup of ${qualifiedName(newest)}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
   if (!moment) return `the data from before restore ${undoOf}`;
-  const where = status?.archive?.changes ? `, from archived changes in store ${status.archive.changes.storeName}` : '';
+  const changes = status?.archive?.changes
+    ? `, from archived changes in store ${status.archive.changes.storeName}`
+    : '';
+  const cluster = moment.namespace === undefined ? '' : ` of ${qualifiedName(moment)}`;
+  const where = cluster + changes;
   if (moment.revision !== undefined) return `revision ${moment.revision}${where}`;
   const asked = moment.before
     ? `the moment before ${isPutBack(run) ? 'a deletion' : `the deletion of ${moment.before.deletionOf}`}`
     : moment.time === undefined
       ? 'the last revision'
       : formatUtc(moment.time);
-  return status?.moment ? `${asked}, which is revision ${status.moment.revision}${where}` : asked;
+  return status?.moment ? `${asked}, which is revision ${status.moment.revision}${where}` : asked + cluster;
 }
 
 /** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */

@@ -1,6 +1,6 @@
 /** What reads the archive of a RaftSnapshot: restores, and copies that are being made. The archive is not deleted meanwhile. */
 import { isTrue } from '../../../api/conditions.ts';
-import { baseKeyOf, type RaftRestore } from '../../../api/restore.ts';
+import { baseKeyOf, otherNamespaceOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
@@ -26,7 +26,7 @@ function mayRead(restore: Live<RaftRestore>, { spec, status: taken }: RaftSnapsh
   if (key !== undefined) return taken?.key !== undefined && `/${key}`.endsWith(`/${taken.key}`);
   // The restore's Job looks for an archive, and names it only when it has ended.
   const { clusterName } = source.newest ?? source.moment ?? {};
-  return clusterName === spec.clusterName && isReading(restore);
+  return clusterName === spec.clusterName && otherNamespaceOf(restore) === undefined && isReading(restore);
 }
 
 /** Names of the snapshots that are being copied from this one. */

@@ -1,7 +1,7 @@
 /** Where a restore of keys or objects looks next, after a source has lacked what it asks for. Pure. */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import type { MomentSpec } from '../../../api/restore.ts';
+import { type MomentSpec, otherNamespaceOf } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { isLasting, TAKEN_AT } from '../../resources/labels.ts';
@@ -34,7 +34,8 @@ export function findNextPlace(
   const { spec, status } = putting.restore;
   const { moment } = spec.source;
   if (spec.target.objects ? !LACKS_OBJECTS.includes(code) : code !== 'ARCHIVE_MOMENT_MISSING') return undefined;
-  const isOpen = spec.target.objects && moment && !moment.last;
+  // The RaftSnapshots in this namespace are not those of a cluster in another.
+  const isOpen = spec.target.objects && moment && !moment.last && otherNamespaceOf(putting.restore) === undefined;
   const snapshots = isOpen ? listGood(putting.snapshots ?? [], moment) : [];
   if (!isOfStore) {
     const changesStoreName =

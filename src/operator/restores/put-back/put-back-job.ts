@@ -3,7 +3,7 @@
 import { engineOf, isExternal } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import { baseKeyOf, type RaftRestore } from '../../../api/restore.ts';
+import { baseKeyOf, otherNamespaceOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { changesFlag, checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
@@ -81,11 +81,12 @@ function sourceFlags(putting: PutBackContext, archive: Archive | undefined): str
     key !== undefined
       ? [keyFlag(key), ...checksumFlag(archive?.checksum), ...changesFlag(archive?.changes?.folder)]
       : archive && moment
-        ? [prefixFlag(restore, moment.clusterName), ...historyFlags(putting)]
+        ? [prefixFlag(restore, moment), ...historyFlags(putting)]
         : [];
   if (found) return [...where, `--revision=${found.revision}`];
   if (!moment || restore.status?.putBack?.olderSnapshot) return where;
-  return [...where, momentFlag(moment), ...(moment.clusterName === cluster.metadata.name ? timesFlag(revisions) : [])];
+  const isOwnPast = moment.clusterName === cluster.metadata.name && otherNamespaceOf(restore) === undefined;
+  return [...where, momentFlag(moment), ...(isOwnPast ? timesFlag(revisions) : [])];
 }
 
 /** Without it, an undo still works while the members have the history. */

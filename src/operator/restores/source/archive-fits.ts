@@ -161,7 +161,8 @@ export function isOfEarlierCluster(
 
 /** For a user who has asked for the newest archive, and could have more. */
 export function describeReach({ spec }: RaftRestore, { revision, safeUntil }: ChangesReach): string {
-  const { clusterName, storeName, clusterId } = spec.source.newest!;
+  const { clusterName, storeName, clusterId, namespace } = spec.source.newest!;
+  const from = namespace === undefined ? '' : `, namespace: "${namespace}"`;
   const history = clusterId === undefined ? '' : `, clusterId: "${clusterId}"`;
-  return `archived changes go on until revision ${revision} (${safeUntil}), and this restore leaves them out. To have them, create a RaftRestore with spec.source: {moment: {clusterName: ${clusterName}, storeName: ${storeName}${history}, last: true}}`;
+  return `archived changes go on until revision ${revision} (${safeUntil}), and this restore leaves them out. To have them, create a RaftRestore with spec.source: {moment: {clusterName: ${clusterName}${from}, storeName: ${storeName}${history}, last: true}}`;
 }

@@ -4,7 +4,13 @@
  */
 
 import { findCondition } from '../../../api/conditions.ts';
-import { type MomentSpec, type RaftRestoreStatus, storeNameOf } from '../../../api/restore.ts';
+import {
+  type MomentSpec,
+  otherNamespaceOf,
+  qualifiedName,
+  type RaftRestoreStatus,
+  storeNameOf,
+} from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type ArchiveResult, isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
@@ -120,7 +126,8 @@ export function planVerification(
         const wanted = describeWanted(observed.restore.spec.source.newest, archive.storeName);
         const { notes = [] } = state.result;
         const why = notes.length === 0 ? '' : `: ${notes.join('; ')}`;
-        const message = `there is no good ${wanted}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots shows the clusters that have archives`;
+        const other = otherNamespaceOf(observed.restore);
+        const message = `there is no good ${wanted}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots${other ? ` -n ${other}` : ''} shows the clusters that have archives`;
         return planEnd(observed, 'Rejected', message, now);
       }
       return planEnd(observed, 'Failed', 'the Job left the result of another task', now);
@@ -186,11 +193,11 @@ function describeWanted(
 ): string {
   const proven = newest.verified ? 'proven ' : '';
   const until = newest.notAfter === undefined ? '' : ` and not later than ${newest.notAfter}`;
-  return `${proven}archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
+  return `${proven}archive of cluster "${qualifiedName(newest)}" in RaftSnapshotStore "${storeName}"${until}`;
 }
 
-function describeMoment({ clusterName, revision, time, before }: MomentSpec): string {
-  const cluster = `cluster "${clusterName}"`;
+function describeMoment({ revision, time, before, ...source }: MomentSpec): string {
+  const cluster = `cluster "${qualifiedName(source)}"`;
   if (revision !== undefined) return `revision ${revision} of ${cluster}`;
   if (time !== undefined) return `${cluster} as it was at ${time}`;
   if (before !== undefined) return `${cluster} as it was before key ${JSON.stringify(before.deletionOf)} was deleted`;
@@ -222,7 +229,8 @@ export function findReadableStore(
     return copied ?? planWait(observed, found.reason, `${found.message}: create it, and the restore continues`, now);
   }
   const { store } = found;
-  const unreadable = key === undefined ? undefined : whyUnreadable(store, key);
+  const unreadable =
+    whyClosed(store, otherNamespaceOf(restore)) ?? (key === undefined ? undefined : whyUnreadable(store, key));
   if (unreadable !== undefined)
     return planEnd(observed, 'Rejected', `${unreadable}. Nothing was ${done}; then create another RaftRestore`, now);
   if (found.reason) {
@@ -231,6 +239,12 @@ export function findReadableStore(
     return copied || planWait(observed, found.reason, `${found.message}. The restore continues once it is`, now);
   }
   return { store };
+}
+
+/** Why the store gives nothing of that other namespace. Undefined if it does. */
+function whyClosed({ metadata, spec }: RaftSnapshotStore, other: string | undefined): string | undefined {
+  if (other === undefined || spec.archives !== 'OwnNamespace') return undefined;
+  return `spec.source names namespace "${other}", but RaftSnapshotStore "${metadata.name}" reads only the archives of its own namespace (spec.archives: OwnNamespace). Set spec.archives of the store to AnyNamespace`;
 }
 
 function startVerifying(observed: Verifying, archive: Archive, name: string, now: Date): RestorePlan {

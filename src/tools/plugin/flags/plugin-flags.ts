@@ -1,6 +1,8 @@
 /** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
+
 import { parseArgs } from 'node:util';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
+import { namespacePattern } from '../../../api/restore.ts';
 import { nearest } from '../../../base/did-you-mean.ts';
 import { flagFault } from '../../../base/flag-errors.ts';
 import { parseClusterId } from '../../archive/source-flags.ts';
@@ -17,6 +19,7 @@ export const flags = {
   member: { value: 'NAME', help: 'the member to connect to (default: the leader)' },
   store: { value: 'NAME', help: "the RaftSnapshotStore (default: that of the cluster's policies, or the only one)" },
   'cluster-id': { value: 'ID', help: "read this history in the store, if it has several under the cluster's name" },
+  'from-namespace': { value: 'NAME', help: 'take the data from the backups of CLUSTER in this other namespace' },
   into: { value: 'NAME', help: 'create a new cluster with the data, and leave this one as it is' },
   size: { value: 'SIZE', help: "the size of a new cluster's volumes, such as 10Gi (default: that of the old cluster)" },
   engine: { value: 'TYPE', help: 'the engine of a new cluster, Embedded or Etcd (default: that of the old cluster)' },
@@ -172,7 +175,20 @@ With CLUSTER alone, it lists what was deleted.`,
     words: [2, Number.POSITIVE_INFINITY],
     help: 'bring back some keys or all data',
     more: `With --prefix or --key, all other keys stay as they are. Without, all data are replaced.\nMOMENT is one of:\n${MOMENTS}`,
-    flags: ['prefix', 'key', 'mode', 'into', 'size', 'engine', 'store', 'cluster-id', 'resume', 'yes', ...ofRuns],
+    flags: [
+      'prefix',
+      'key',
+      'mode',
+      'into',
+      'size',
+      'engine',
+      'store',
+      'from-namespace',
+      'cluster-id',
+      'resume',
+      'yes',
+      ...ofRuns,
+    ],
     ownFlags: { prefix: { value: 'KEY', help: 'put back only the keys that begin with this' } },
   },
   recover: {
@@ -312,9 +328,17 @@ function parseValues(
   verb: VerbName,
   { output, ...given }: Omit<PluginFlags, 'output'> & { readonly output?: string },
 ): PluginFlags {
+  const [, there, name] = /^([a-z0-9-]+)\/([^/]+)$/.exec(given.into ?? '') ?? [];
+  if (there !== undefined && !spellsKind(there, raftCluster))
+    throw new UsageError(
+      `"${given.into}" names no RaftCluster. To clone into namespace ${there}, use -n ${there} --into ${name} --from-namespace NAME`,
+    );
   for (const [flag, kind] of Object.entries(namedKinds) as [keyof typeof namedKinds, Spelled][])
     if (given[flag] !== undefined) Object.assign(given, { [flag]: parseObjectName(given[flag], kind) });
   parseClusterId(given['cluster-id']);
+  const { 'from-namespace': from } = given;
+  if (from !== undefined && !new RegExp(namespacePattern).test(from))
+    throw new UsageError(`--from-namespace is "${from}": use the name of a namespace`);
   if (output === undefined) return given;
   const known = formatsOf(verb);
   const format = output.toLowerCase();

@@ -130,7 +130,7 @@ export async function finishPutBack(session: Session, planned: Live<RaftRestore>
 export async function resumePutBack(session: Session, cluster: string, words: readonly string[]): Promise<void> {
   const { flags, client, signal } = session;
   const selecting = ['in', 'since', 'until', 'at', 'etcd-prefix', 'prefix', 'key', 'mode'] as const;
-  const others = ['store', 'cluster-id', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
+  const others = ['store', 'from-namespace', 'cluster-id', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
   const extra = [
     ...words,
     ...[...selecting, ...others].flatMap((flag) => (flags[flag] === undefined ? [] : `--${flag}`)),

@@ -15,6 +15,8 @@ import type { PastMoment } from '../flags/moment-words.ts';
 import { refuseClusterId } from '../flags/plugin-flags.ts';
 import { storeFor } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
+import { otherNamespace } from './clone.ts';
+import { expectCloneSupport } from './put-back-support.ts';
 
 const FOUND_LATER = 'not known yet: the operator looks it up';
 
@@ -44,6 +46,8 @@ export async function findSource(
   cluster: AnyCluster | undefined,
 ): Promise<DescribedSource> {
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
+  const namespace = otherNamespace(session);
+  if (namespace !== undefined) return findInNamespace(session, namespace, clusterName, moment);
   const changes = await findArchivedChanges(session, clusterName);
   if ('newest' in moment) return findNewestArchive(session, clusterName, moment.newest, changes);
   // The policy's status is about the living cluster, which may have another history.
@@ -63,6 +67,27 @@ export async function findSource(
   const safeUntil = 'last' in moment ? changes?.safeUntil : undefined;
   const time = safeUntil === undefined ? found.time : `${describeTime(session, Date.parse(safeUntil))} or later`;
   return { ...found, time, mayUseChanges };
+}
+
+/** Only the store knows that cluster. The members and the status of a local one with the same name say nothing about it. */
+async function findInNamespace(
+  session: Session,
+  namespace: string,
+  clusterName: string,
+  wanted: Exclude<PastMoment, { snapshot: unknown }>,
+): Promise<DescribedSource> {
+  await expectCloneSupport(session);
+  const found =
+    'newest' in wanted
+      ? await findNewestArchive(session, clusterName, wanted.newest, undefined)
+      : describeMoment(session, clusterName, wanted, await storeFor(session, clusterName));
+  const { moment, newest } = found.source;
+  return {
+    ...found,
+    source: moment ? { moment: { ...moment, namespace } } : { newest: { ...newest!, namespace } },
+    data: `of ${clusterName} in namespace ${namespace}: ${found.data}`,
+    mayUseChanges: moment !== undefined,
+  };
 }
 
 /** Without a store, the source is the members' history. */

@@ -1,7 +1,7 @@
 /** The commands that help where a RaftRestore of objects falls short. Pure. */
 
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
-import { type RaftRestore, targetName } from '../../../api/restore.ts';
+import { otherNamespaceOf, type RaftRestore, targetName } from '../../../api/restore.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { formatKindAndName, isWithheld, type NameList } from '../../put-back/name-list.ts';
@@ -14,12 +14,12 @@ export function formatEarlierUndelete(run: RaftRestore): string | undefined {
   return formatFurtherUndelete(run, [
     ...(names ?? namespaces.map((name) => `namespace/${name}`)),
     ...toFlags({ in: names && namespaces[0], since, until }),
-  ]);
+  ])[0];
 }
 
 /** For each webhook configuration or APIService whose pods were not ready. */
 export function formatLaterUndeletes(run: RaftRestore, { warning = [] }: NameList = {}): string[] {
-  return warning.filter(isWithheld).map((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+  return warning.filter(isWithheld).flatMap((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
 }
 
 /** The warning names the claim. Its volume is among the objects whose deletion had already begun. */
@@ -27,15 +27,16 @@ export function formatVolumeUndeletes(run: RaftRestore, names: NameList = {}): s
   if (!names.warning?.some(({ reason }) => reason === 'VolumeTerminating')) return [];
   return (names['left out'] ?? [])
     .filter(({ kind, crd, reason }) => kind === 'PersistentVolume' && !crd && reason === 'WasTerminating')
-    .map((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+    .flatMap((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
 }
 
-/** Another selection, with the cluster, the store and the history of this run. */
-function formatFurtherUndelete(run: RaftRestore, selection: readonly string[]): string {
+/** Another selection, with the cluster, the store and the history of this run. None for a clone: `undelete` reads only its own namespace. */
+function formatFurtherUndelete(run: RaftRestore, selection: readonly string[]): string[] {
+  if (otherNamespaceOf(run) !== undefined) return [];
   const { storeName: store, clusterId } = run.spec.source.moment ?? {};
   const flags = toFlags({ 'etcd-prefix': run.spec.target.objects?.etcdPrefix, store, 'cluster-id': clusterId });
   const cluster = { namespace: run.metadata.namespace!, name: targetName(run) };
-  return pluginCommand('undelete', cluster, formatCommand([...selection, ...flags]));
+  return [pluginCommand('undelete', cluster, formatCommand([...selection, ...flags]))];
 }
 
 /** The same undelete without a pod. Capitals stand for what only the user knows. */

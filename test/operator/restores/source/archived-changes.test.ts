@@ -261,3 +261,42 @@ test('the Job that looks for the last moment is told which revision was archived
   const report = { folder, archivedRevision: 41, safeUntil: now.toISOString() } as AnyRestoreObserved['report'];
   expect(decide(restoreInto(inPlace, last), { report }).args).toContain(`--safe=${folder},41,${now.getTime()}`);
 });
+
+describe('a source in another namespace', () => {
+  const far = { clusterName: 'c', storeName: 's', namespace: 'production' };
+  const fresh = restoreOf(last).spec.target;
+  const cases = [fresh, inPlace, keys].flatMap((target): [object, Source][] => [
+    [target, { moment: { ...far, last: true } }],
+    [target, { newest: { ...far, verified: false } }],
+  ]);
+  const store = { ...storeOf(), spec: { ...storeOf().spec, archives: 'OwnNamespace' as const } };
+  const local = {
+    newestOf: cluster({
+      pastRestores: [{ name: 'r', uid: 'r', time: timestamp(now), from: { revision: 9 }, to: { revision: 5 } }],
+    } as never),
+    report: { folder, archivedRevision: 41, safeUntil: timestamp(now) },
+    revisions: [{ revision: 5, time: timestamp(now) }],
+  } as unknown as Partial<AnyRestoreObserved>;
+  const begun = (target: object, source: Source) =>
+    restoreInto(target, source, target === keys ? { putBack: { step: 'Planning', since: timestamp(now) } } : {});
+
+  test.each(cases)('is read without the facts of a local cluster with its name: %#', (target, source) => {
+    const { args } = decide(begun(target, source), local);
+    expect(args).toContain('--prefix=production/c/');
+    expect(args).toEqual(decide(begun(target, source)).args);
+  });
+
+  test.each(cases)('is refused by a store with OwnNamespace: %#', (target, source) => {
+    expect(decide(begun(target, source), { store })).toMatchObject({
+      job: undefined,
+      complete: { reason: 'Rejected', message: expect.stringContaining('spec.archives: OwnNamespace') },
+    });
+  });
+
+  test('naming the own namespace changes nothing', () => {
+    const own = { moment: { ...last.moment!, namespace: 'default' } };
+    const { args } = decide(begun(fresh, own), { ...local, store });
+    expect(args).toEqual(decide(begun(fresh, last), local).args);
+    expect(args).not.toEqual(decide(begun(fresh, last)).args);
+  });
+});

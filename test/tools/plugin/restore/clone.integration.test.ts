@@ -1,0 +1,66 @@
+/** What `restore --from-namespace` orders. No operator runs. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
+import { services } from '../../../../src/kube/kinds.ts';
+import { clusterNames } from '../../../../src/operator/resources/names.ts';
+import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
+import { Place, small } from '../../../operator/page/world.ts';
+import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { start } from '../typing.ts';
+
+let server: Plane;
+let production: Place;
+let staging: Place;
+const resources = { requests: { memory: '1Gi' } };
+
+beforeAll(async () => {
+  server = await plane('plugin-clone');
+  [production, staging] = await Promise.all([Place.in(server, 'clone-from'), Place.in(server, 'clone-into')]);
+  const podTemplate = { resources, serviceAccountName: 'production' };
+  await production.put(kinds.cluster, 'demo', { storage: { size: '7Gi' }, engine: { type: 'Etcd' }, podTemplate });
+  await staging.put(kinds.cluster, 'demo', small);
+  await staging.put(kinds.store, 's', { volume: { claimName: 's' } });
+});
+afterAll(() => server?.stop());
+
+const type = async (words: string, from = production.namespace, place = staging) =>
+  start(place, restore, `restore demo ${words} --from-namespace ${from}`).ended;
+const specOf = async (words: string, from?: string) => parse((await type(`${words} --dry-run`, from)).printed).spec;
+
+test('a new cluster is like the source, and not like the local cluster of its name', async () => {
+  const { source, target } = await specOf('last snapshot --into copy');
+  expect(source.newest).toMatchObject({ namespace: production.namespace, clusterName: 'demo', storeName: 's' });
+  expect(target.newCluster.spec).toMatchObject({ storage: { size: '7Gi' }, engine: { type: 'Etcd' } });
+  expect(target.newCluster.spec.podTemplate).toEqual({ resources });
+});
+
+test('a source that is not in this Kubernetes needs a size', async () => {
+  await expect(type('last moment --into copy', 'far')).rejects.toThrow(/far\/demo does not exist here.*--size/);
+  expect((await specOf('last moment --into copy --size 2Gi', 'far')).target.newCluster.spec).toEqual({
+    storage: { size: '2Gi' },
+  });
+});
+
+test('a moment comes from the store, unless the namespace is the own one', async () => {
+  const moment = { clusterName: 'demo', revision: 5 };
+  expect((await specOf('revision 5', 'far')).source).toEqual({
+    moment: { ...moment, storeName: 's', namespace: 'far' },
+  });
+  expect((await specOf('revision 5', staging.namespace)).source).toEqual({ moment });
+});
+
+test.each([
+  ['undo', 'far', 'no snapshot or undo'],
+  ['snapshot nightly', 'far', 'no snapshot or undo'],
+  ['last moment', 'far/demo', 'use the name of a namespace'],
+  ['last moment --into staging/demo', 'far', '-n staging --into demo --from-namespace'],
+])('refuses %s from %s', (words, from, message) => expect(type(words, from)).rejects.toThrow(message));
+
+test('refuses an operator that would ignore the namespace', async () => {
+  const old = await Place.in(server, 'clone-old');
+  await old.put(kinds.cluster, 'demo', small, { operator: 'system/raftsman' });
+  const labels = { 'app.kubernetes.io/version': '0.5.0' };
+  const metadata = { namespace: old.namespace, name: clusterNames('demo').client, labels };
+  await server.client.create(services, { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None' } });
+  await expect(type('last moment', 'far', old)).rejects.toThrow('needs Raftsman 0.6.0');
+});
