@@ -22,7 +22,7 @@ import { writeEnvironment } from './environment.ts';
 import { count } from './keys.ts';
 import { tellShortStory } from './short-story.ts';
 import { StepError, Steps } from './steps.ts';
-import { restored, tell } from './story.ts';
+import { clusterName, tell } from './story.ts';
 import { deleteAndUndelete, shopName, undeleteWords } from './undelete.ts';
 
 const run = promisify(execFile);
@@ -162,7 +162,7 @@ async function onLocal(cluster: Cluster, tag: string, steps: Steps): Promise<voi
     );
   });
   const environment = await steps.run('etcdctl gets an address and a certificate', async (note) => {
-    const file = await writeEnvironment(cluster, kubectl, restored, [
+    const file = await writeEnvironment(cluster, kubectl, clusterName, [
       await programs.path('kubectl'),
       await programs.path('helm'),
       await etcdctl,

@@ -1,6 +1,6 @@
 /**
- * The story of the demo, on any Kubernetes: a cluster, data, an on-demand and a scheduled snapshot, a disaster, and a new cluster from the
- * archive with every key. Each step throws if something is wrong.
+ * The story of the demo, on any Kubernetes: a cluster, data, an on-demand and a scheduled snapshot, a disaster, and the same manifest again,
+ * which brings back every key. Each step throws if something is wrong.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,13 +10,11 @@ import { compareKeys, writeKeys } from './keys.ts';
 import type { Steps } from './steps.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
-const example = (file: string) => readFileSync(join(examples, file), 'utf8');
 
-/** The cluster that examples/restore.yaml creates. */
-export const restored = 'demo-restored';
+/** The store may outlive the demo. With the name of an earlier run, the cluster would start with that one's data. */
+export const clusterName = `demo-${Date.now().toString(36).slice(-5)}`;
 
-/** For each cluster and store, the name of a snapshot can be used only once, and the store may outlive the demo. */
-const first = `demo-first-${Date.now().toString(36)}`;
+const example = (file: string) => readFileSync(join(examples, file), 'utf8').replaceAll(/\bdemo\b/g, clusterName);
 
 export interface Story {
   readonly kubectl: Kubectl;
@@ -70,21 +68,27 @@ export async function destroy(kubectl: Kubectl, cluster: string): Promise<void> 
 
 /** Resolves to the number of restored keys. */
 export async function tell({ kubectl, steps, store, storeName }: Story): Promise<number> {
-  await steps.run('three members start: examples/cluster.yaml', async (note) => {
-    await kubectl.apply([example('cluster.yaml'), store, example('policy.yaml')].join('---\n'));
-    const cluster = await kubectl.untilCondition('raftcluster', 'demo', { type: 'Ready', status: 'True' }, 120_000);
-    note(`RaftCluster demo runs: three members with a disk each, led by ${cluster.status?.['leader']}`);
+  const manifest = `${example('cluster.yaml')}  autoRestore: {storeName: backups}\n`;
+  await steps.run('three members start: examples/cluster.yaml, with autoRestore', async (note) => {
+    await kubectl.apply([manifest, store, example('policy.yaml')].join('---\n'));
+    const cluster = await kubectl.untilCondition(
+      'raftcluster',
+      clusterName,
+      { type: 'Ready', status: 'True' },
+      120_000,
+    );
+    note(`RaftCluster ${clusterName} runs: three members with a disk each, led by ${cluster.status?.['leader']}`);
   });
 
   const keys = await steps.run('writing keys', (note) =>
-    onCluster(kubectl, 'demo', (target) => writeKeys(target, note)),
+    onCluster(kubectl, clusterName, (target) => writeKeys(target, note)),
   );
 
   await steps.run('a snapshot: examples/snapshot.yaml', async (note) => {
-    await kubectl.apply(example('snapshot.yaml').replaceAll('demo-first', first));
+    await kubectl.apply(example('snapshot.yaml'));
     const done = await kubectl.untilCondition(
       'raftsnapshot',
-      first,
+      `${clusterName}-first`,
       { type: 'Complete', status: 'True' },
       120_000,
       (object) => note(`a snapshot: ${progressOf(object)}`),
@@ -96,23 +100,33 @@ export async function tell({ kubectl, steps, store, storeName }: Story): Promise
   });
 
   await steps.run('the schedule takes one by itself at the full minute: examples/policy.yaml', async (note) => {
-    const { metadata } = await scheduledSnapshot(kubectl, 'demo-minutely', 150_000);
+    const { metadata } = await scheduledSnapshot(kubectl, `${clusterName}-minutely`, 150_000);
     note(`the schedule took another by itself: ${metadata.name}`);
   });
 
   await steps.run('the disaster: the cluster and its disks are deleted', async (note) => {
-    await kubectl.run(['delete', 'raftsnapshotpolicy', 'demo-minutely']);
-    await destroy(kubectl, 'demo');
+    await kubectl.run(['delete', 'raftsnapshotpolicy', `${clusterName}-minutely`]);
+    await destroy(kubectl, clusterName);
     note('the disaster: the cluster and all its disks are deleted');
   });
 
-  return steps.run('a new cluster from the snapshot: examples/restore.yaml', async (note) => {
-    await kubectl.apply(example('restore.yaml').replaceAll('demo-first', first));
-    await kubectl.untilCondition('raftrestore', restored, { type: 'Complete', status: 'True' }, 180_000, (object) =>
-      note(`a new cluster from the snapshot: ${progressOf(object)}`),
+  return steps.run('the same manifest is applied again', async (note) => {
+    await kubectl.apply(manifest);
+    const restore = await kubectl.until(
+      'the RaftRestore that the operator creates',
+      120_000,
+      async () => (await kubectl.list('raftrestores')).find(({ metadata }) => metadata.name.startsWith(clusterName)),
+      () => kubectl.run(['describe', 'raftcluster', clusterName]),
     );
-    await onCluster(kubectl, restored, (target) => compareKeys(target, keys));
-    note(`RaftCluster ${restored} runs from the snapshot, and every key, value and revision is as it was`);
+    await kubectl.untilCondition(
+      'raftrestore',
+      restore.metadata.name,
+      { type: 'Complete', status: 'True' },
+      180_000,
+      (object) => note(`the cluster restores itself: ${progressOf(object)}`),
+    );
+    await onCluster(kubectl, clusterName, (target) => compareKeys(target, keys));
+    note('the same manifest was applied again, and every key, value and revision is as it was');
     return keys.items.length;
   });
 }

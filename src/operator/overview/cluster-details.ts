@@ -11,7 +11,7 @@ import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import { chooseChanges } from './changes-row.ts';
-import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { listLostHistories, markLost } from './lost-histories.ts';
 import { findCrowdedNode } from './majority.ts';
@@ -177,7 +177,9 @@ function notesOn({ metadata, status }: AnyCluster, { troubles }: Health): string
   const isTold = ['UpToDate', 'External', 'QuorumLost', 'Restoring'].includes(progressing?.reason ?? '');
   // Members that do not start are a trouble by then, and no progress.
   const isStalled = troubles.some(
-    ({ message, about }) => message === progressing?.message || (progressing?.reason === 'StartingMembers' && !about),
+    ({ message, about }) =>
+      [progressing?.message, splitOffCommand(progressing?.message ?? '').message].includes(message) ||
+      (progressing?.reason === 'StartingMembers' && !about),
   );
   const leader = metadata.annotations?.[LEADER];
   return [

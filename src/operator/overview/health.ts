@@ -211,7 +211,10 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble
   const users = findWithStatus('UsersReady', 'False');
   const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
+  // This wait ends by itself, but a person who knows more can shorten the outage.
+  const quiet = resting?.reason === 'StoreNotQuiet' ? splitOffCommand(resting.message) : undefined;
   return [
+    ...(quiet?.command ? warning('It waits until the old cluster is silent', quiet, quiet.command) : []),
     ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
     ...warning(
       awaitsData(cluster) ? 'It waits for its data' : 'A change cannot go on',
