@@ -54,6 +54,11 @@ annotations:
       name: raftcompactionpolicies.raftsman.dev
       displayName: RaftCompactionPolicy
       description: A RaftCompactionPolicy deletes old revisions of a RaftCluster on a schedule, and defragments its members.
+    - kind: RaftClient
+      version: v1alpha1
+      name: raftclients.raftsman.dev
+      displayName: RaftClient
+      description: A RaftClient gives an application its own user in a RaftCluster, and a Secret with the name of the RaftClient.
   artifacthub.io/crdsExamples: |
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftCluster
@@ -137,3 +142,13 @@ annotations:
         defragment:
           freeRatioPercent: 40
           minReclaimBytes: 268435456
+    - apiVersion: raftsman.dev/v1alpha1
+      kind: RaftClient
+      metadata:
+        name: api
+      spec:
+        cluster:
+          name: demo
+        access:
+          - prefix: /shop/
+            permission: ReadWrite

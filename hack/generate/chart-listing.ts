@@ -14,6 +14,7 @@ const examples: Readonly<Record<string, string>> = {
   RaftRecovery: 'recovery',
   RaftCompaction: 'compaction',
   RaftCompactionPolicy: 'compaction-policy',
+  RaftClient: 'application',
 };
 
 function readExample(kind: AnyKind['kind'], read: Read): unknown {

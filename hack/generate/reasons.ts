@@ -246,6 +246,16 @@ export const reasons: Vocabulary['reasons'] = {
     RetentionHeldUp: 'Expired runs cannot be deleted. The message names one, and the cause.',
   },
   'policy: `Degraded`; RaftCluster: `BackedUp`': { RunsFail: 'The last run has failed. The message says why.' },
+  'RaftClient: `Ready`': {
+    SecretReady: 'The cluster has the user, and [the Secret](../run/clients.md) has its credentials.',
+    NotAllowed:
+      'The cluster does not allow this namespace these rights. The message has the entry for `spec.allowedClients`.',
+    UsersOff: 'Set `users.enabled` of the cluster to `true`. Without users, a credential would open all keys.',
+    NeedsPassword: 'The operator issues no certificates in this TLS mode. Set `spec.authentication: Password`.',
+    UserNamedAsCluster:
+      'A user has the name of the cluster, and JSON requests could get its rights. Delete it. The operator notices within five minutes.',
+    NamespaceNotWatched: 'One operator must manage the namespaces of both the RaftClient and its cluster.',
+  },
   'RaftCompactionPolicy: `Degraded`': {
     FileGrowsBack:
       'The file of etcd is [near the quota](../run/compaction.md#near-the-quota) again, but no larger than before its defragmentation.',

@@ -32,6 +32,9 @@ export type {
   QuorumLoss,
   RaftClusterStatus,
 } from './cluster-status.ts';
+
+import { allowedClients } from './client.ts';
+
 export type { EngineType } from './engine.ts';
 
 /**
@@ -198,6 +201,7 @@ export const clusterSpec = Type.Object(
     storage: Type.Optional({ ...storage, description: 'The volume of each member. Required, unless external is set.' }),
     bootstrap: Type.Optional(bootstrap),
     autoRestore: Type.Optional(autoRestore),
+    allowedClients: Type.Optional(allowedClients),
     external: Type.Optional(external),
   },
   {
@@ -226,6 +230,12 @@ export const clusterSpec = Type.Object(
         message:
           'spec.autoRestore has no effect with spec.external, whose members the operator does not start: remove it',
         fieldPath: '.autoRestore',
+      },
+      {
+        rule: '!has(self.external) || !has(self.allowedClients)',
+        message:
+          'spec.allowedClients has no effect with spec.external, whose users the operator does not change: remove it',
+        fieldPath: '.allowedClients',
       },
       {
         rule: 'has(self.external) == has(oldSelf.external)',
@@ -266,7 +276,8 @@ export const clusterChanges: readonly Rule[] = [
 /** The spec of a cluster that a restore will create: everything but where its data come from. */
 export const newClusterSpec = withoutTransitions(
   Type.Object(members, {
-    description: 'The spec of the new RaftCluster. It takes every field but autoRestore, bootstrap and external.',
+    description:
+      'The spec of the new RaftCluster. It takes every field but allowedClients, autoRestore, bootstrap and external.',
   }),
 );
 
@@ -274,7 +285,7 @@ export type NewClusterSpec = Type.Static<typeof newClusterSpec>;
 type Written = Type.Static<typeof clusterSpec>;
 
 /** The spec of a cluster whose members this operator runs. */
-export type RaftClusterSpec = NewClusterSpec & Pick<Written, 'bootstrap' | 'autoRestore'>;
+export type RaftClusterSpec = NewClusterSpec & Pick<Written, 'bootstrap' | 'autoRestore' | 'allowedClients'>;
 export type RaftCluster = Resource<'RaftCluster', RaftClusterSpec, RaftClusterStatus>;
 
 /**

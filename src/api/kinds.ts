@@ -1,5 +1,6 @@
 /** The kinds: how the API server serves each, and the schema that its type, defaults and CRD come from. */
 import type { TSchema } from 'typebox';
+import { clientSpec, clientStatus, type RaftClient } from './client.ts';
 import { clusterChanges, clusterNamePattern, clusterSpec, maxClusterName, type RaftCluster } from './cluster.ts';
 import { clusterStatus } from './cluster-status.ts';
 import {
@@ -420,6 +421,36 @@ export const raftCompactionPolicy: KindDefinition<RaftCompactionPolicy> = {
   selectableFields: ['.spec.clusterName'],
 };
 
+export const raftClient: KindDefinition<RaftClient> = {
+  group,
+  version: servedVersion,
+  kind: 'RaftClient',
+  plural: 'raftclients',
+  singular: 'raftclient',
+  shortNames: ['rcl'],
+  namespaced: true,
+  description:
+    'A RaftClient gives an application its own user in a RaftCluster, and a Secret with the name of the RaftClient.',
+  spec: clientSpec,
+  status: clientStatus,
+  rules: [
+    {
+      rule: "!self.metadata.name.matches('-(root|ca|(server|peer|client|operator|carried)-tls)$')",
+      message:
+        'metadata.name must not end like the Secrets of a RaftCluster, such as -root, -ca or -client-tls: its own Secret gets this name',
+    },
+  ],
+  columns: [
+    column('Cluster', 'string', '.spec.cluster.name', 'The RaftCluster.'),
+    condition('Ready', 'status', 'Ready', 'Whether the Secret works.'),
+    condition('Ready', 'reason', 'Reason', 'Why the Secret works, or does not.'),
+    column('Authentication', 'string', '.spec.authentication', 'How members recognize the application.'),
+    age,
+    column('User', 'string', '.status.user', 'The name of its user in the cluster.', 1),
+  ],
+  selectableFields: ['.spec.cluster.name'],
+};
+
 /** All kinds, in the order in which people meet them. */
 export const kinds = [
   raftCluster,
@@ -430,6 +461,7 @@ export const kinds = [
   raftRecovery,
   raftCompaction,
   raftCompactionPolicy,
+  raftClient,
 ] as const;
 
 export type AnyKind = (typeof kinds)[number];

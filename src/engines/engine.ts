@@ -321,6 +321,18 @@ export interface EngineUsers {
    * endpoints' own certificate. `ENGINE_FORBIDDEN`: root's password is wrong, or the rights do not suffice.
    */
   letIn(endpoints: readonly Endpoint[], given: NewUser, options?: CallOptions): Promise<void>;
+  /** Gives this user one role of its own name, with exactly these rights. An existing user keeps its password. */
+  declare(endpoints: readonly Endpoint[], user: DeclaredUser, options?: CallOptions): Promise<void>;
+  /** Deletes the user and the role of this name. */
+  remove(endpoints: readonly Endpoint[], name: string, options?: CallOptions): Promise<void>;
+}
+
+export interface DeclaredUser {
+  readonly name: string;
+  /** Undefined: members know it only by its certificate. */
+  readonly password: string | undefined;
+  /** No prefix is empty. */
+  readonly access: readonly { readonly prefix: string; readonly permission: 'Read' | 'ReadWrite' }[];
 }
 
 export interface KnownUser {

@@ -3,9 +3,10 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { EngineError } from '../base/engine-error.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
+import { type Permission, Permission_Type } from '../etcd/gen/permission.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
 import { whileShutMetadata } from '../etcd/while-shut.ts';
-import type { CallOptions, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser } from './engine.ts';
+import type { CallOptions, DeclaredUser, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser } from './engine.ts';
 import { commonNameOf } from './missing-rights.ts';
 
 /** As `EtcdProtocol.call`. */
@@ -128,7 +129,64 @@ export class EtcdUsers implements EngineUsers {
       await addCertified(client, name, { ...limits, token });
     });
   }
+
+  declare(
+    endpoints: readonly Endpoint[],
+    { name, password, access }: DeclaredUser,
+    options: CallOptions = {},
+  ): Promise<void> {
+    return this.#call(endpoints, options, async (client, limits) => {
+      // To add a user costs a member the hash of its password, even if the user exists.
+      const { roles } = await client.call(authMethods.userGet, { name }, limits).catch(async (error: unknown) => {
+        if (!isOf(error, 'ETCD_USER_NOT_FOUND')) throw error;
+        const user = {
+          name,
+          password: password ?? '',
+          options: { noPassword: password === undefined },
+          hashedPassword: '',
+        };
+        await once(client, authMethods.userAdd, user, 'ETCD_USER_EXISTS', limits);
+        return { roles: [] as string[] };
+      });
+      for (const role of roles.filter((one) => one !== name))
+        await once(client, authMethods.userRevokeRole, { name, role }, 'ETCD_ROLE_NOT_GRANTED', limits);
+      if (!roles.includes(name)) await once(client, authMethods.roleAdd, { name }, 'ETCD_ROLE_EXISTS', limits);
+      const { perm: held } = await client.call(authMethods.roleGet, { role: name }, limits);
+      const wanted = access.map(toPermission);
+      // New rights first, so that a client never lacks one that it keeps. A grant replaces that of the same range.
+      for (const perm of wanted)
+        if (!held.some((one) => isSameRange(one, perm) && one.permType === perm.permType))
+          await client.call(authMethods.roleGrantPermission, { name, perm }, limits);
+      for (const { key, rangeEnd } of held.filter((one) => !wanted.some((perm) => isSameRange(one, perm))))
+        await once(
+          client,
+          authMethods.roleRevokePermission,
+          { role: name, key, rangeEnd },
+          'ETCD_PERMISSION_NOT_GRANTED',
+          limits,
+        );
+      if (!roles.includes(name)) await client.call(authMethods.userGrantRole, { user: name, role: name }, limits);
+    });
+  }
+
+  remove(endpoints: readonly Endpoint[], name: string, options: CallOptions = {}): Promise<void> {
+    return this.#call(endpoints, options, async (client, limits) => {
+      // The user goes last: after an interruption, the list of users shows what is left to do.
+      await once(client, authMethods.roleDelete, { role: name }, 'ETCD_ROLE_NOT_FOUND', limits);
+      await once(client, authMethods.userDelete, { name }, 'ETCD_USER_NOT_FOUND', limits);
+    });
+  }
 }
+
+function toPermission({ prefix, permission }: DeclaredUser['access'][number]): Permission {
+  const key = Buffer.from(prefix);
+  // UTF-8 has no byte 0xff, so the last byte can always grow.
+  const rangeEnd = key.map((byte, at) => (at === key.length - 1 ? byte + 1 : byte));
+  return { key, rangeEnd, permType: permission === 'Read' ? Permission_Type.READ : Permission_Type.READWRITE };
+}
+
+const isSameRange = (a: Permission, b: Permission): boolean =>
+  Buffer.compare(a.key, b.key) === 0 && Buffer.compare(a.rangeEnd, b.rangeEnd) === 0;
 
 /** Makes a call that no etcd knows. */
 async function isNode(client: EtcdClient, limits: EtcdCallOptions): Promise<boolean> {

@@ -81,6 +81,7 @@ describe('the schema of every kind', () => {
       'RaftRecovery',
       'RaftCompaction .disarm',
       'RaftCompactionPolicy .timeZone .suspend .concurrencyPolicy .failedHistoryLimit .successfulHistoryLimit .disarm',
+      'RaftClient .authentication',
     ]);
   });
 

@@ -15,6 +15,7 @@ const parts = {
   },
   RaftRecovery: { clusterName: 'demo' },
   RaftCompaction: { clusterName: 'demo', keepRevisions: '1000' },
+  RaftClient: { cluster: '{name: demo}', access: '[{prefix: /shop/, permission: Read}]' },
   RaftCompactionPolicy: { clusterName: 'demo', schedule: '"15 3 * * *"', keepSeconds: '3600' },
 } as const;
 

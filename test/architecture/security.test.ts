@@ -22,11 +22,7 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
     'operator/clusters/cluster/objects/cluster-objects',
     'no pod gets a token of the API server, root',
   ],
-  [
-    'It may not create pods, run commands',
-    'e2e/chart.long',
-    'the operator may create no pods, delete no Secrets and clusters',
-  ],
+  ['It may not create pods, run commands', 'e2e/chart.long', 'the operator may create no pods, delete no clusters'],
   ['to some namespaces', 'operator/start/chart.long.integration', 'needs in the namespaces that it was told'],
   [
     'to what it made itself',

@@ -16,7 +16,7 @@ test('helm lint --strict finds nothing', async () => {
   expect(stdout).toMatch(/0 chart\(s\) failed/);
 });
 
-test('the operator may create no pods, delete no Secrets and clusters, and touch nothing outside its kinds', async () => {
+test('the operator may create no pods, delete no clusters, and touch nothing outside its kinds', async () => {
   const kubectl = new Kubectl({
     kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!,
     kubeconfig: kubeconfig(),
@@ -35,7 +35,7 @@ test('the operator may create no pods, delete no Secrets and clusters, and touch
     createPersistentVolumeClaims: await may('create', 'persistentvolumeclaims'),
     createRoles: await may('create', 'clusterroles'),
   }).toEqual({
-    deleteSecrets: 'no',
+    deleteSecrets: 'yes',
     createPods: 'no',
     execPods: 'no',
     deleteClusters: 'no',

@@ -1,14 +1,14 @@
 {{- /* The operator's rights in the namespaces that it watches: only what its controllers use. */ -}}
 {{- define "raftsman.rules" -}}
 - apiGroups: [raftsman.dev]
-  resources: [raftclusters, raftsnapshotstores, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions, raftcompactionpolicies]
+  resources: [raftclusters, raftsnapshotstores, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions, raftcompactionpolicies, raftclients]
   verbs: [list, watch]
 - apiGroups: [raftsman.dev]
   # Read by name if an object that was to be created or changed exists already.
   resources: [raftclusters, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries]
   verbs: [get]
 - apiGroups: [raftsman.dev]
-  resources: [raftclusters/status, raftsnapshotstores/status, raftsnapshots/status, raftsnapshotpolicies/status, raftrestores/status, raftrecoveries/status, raftcompactions/status, raftcompactionpolicies/status]
+  resources: [raftclusters/status, raftsnapshotstores/status, raftsnapshots/status, raftsnapshotpolicies/status, raftrestores/status, raftrecoveries/status, raftcompactions/status, raftcompactionpolicies/status, raftclients/status]
   verbs: [update]
 - apiGroups: [raftsman.dev]
   # A restore creates a cluster. A policy creates and deletes snapshots or compactions, and one for many clusters a policy for each.
@@ -24,7 +24,7 @@
   verbs: [delete]
 - apiGroups: [raftsman.dev]
   # Needed for owner references with blockOwnerDeletion if OwnerReferencesPermissionEnforcement is on.
-  resources: [raftclusters/finalizers, raftsnapshotstores/finalizers, raftsnapshots/finalizers, raftsnapshotpolicies/finalizers, raftrestores/finalizers]
+  resources: [raftclusters/finalizers, raftsnapshotstores/finalizers, raftsnapshots/finalizers, raftsnapshotpolicies/finalizers, raftrestores/finalizers, raftclients/finalizers]
   verbs: [update]
 - apiGroups: [apps]
   # Deleted without its pods after volumes have grown, and created again with the larger size in its template.
@@ -54,9 +54,9 @@
   verbs: [get, list, watch, patch, delete]
 - apiGroups: [""]
   # For the certificates of clusters. The operator lists and watches only Secrets with its own label, which Kubernetes cannot enforce.
-  # It reads other Secrets only if a RaftCluster or RaftSnapshotStore names them, and deletes none.
+  # It reads other Secrets only if one of its kinds names them. It deletes only the Secret of a RaftClient that has lost its rights.
   resources: [secrets]
-  verbs: [get, list, watch, create, update, patch]
+  verbs: [get, list, watch, create, update, patch, delete]
 {{- if include "raftsman.isOn" .Values.certManager }}
 - apiGroups: [cert-manager.io]
   resources: [certificates]

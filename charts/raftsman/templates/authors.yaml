@@ -98,6 +98,18 @@ spec:
       reason: Forbidden
       message: The annotation raftsman.dev/outcome needs the right to create RaftClusters. Leave it out.
 
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "clients" "resource" "raftclients") }}
+  matchConditions:
+    - name: changes-spec
+      expression: oldObject == null || object.spec != oldObject.spec
+    # For other namespaces, the cluster's spec.allowedClients decides.
+    - name: beside-its-cluster
+      expression: dyn(object.spec.cluster)[?'namespace'].orValue(request.namespace) == request.namespace
+  validations:
+    - expression: {{ $clusters }}.name(object.spec.cluster.name).check('update').allowed()
+      reason: Forbidden
+      messageExpression: "'spec.cluster: this gives rights in RaftCluster ' + object.spec.cluster.name + ', which you are not allowed to update'"
+
 {{- include "raftsman.authorPolicy" (dict "root" . "name" "stores" "resource" "raftsnapshotstores") }}
   matchConditions:
     - name: changes-spec

@@ -129,7 +129,7 @@ metadata:
   {{- include "raftsman.metadata" (dict "root" . "labels" $edit) | nindent 2 }}
 rules:
   - apiGroups: [raftsman.dev]
-    resources: [raftclusters, raftclusters/scale, raftsnapshotstores, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions, raftcompactionpolicies]
+    resources: [raftclusters, raftclusters/scale, raftsnapshotstores, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions, raftcompactionpolicies, raftclients]
     verbs: [create, update, patch, delete, deletecollection]
 {{- end }}
 {{- end }}

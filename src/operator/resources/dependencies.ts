@@ -1,5 +1,6 @@
 /** What every controller is given: the API server, its caches, the members' engines, the stores. */
 
+import { clusterKeyOf, type RaftClient } from '../../api/client.ts';
 import {
   type AnyCluster,
   type EngineType,
@@ -15,6 +16,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { CLUSTER_CREDENTIALS } from '../../api/external.ts';
 import {
   type AnyKind,
+  raftClient,
   raftCluster,
   raftCompaction,
   raftCompactionPolicy,
@@ -110,6 +112,7 @@ export interface Views {
   readonly recoveries: Latest<RaftRecovery>;
   readonly compactions: Latest<RaftCompaction>;
   readonly compactionPolicies: Latest<RaftCompactionPolicy>;
+  readonly clients: Latest<RaftClient>;
   readonly statefulSets: Latest<StatefulSet>;
   readonly services: Latest<Manifest>;
   readonly configMaps: Latest<ConfigMap>;
@@ -246,6 +249,12 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       own,
       { cluster: byName(({ spec }) => spec.clusterName) },
       markUnknownFields(raftCompactionPolicy),
+    ),
+    clients: latest<RaftClient>(
+      raftClient,
+      own,
+      { cluster: (one) => [clusterKeyOf(one)] },
+      markUnknownFields(raftClient),
     ),
     statefulSets: latest<StatefulSet>(statefulSets, managed, { cluster }),
     services: latest<Manifest>(services, managed),

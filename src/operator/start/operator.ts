@@ -25,6 +25,8 @@ import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
 import { storeController } from '../backups/store/store-controller.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
 import { changesController } from '../changes/changes-controller.ts';
+import { CLIENT_CONTROLLER, clientController } from '../clusters/clients/client-controller.ts';
+import { DeclaredUsers } from '../clusters/clients/declared-users.ts';
 import { CLUSTER_CONTROLLER, clusterController } from '../clusters/cluster/cluster-controller.ts';
 import { SETTLE_MS } from '../clusters/cluster/updates/operator-update.ts';
 import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
@@ -204,6 +206,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   const clusters = clusterController(deps);
   const certificates = tlsController(deps, (key) => {
     for (const controller of [CLUSTER_CONTROLLER, USERS_CONTROLLER]) manager.enqueue(controller, key);
+    for (const one of views.clients.cache.byIndex('cluster', key)) manager.enqueue(CLIENT_CONTROLLER, keyOf(one));
   });
   const stores = storeController(deps, { secrets: options.storeSecrets });
   const revisions = openRevisionMemory(deps);
@@ -219,7 +222,11 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   };
   add(clusters.definition);
   add(externalController(deps));
-  add(usersController(deps, (key) => manager.enqueue(CLUSTER_CONTROLLER, key)));
+  const declared = new DeclaredUsers(deps, (key) => manager.enqueue(CLIENT_CONTROLLER, key));
+  const manages = (where: string) =>
+    (namespace?.split(',').includes(where) ?? true) && responsibility?.other(where) === undefined;
+  add(clientController(deps, declared, manages));
+  add(usersController(deps, declared, (key) => manager.enqueue(CLUSTER_CONTROLLER, key)));
   add(certificates.definition);
   add(stores.definition);
   add(snapshots.definition);

@@ -170,7 +170,7 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
   return { issue, forget: (key) => void probes.delete(key) };
 }
 
-function readable(secret: Secret): AuthorityState | undefined {
+export function readable(secret: Secret): AuthorityState | undefined {
   try {
     return readAuthority(secret);
   } catch {
@@ -219,7 +219,7 @@ export function leafSecret(cluster: Live<RaftCluster>, role: Role, pair: Pair, b
 
 export async function writeSecret(
   { client, views }: Dependencies,
-  cluster: Live<RaftCluster>,
+  owner: Live,
   wanted: Secret,
   there: Live<Secret> | undefined,
 ): Promise<void> {
@@ -240,7 +240,7 @@ export async function writeSecret(
     const found = await client.find<Secret>(secrets, refOf(keyOf(wanted)));
     // Deleted between the two requests: the next round creates it.
     if (!found) return;
-    if (controllerOf(found)?.uid !== cluster.metadata.uid) throw new NameTakenError(found);
+    if (controllerOf(found)?.uid !== owner.metadata.uid) throw new NameTakenError(found);
     // Another operator created it, or it has lost its label. Its content counts, and the next round looks at it.
     const { labels } = wanted.metadata;
     views.secrets.wrote(await client.patch<Secret>(secrets, refOf(keyOf(found)), { metadata: { labels } }));

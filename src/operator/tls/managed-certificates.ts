@@ -97,7 +97,8 @@ export function planManaged(input: ManagedInput): ManagedPlan {
   const ends = [endOf(state.current)];
   const due = authority.dueAt === undefined ? [] : [authority.dueAt];
   for (const role of order) {
-    const look = lookAt(role, input, state);
+    const leaf = leafOf(role, cluster.name, cluster.namespace, cluster);
+    const look = planLeaf({ role, leaf, secret: secrets[role], spec, now: input.now }, state);
     if (look.write) writes.push(look.write);
     ends.push(look.expiresAt);
     due.push(look.renewAt);
@@ -118,14 +119,19 @@ interface ManagedView {
   readonly renewAt: number;
 }
 
-function lookAt(role: Role, { cluster, spec, secrets, now }: ManagedInput, state: AuthorityState): ManagedView {
+interface LeafInput extends Pick<ManagedInput, 'spec' | 'now'> {
+  readonly role: Role;
+  readonly leaf: Leaf;
+  readonly secret: Secret | undefined;
+}
+
+/** Whether one Secret needs a new certificate, or other trusted CAs. */
+export function planLeaf({ role, leaf, secret, spec, now }: LeafInput, state: AuthorityState): ManagedView {
   const realm = realmOf(role);
   const bundle = bundleOf(state, realm);
-  const leaf = leafOf(role, cluster.name, cluster.namespace, cluster);
   const lifetime = lifetimeOf(spec.certificateDays, now.getTime(), endOf(state.current));
   const renewMs = renewMsOf(spec);
-  const secret = secrets[role];
-  const found = inspect(role, secretNames[role](cluster.name), secret, [], now);
+  const found = inspect(role, secret?.metadata.name ?? '', secret, [], now);
   const signers = signersOf(state, realm);
   if (
     found.kind === 'sound' &&

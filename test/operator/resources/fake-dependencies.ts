@@ -56,6 +56,7 @@ function emptyViews(): { readonly [V in keyof Views]: object } {
   return {
     clusters: view(),
     external: view(),
+    clients: view(),
     stores: view(),
     snapshots: view(),
     policies: view(),

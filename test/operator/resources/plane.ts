@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { findCondition } from '../../../src/api/conditions.ts';
 import {
+  raftClient,
   raftCluster,
   raftCompaction,
   raftCompactionPolicy,
@@ -36,6 +37,7 @@ export const kinds = {
   recovery: raftRecovery,
   compaction: raftCompaction,
   compactionPolicy: raftCompactionPolicy,
+  client: raftClient,
 };
 
 const crdType: ResourceType<Manifest> = {

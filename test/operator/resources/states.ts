@@ -4,7 +4,7 @@
  */
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction } from '../../../src/api/compaction.ts';
-import { raftCompaction, raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
+import { raftClient, raftCompaction, raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
@@ -14,6 +14,7 @@ import { snapshotObstacle, snapshotRuns } from '../../../src/operator/backups/po
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { planStore, type StoreFinding } from '../../../src/operator/backups/store/store-plan.ts';
+import { type ClientReport, reportClient } from '../../../src/operator/clusters/clients/client-status.ts';
 import type { ClusterObserved } from '../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { type CompactionObserved, planCompaction } from '../../../src/operator/compaction/compaction-plan.ts';
@@ -230,6 +231,11 @@ const compactionPolicy = (spec: object = {}, of = serving): Live => {
   const obstacle = findPolicyObstacle(policy, of, 'compactions');
   return after(policy, planPolicy(compactionRuns, { policy, runs: [], obstacle }, now).actions);
 };
+function client(state: ClientReport['state']): Live {
+  const spec = { cluster: { name: 'c' }, access: [{ prefix: '/', permission: 'Read' }] };
+  const made = withDefaults(raftClient, { apiVersion, kind: 'RaftClient', metadata: meta('api'), spec });
+  return { ...made, status: reportClient(made, { state, reason: state, message: state }, now) } as Live;
+}
 const sleeping = clusterOf('c', { replicas: 0 }, formedStatus);
 const forming = clusterOf('c', {}, {});
 
@@ -253,4 +259,9 @@ export const states: readonly State[] = [
   ...named('RaftCompaction', compactions),
   ...named('RaftSnapshotPolicy', policies(snapshotPolicy)),
   ...named('RaftCompactionPolicy', policies(compactionPolicy)),
+  ...named('RaftClient', [
+    ['its Secret works', 'Current', client('Ready')],
+    ['its cluster starts', 'InProgress', client('Reconciling')],
+    ['it is refused', 'Failed', client('Stalled')],
+  ]),
 ];

@@ -198,6 +198,9 @@ const rare = [
   // for the disks of a temporary cluster, which Kubernetes may have deleted before, and for pods that the operator does not create
   'delete persistentvolumeclaims.',
   'list events.events.k8s.io',
+  // for RaftClients
+  'delete secrets.',
+  'update raftclients/status.raftsman.dev',
   // for an uninstall
   'delete leases.coordination.k8s.io',
   // to read what exists already

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "688"
+    raftsman.dev/extent: "695"
 spec:
   group: raftsman.dev
   names:
@@ -169,6 +169,9 @@ spec:
                 - rule: "!has(self.external) || !has(self.autoRestore)"
                   message: "spec.autoRestore has no effect with spec.external, whose members the operator does not start: remove it"
                   fieldPath: .autoRestore
+                - rule: "!has(self.external) || !has(self.allowedClients)"
+                  message: "spec.allowedClients has no effect with spec.external, whose users the operator does not change: remove it"
+                  fieldPath: .allowedClients
                 - rule: has(self.external) == has(oldSelf.external)
                   message: "spec.external cannot be added to or removed from a RaftCluster: create another RaftCluster instead"
                   fieldPath: .external
@@ -2574,6 +2577,42 @@ spec:
                         - Automatic
                         - Confirm
                       default: Automatic
+                allowedClients:
+                  description: "What RaftClients of other namespaces may ask for. The NetworkPolicy admits all pods of these namespaces.
+                    Default: only this namespace has RaftClients."
+                  type: array
+                  maxItems: 256
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - namespace
+                    - prefix
+                  items:
+                    description: The most that RaftClients of one namespace may ask for below one prefix.
+                    type: object
+                    required:
+                      - namespace
+                      - prefix
+                      - permission
+                    properties:
+                      namespace:
+                        description: The namespace of the RaftClients.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: 'spec.allowedClients.namespace must be the name of one namespace: lower-case letters, digits and "-"'
+                      prefix:
+                        description: The text that the keys begin with, such as /shop/. Without its last slash, that would include /shopping.
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                      permission:
+                        description: What a client may do with these keys.
+                        type: string
+                        enum:
+                          - Read
+                          - ReadWrite
                 external:
                   description: An etcd, Vault, Nomad or Consul that you already run. The operator takes snapshots of it and compacts an
                     etcd, but never creates, changes, restarts or removes its members. Deleting this RaftCluster does

@@ -336,7 +336,8 @@ spec:
                             - rule: self.matches('^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
                               message: spec.target.newCluster.name must begin with a letter and have only lower-case letters, digits and "-"
                         spec:
-                          description: The spec of the new RaftCluster. It takes every field but autoRestore, bootstrap and external.
+                          description: The spec of the new RaftCluster. It takes every field but allowedClients, autoRestore, bootstrap and
+                            external.
                           type: object
                           required:
                             - storage

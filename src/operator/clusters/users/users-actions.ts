@@ -289,4 +289,4 @@ async function keepPassword(
 
 const passwordIn = (secret: Secret | undefined, key = 'password'): string | undefined =>
   textOf(Buffer.from(secret?.data?.[key] ?? '', 'base64')) || undefined;
-const newPassword = (): string => randomBytes(24).toString('base64url');
+export const newPassword = (): string => randomBytes(24).toString('base64url');

@@ -1,7 +1,9 @@
-/** Turns the users of members on and off as a RaftCluster says, and makes sure that the operator is one of them. */
+/** Turns the users of members on and off as a RaftCluster says, and makes sure that the operator and the RaftClients are among them. */
+
+import { clusterKeyOf } from '../../../api/client.ts';
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { raftCluster, raftRecovery, raftRestore } from '../../../api/kinds.ts';
+import { raftClient, raftCluster, raftRecovery, raftRestore } from '../../../api/kinds.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -22,6 +24,7 @@ import {
   type ReconcileResult,
   watch,
 } from '../../runtime/runtime-types.ts';
+import type { DeclaredUsers } from '../clients/declared-users.ts';
 import {
   type Asked,
   askRoot,
@@ -78,7 +81,11 @@ interface Memory {
 }
 
 /** `wake` is called with a cluster when the report on its users has changed. */
-export function usersController(deps: Dependencies, wake: (key: Key) => void): ControllerDefinition<RaftCluster> {
+export function usersController(
+  deps: Dependencies,
+  declared: DeclaredUsers,
+  wake: (key: Key) => void,
+): ControllerDefinition<RaftCluster> {
   const { views, clock, users: state } = deps;
   const memories = new Map<Key, Memory>();
 
@@ -88,6 +95,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     if (!cluster || !users || cluster.metadata.deletionTimestamp !== undefined) {
       state.forget(key);
       memories.delete(key);
+      declared.forgetCluster(key);
       deps.certificates.forgetRoot(key);
       return {};
     }
@@ -222,6 +230,8 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     }
     const untouched = saidBefore(cluster) ? asTheyAre : undefined;
     const report = wanted === undefined ? untouched : await turnAsWanted(signedIn(asked), memory, name);
+    if (cluster.status?.formed && !cluster.spec.paused && report?.status !== 'False')
+      await declared.follow(signedIn(asked), () => expectTurn(cluster, 'free', 'opening'));
     const before = memory.inherited?.roster;
     if (before) state.set(cluster, { changes: describeUserChanges(before, await readRoster(signedIn(asked))) });
     memory.inherited = memory.roster = undefined;
@@ -304,6 +314,8 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
         keys: (one) => keysOf(one, one.spec.clusterName),
         changed: hasNewStep,
       }),
+      // A change of its status counts too: a client whose Secret was deleted waits for a user with a new password.
+      watch({ kind: raftClient, selector: selections(deps.namespace).own, keys: (one) => [clusterKeyOf(one)] }),
     ],
     workers: deps.workers,
     reconcile,

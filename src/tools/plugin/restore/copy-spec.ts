@@ -25,6 +25,7 @@ export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
     bootstrap: _,
     paused: __,
     autoRestore: ___,
+    allowedClients,
     replicas,
     tls,
     engine,
@@ -43,6 +44,7 @@ export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
   if (tls.secrets) leftOut.push('tls');
   // Its annotations may claim the first cluster's address or DNS name.
   if (clientService) leftOut.push('clientService');
+  if (allowedClients) leftOut.push('allowedClients');
   const copy = {
     ...same,
     replicas: replicas || usualReplicas,

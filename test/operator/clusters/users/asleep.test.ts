@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { DeclaredUsers } from '../../../../src/operator/clusters/clients/declared-users.ts';
 import { usersController } from '../../../../src/operator/clusters/users/users-controller.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, view } from '../../resources/objects.ts';
@@ -10,5 +11,7 @@ test.each([
 ])('a cluster without members %s', async (_, spec, result) => {
   const clusters = view(clusterOf('c', spec, formedStatus));
   const deps = fakeDependencies({ engine: { users: {} as never }, views: { clusters, pods: { byIndex: () => [] } } });
-  expect(await usersController(deps, () => {}).reconcile('default/c', contextOf(deps))).toEqual(result);
+  expect(
+    await usersController(deps, new DeclaredUsers(deps, () => {}), () => {}).reconcile('default/c', contextOf(deps)),
+  ).toEqual(result);
 });

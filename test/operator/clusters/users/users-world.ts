@@ -3,6 +3,7 @@ import type { RaftCluster } from '../../../../src/api/cluster.ts';
 import { type Endpoint, type Engine, OPERATOR_USER } from '../../../../src/engines/engine.ts';
 import type { Pod, Secret } from '../../../../src/kube/kinds.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
+import { DeclaredUsers } from '../../../../src/operator/clusters/clients/declared-users.ts';
 import { usersController } from '../../../../src/operator/clusters/users/users-controller.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
@@ -40,7 +41,7 @@ export class UsersWorld {
   constructor(members: Secured, spec: object) {
     this.members = members;
     this.cluster = clusterOf('c', spec, formedStatus);
-    this.controller = usersController(this.#dependencies(), () => {});
+    this.controller = this.#newController();
   }
 
   /** Changes the spec, like `kubectl apply`. */
@@ -54,7 +55,7 @@ export class UsersWorld {
   restart(): void {
     this.users = new UsersState();
     this.certificates = new TlsStates();
-    this.controller = usersController(this.#dependencies(), () => {});
+    this.controller = this.#newController();
   }
 
   /** `wanted`: the lineage that the holder asks for. `lineage`: the one in the cluster's status and on its pods. */
@@ -99,6 +100,11 @@ export class UsersWorld {
 
   get message(): string {
     return this.users.of(this.cluster)?.message ?? '';
+  }
+
+  #newController() {
+    const deps = this.#dependencies();
+    return usersController(deps, new DeclaredUsers(deps, () => {}), () => {});
   }
 
   #pod(): Live<Pod> {

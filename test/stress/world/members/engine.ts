@@ -159,6 +159,8 @@ export function openModelEngine(
 
         if (!had.names.includes(name)) changeUsers(agreed, { names: [...had.names, name] });
       }),
+    declare: () => Promise.reject(ground.story.lack('declare')),
+    remove: () => Promise.reject(ground.story.lack('remove')),
     rolesOf: () => Promise.reject(ground.story.lack('rolesOf')),
   };
 

@@ -31,6 +31,7 @@ import {
   ordinalOf,
   schemeOf,
 } from '../../../resources/names.ts';
+import { wantsUsers } from '../../../resources/users-state.ts';
 import { buildVersionRecord } from '../updates/first-version.ts';
 import type { Born } from './disks.ts';
 import { countAllPods, ignoreLeavingPods } from './leaving-pods.ts';
@@ -186,6 +187,8 @@ function networkPolicy(input: ClusterInput): Manifest {
       input.settings.operatorNamespace,
       portsOf(input.cluster),
       input.isFollowed,
+      // Without users, a pod of such a namespace could read all keys of a cluster without TLS.
+      wantsUsers(input.cluster) ? spec.allowedClients?.map(({ namespace }) => namespace) : [],
     ),
   };
 }
@@ -291,6 +294,7 @@ export function networkPolicySpec(
   operatorNamespace: string | undefined,
   ports: EngineProfile['ports'],
   isFollowed = false,
+  namespaces: readonly string[] = [],
 ): Json {
   return {
     podSelector: { matchLabels: memberSelector(cluster) },
@@ -304,6 +308,9 @@ export function networkPolicySpec(
           ...(operatorNamespace === undefined ? [] : [operatorPeer(operatorNamespace)]),
           ...(isFollowed ? [{ podSelector: { matchLabels: followerLabels(cluster) } }] : []),
           ...(clients ?? [{ podSelector: {} }]),
+          ...[...new Set(namespaces)].map((name) => ({
+            namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
+          })),
         ],
         ports: [tcp(ports.client)],
       },

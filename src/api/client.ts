@@ -1,0 +1,87 @@
+/** RaftClient: the user and the Secret of one application. */
+import * as Type from 'typebox';
+import { conditions } from './conditions.ts';
+import type { Resource } from './meta.ts';
+import { choice, count, immutable, listOf, nameOf, rules, spelled, text, time } from './schema.ts';
+
+const namespaceName = (description: string) =>
+  Type.String({
+    description,
+    minLength: 1,
+    maxLength: 63,
+    ...spelled(
+      '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
+      'must be the name of one namespace: lower-case letters, digits and "-"',
+    ),
+  });
+
+const right = {
+  prefix: Type.String({
+    description:
+      'The text that the keys begin with, such as /shop/. Without its last slash, that would include /shopping.',
+    minLength: 1,
+    maxLength: 1024,
+  }),
+  permission: choice(['Read', 'ReadWrite'], 'What a client may do with these keys.'),
+};
+
+export const allowedClients = listOf(
+  Type.Object(
+    { namespace: namespaceName('The namespace of the RaftClients.'), ...right },
+    { description: 'The most that RaftClients of one namespace may ask for below one prefix.' },
+  ),
+  {
+    description:
+      'What RaftClients of other namespaces may ask for. The NetworkPolicy admits all pods of these namespaces. Default: only this namespace has RaftClients.',
+    maxItems: 256,
+    keys: ['namespace', 'prefix'],
+  },
+);
+
+export const clientSpec = Type.Object(
+  {
+    cluster: Type.Object(
+      {
+        name: nameOf('The name of the RaftCluster.'),
+        namespace: Type.Optional(namespaceName('Its namespace. Default: that of the RaftClient.')),
+      },
+      {
+        description: 'The cluster that the application uses.',
+        ...rules(immutable('spec.cluster', 'delete this RaftClient, and create it again')),
+      },
+    ),
+    access: {
+      ...listOf(Type.Object(right, { description: 'A right to the keys with one prefix.' }), {
+        description: 'The keys that the application may use.',
+        maxItems: 32,
+        keys: ['prefix'],
+      }),
+      minItems: 1,
+    },
+    authentication: choice(
+      ['Certificate', 'Password'],
+      'How members recognize the application. Clients of the JSON API, such as Patroni, need Password. So do all clients of a cluster whose spec.tls.mode is not Managed.',
+      { default: 'Certificate' },
+    ),
+  },
+  { description: 'The cluster and the rights of the application.' },
+);
+
+export const clientStatus = Type.Object(
+  {
+    observedGeneration: Type.Optional(count('The generation of the spec that this status describes.')),
+    conditions,
+    user: Type.Optional(text('The name of its user, and of its role, in the cluster.', 64)),
+    certificateExpires: Type.Optional(
+      time('The time when the certificate in the Secret expires. It is renewed before that.'),
+    ),
+  },
+  { description: 'The state of the user and of the Secret.' },
+);
+
+export type RaftClientStatus = Type.Static<typeof clientStatus>;
+export type RaftClient = Resource<'RaftClient', Type.Static<typeof clientSpec>, RaftClientStatus>;
+
+/** `namespace/name` of its cluster. */
+export const clusterKeyOf = ({ metadata, spec: { cluster } }: RaftClient): string =>
+  `${cluster.namespace ?? metadata.namespace ?? 'default'}/${cluster.name}`;

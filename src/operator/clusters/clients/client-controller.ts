@@ -1,0 +1,143 @@
+/**
+ * Reconciles RaftClients: writes the Secret once the members have the user. The controller of users changes the members, since it
+ * knows when a restore allows that. It also removes the user of a deleted RaftClient, so no finalizer is needed.
+ */
+import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { raftClient, raftCluster } from '../../../api/kinds.ts';
+import { timestamp } from '../../../api/timestamp.ts';
+import { secrets } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
+import { anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { messageOf, warning } from '../../runtime/event-words.ts';
+import { same } from '../../runtime/manifests.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
+import { type ControllerDefinition, type ReconcileContext, watch } from '../../runtime/runtime-types.ts';
+import { deleteCascading, NameTakenError, writeStatus } from '../../runtime/writes.ts';
+import { writeSecret } from '../../tls/issue-certificates.ts';
+import { findRefusal, findUnknownFields } from './admit-client.ts';
+import { type Admitted, certify, clientSecret } from './client-secret.ts';
+import { type ClientReport, reportClient } from './client-status.ts';
+import type { DeclaredUsers } from './declared-users.ts';
+
+export const CLIENT_CONTROLLER = 'client';
+
+/** For what no watch reports, such as the deletion of a user's own Secret. */
+const RECHECK_MS = 30_000;
+
+type Outcome = ClientReport & { readonly requeueAfterMs?: number | undefined };
+
+/** `manages`: whether this operator manages the clusters of a namespace. */
+export function clientController(
+  deps: Dependencies,
+  declared: DeclaredUsers,
+  manages: (namespace: string) => boolean,
+): ControllerDefinition<RaftClient> {
+  const { views } = deps;
+  const { own, managed } = selections(deps.namespace);
+
+  async function reconcile(key: Key, context: ReconcileContext) {
+    const client = views.clients.get(key);
+    if (!client || client.metadata.deletionTimestamp !== undefined) {
+      declared.forgetClient(key);
+      return {};
+    }
+    const outcome = await serve(client, context).catch((error: unknown): Outcome => {
+      if (!(error instanceof NameTakenError) && !isApiRefusal(error)) throw error;
+      const reason = error instanceof NameTakenError ? 'NameTaken' : 'Refused';
+      return { state: 'Stalled', reason, message: messageOf(error), requeueAfterMs: RECHECK_MS };
+    });
+    if (outcome === undefined) return {};
+    const { state, reason, message, requeueAfterMs } = outcome;
+    const status = reportClient(client, outcome, new Date(context.now));
+    if (!same(status, client.status)) await writeStatus(deps.client, raftClient, views.clients, client, status);
+    if (state === 'Stalled' && reason !== findCondition(client.status?.conditions, 'Ready')?.reason)
+      deps.events.record(client, warning(reason, 'WatchUsers', message));
+    return { requeueAfterMs };
+  }
+
+  /** Undefined if nothing new is known. */
+  async function serve(client: Live<RaftClient>, context: ReconcileContext): Promise<Outcome | undefined> {
+    const key = clusterKeyOf(client);
+    const { namespace = '' } = refOf(key);
+    if (!manages(namespace)) {
+      const message = `spec.cluster.namespace: the operator of this namespace does not manage "${namespace}". One operator must manage both: see the chart's watchNamespaces`;
+      return { state: 'Stalled', reason: 'NamespaceNotWatched', message, requeueAfterMs: RECHECK_MS };
+    }
+    const [found, cluster, there] = [anyCluster(views, key), views.clusters.get(key), declared.secretOf(client)];
+    const held = cluster && declared.in(cluster);
+    const refusal = found && findRefusal(client, found, held?.names ?? []);
+    if (refusal) {
+      if (there) await deleteCascading(deps.client, secrets, refOf(keyOf(there)), there.metadata.uid, context.signal);
+      return { state: 'Stalled', ...refusal };
+    }
+    // The Secret stays, so that the application keeps its password when the cluster comes back.
+    if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
+      const message = `spec.cluster: RaftCluster "${key}" does not exist. Create it, or create this RaftClient again with the right name and namespace`;
+      return { state: 'Reconciling', reason: 'ClusterNotFound', message };
+    }
+    const unknown = findUnknownFields(client, cluster);
+    if (unknown !== undefined) return { state: 'Stalled', reason: 'SpecNotKnown', message: unknown };
+    const user = declared.userOf(client);
+    if (same(held?.declared.get(user.name), user)) return provide({ client, cluster, user, there }, context);
+    // After a restart of the operator or a restore, the members are asked within seconds.
+    const { metadata, status } = client;
+    const wasReady = isTrue(status?.conditions, 'Ready') && status?.observedGeneration === metadata.generation;
+    if (wasReady && there && status?.user === user.name && cluster.status?.formed) return undefined;
+    const message = `the members of RaftCluster "${key}" do not have these rights yet. They get them once the cluster serves, is not paused, and has the condition UsersReady`;
+    return { state: 'Reconciling', reason: 'ClusterNotReady', message };
+  }
+
+  async function provide(admitted: Admitted, { now, signal }: ReconcileContext): Promise<Outcome> {
+    const { client, cluster, user, there } = admitted;
+    const certificates = await certify(deps, admitted, new Date(now), signal);
+    if (!certificates) {
+      const message = `the CA of RaftCluster "${keyOf(cluster)}" cannot be read: see its condition CertificatesReady`;
+      return { state: 'Reconciling', reason: 'ClusterNotReady', message, requeueAfterMs: RECHECK_MS };
+    }
+    const { files, expiresAt, renewAt } = certificates;
+    const wanted = clientSecret(admitted, files);
+    if (!same(wanted.data, there?.data)) await writeSecret(deps, client, wanted, there);
+    return {
+      state: 'Ready',
+      reason: 'SecretReady',
+      message: `Secret "${client.metadata.name}" has ${Object.keys(wanted.data ?? {}).join(', ')}${adviseCertificate(cluster)}`,
+      user: user.name,
+      ...(expiresAt && { certificateExpires: timestamp(new Date(expiresAt)) }),
+      requeueAfterMs: renewAt && Math.max(RECHECK_MS, renewAt - now),
+    };
+  }
+
+  return {
+    name: CLIENT_CONTROLLER,
+    kind: raftClient,
+    selector: own,
+    watches: [
+      {
+        kind: secrets,
+        selector: managed,
+        keys: (secret) => (controllerOf(secret)?.kind === raftClient.kind ? [keyOf(secret)] : []),
+      },
+      watch({
+        kind: raftCluster,
+        selector: own,
+        keys: (cluster) => views.clients.cache.byIndex('cluster', keyOf(cluster)).map(keyOf),
+        changed: ({ metadata: before }, { metadata: after }) =>
+          before.uid !== after.uid || before.generation !== after.generation,
+      }),
+    ],
+    followsWallClock: true,
+    workers: deps.workers,
+    reconcile,
+  };
+}
+
+function adviseCertificate({ spec: { tls } }: RaftCluster): string {
+  if (tls.mode === 'Managed' || tls.mode === 'Disabled') return '';
+  const source =
+    tls.mode === 'CertManager'
+      ? "order one from the cluster's issuer in cert-manager"
+      : "ask the cluster's owner for one from its CA";
+  return `. The application also needs a client certificate without a common name: ${source}`;
+}

@@ -1,0 +1,84 @@
+/** What the Secret of a RaftClient has to hold. */
+import type { RaftClient } from '../../../api/client.ts';
+import type { RaftCluster } from '../../../api/cluster.ts';
+import type { DeclaredUser } from '../../../engines/engine.ts';
+import type { Secret } from '../../../kube/kinds.ts';
+import { controllerOf, keyBeside, type Live, ownedBy } from '../../../kube/objects.ts';
+import { secretNames } from '../../resources/certificates.ts';
+import { clientUrl } from '../../resources/client-urls.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { MANAGED_BY } from '../../resources/labels.ts';
+import { clusterNames } from '../../resources/names.ts';
+import { bundleOf, encode } from '../../tls/authority.ts';
+import { textAt } from '../../tls/inspect-secret.ts';
+import { readable, withData } from '../../tls/issue-certificates.ts';
+import { planLeaf } from '../../tls/managed-certificates.ts';
+
+export interface Admitted {
+  readonly client: Live<RaftClient>;
+  readonly cluster: Live<RaftCluster>;
+  readonly user: DeclaredUser;
+  /** The client's present Secret. */
+  readonly there: Live<Secret> | undefined;
+}
+
+type Texts = Readonly<Record<string, string>>;
+
+interface Certificates {
+  readonly files: Texts;
+  /** In milliseconds since 1970. Absent if the operator issues none. */
+  readonly expiresAt?: number;
+  readonly renewAt?: number;
+}
+
+/** Issues a certificate if the present one does not do. Undefined while the cluster's CA cannot be read. */
+export async function certify(
+  deps: Dependencies,
+  { cluster, user, there }: Admitted,
+  now: Date,
+  signal: AbortSignal,
+): Promise<Certificates | undefined> {
+  const { mode, managed } = cluster.spec.tls;
+  if (mode === 'Disabled') return { files: {} };
+  if (mode !== 'Managed') {
+    const state = deps.certificates.of(cluster);
+    return state?.kind === 'on' && state.credentials ? { files: { 'ca.crt': state.credentials.ca } } : undefined;
+  }
+  const cached = deps.views.secrets.get(keyBeside(cluster, secretNames.authority(cluster.metadata.name)));
+  const secret = await withData(deps, cached, signal);
+  const authority = secret && controllerOf(secret)?.uid === cluster.metadata.uid && readable(secret);
+  if (!authority) return undefined;
+  // etcd refuses JSON requests with a certificate that has a name.
+  const leaf = {
+    commonName: user.password === undefined ? user.name : undefined,
+    hosts: [],
+    usages: ['client'],
+  } as const;
+  const { write, expiresAt, renewAt } = planLeaf(
+    { role: 'client', leaf, secret: there, spec: managed, now },
+    authority,
+  );
+  const { certificate, key } = write?.issue
+    ? (await import('../../tls/x509.ts')).issueLeaf(write.issue.authority, leaf, write.issue.lifetime)
+    : { certificate: textAt(there!, 'tls.crt')!, key: textAt(there!, 'tls.key')! };
+  return {
+    files: { 'ca.crt': bundleOf(authority, 'client'), 'tls.crt': certificate, 'tls.key': key },
+    expiresAt,
+    renewAt,
+  };
+}
+
+export function clientSecret({ client, cluster, user: { name: username, password } }: Admitted, files: Texts): Secret {
+  const { name, namespace } = client.metadata;
+  const endpoints = clientUrl(
+    cluster,
+    `${clusterNames(cluster.metadata.name).client}.${cluster.metadata.namespace}.svc`,
+  );
+  const texts = { endpoints, ...files, ...(password !== undefined && { username, password }) };
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, namespace, labels: { [MANAGED_BY]: 'raftsman' }, ownerReferences: [ownedBy(client)] },
+    data: Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, encode(text)])),
+  };
+}

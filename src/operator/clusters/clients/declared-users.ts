@@ -1,0 +1,127 @@
+/** Keeps the users of a cluster's RaftClients in its members, and knows which of them are there. */
+import type { RaftClient } from '../../../api/client.ts';
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import type { DeclaredUser } from '../../../engines/engine.ts';
+import type { Secret } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live } from '../../../kube/objects.ts';
+import { isRestored } from '../../resources/cluster-backups.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { isLasting } from '../../resources/labels.ts';
+import { lineageOfStatus, wantsUsers } from '../../resources/users-state.ts';
+import { same } from '../../runtime/manifests.ts';
+import { textAt } from '../../tls/inspect-secret.ts';
+import { type Asked, newPassword } from '../users/users-actions.ts';
+import { findRefusal, findUnknownFields, isDeclaredName, userNameOf } from './admit-client.ts';
+
+/** How often to look for a user that a person has deleted. Each list is an entry in the members' log. */
+const LIST_MS = 300_000;
+
+/** What one lineage of one cluster has. */
+interface Held {
+  readonly of: string;
+  names: readonly string[];
+  readonly declared: Map<string, DeclaredUser>;
+  /** Absent while something is left to do. */
+  done?: { readonly at: number; readonly wanted: readonly DeclaredUser[] } | undefined;
+}
+
+const dataOf = (cluster: Live<RaftCluster>): string => `${cluster.metadata.uid} ${lineageOfStatus(cluster)}`;
+
+export class DeclaredUsers {
+  readonly #deps: Pick<Dependencies, 'views' | 'clock'>;
+  readonly #wake: (client: Key) => void;
+  readonly #held = new Map<Key, Held>();
+  /** Passwords that are in no Secret yet, by client. */
+  readonly #fresh = new Map<Key, { readonly uid: string; readonly password: string }>();
+
+  /** `wake` is called with a RaftClient whose user may have changed. */
+  constructor(deps: Pick<Dependencies, 'views' | 'clock'>, wake: (client: Key) => void) {
+    this.#deps = deps;
+    this.#wake = wake;
+  }
+
+  secretOf(client: Live<RaftClient>): Live<Secret> | undefined {
+    const secret = this.#deps.views.secrets.get(keyOf(client));
+    return secret && controllerOf(secret)?.uid === client.metadata.uid ? secret : undefined;
+  }
+
+  userOf(client: Live<RaftClient>): DeclaredUser {
+    const password = client.spec.authentication === 'Password' ? this.#passwordOf(client) : undefined;
+    return { name: userNameOf(client, password), password, access: client.spec.access };
+  }
+
+  #passwordOf(client: Live<RaftClient>): string {
+    const [key, { uid }, secret] = [keyOf(client), client.metadata, this.secretOf(client)];
+    const stored = secret && textAt(secret, 'password');
+    if (stored !== undefined) this.#fresh.delete(key);
+    else if (this.#fresh.get(key)?.uid !== uid) this.#fresh.set(key, { uid, password: newPassword() });
+    return stored ?? this.#fresh.get(key)!.password;
+  }
+
+  /** Undefined until the members have been asked. */
+  in(cluster: Live<RaftCluster>): Pick<Held, 'names' | 'declared'> | undefined {
+    const held = this.#held.get(keyOf(cluster));
+    return held?.of === dataOf(cluster) ? held : undefined;
+  }
+
+  /** Where spec turns users on, they must be on by now. `mayChange` throws once a restore has begun. */
+  async follow({ cluster, users, endpoints, options }: Asked, mayChange: () => void): Promise<void> {
+    const { views, clock } = this.#deps;
+    const key = keyOf(cluster);
+    const clients = views.clients.byIndex('cluster', key).filter(({ metadata }) => !metadata.deletionTimestamp);
+    if (clients.length === 0 && !mayHaveDeclared(cluster)) return;
+    const before = this.#held.get(key);
+    const held: Held =
+      before?.of === dataOf(cluster) ? before : { of: dataOf(cluster), names: [], declared: new Map() };
+    const admit = () =>
+      clients
+        .filter((one) => !findRefusal(one, cluster, held.names))
+        .map((client) => ({ client, user: this.userOf(client) }));
+    const isRecent = held.done && (clients.length === 0 || clock.monotonic() - held.done.at < LIST_MS);
+    if (
+      isRecent &&
+      same(
+        held.done?.wanted,
+        admit().map(({ user }) => user),
+      )
+    )
+      return;
+    held.done = undefined;
+    const hadNamesake = held.names.includes(cluster.metadata.name);
+    held.names = await users.names(endpoints, options);
+    this.#held.set(key, held);
+    if (hadNamesake !== held.names.includes(cluster.metadata.name)) for (const one of clients) this.#wake(keyOf(one));
+    const admitted = admit();
+    const [wanted, present] = [new Set(admitted.map(({ user }) => user.name)), new Set(held.names)];
+    for (const name of held.declared.keys()) if (!wanted.has(name) || !present.has(name)) held.declared.delete(name);
+    for (const name of held.names.filter((one) => isDeclaredName(one) && !wanted.has(one))) {
+      mayChange();
+      await users.remove(endpoints, name, options);
+    }
+    for (const { client, user } of admitted) {
+      if (findUnknownFields(client, cluster) || same(held.declared.get(user.name), user)) continue;
+      mayChange();
+      held.declared.delete(user.name);
+      await users.declare(endpoints, user, options);
+      held.declared.set(user.name, user);
+      this.#wake(keyOf(client));
+    }
+    held.done = { at: clock.monotonic(), wanted: admitted.map(({ user }) => user) };
+  }
+
+  forgetCluster(key: Key): void {
+    this.#held.delete(key);
+  }
+
+  forgetClient(key: Key): void {
+    this.#fresh.delete(key);
+  }
+}
+
+/** A restored cluster has the users of another, whatever its own spec says. */
+const mayHaveDeclared = (cluster: RaftCluster): boolean =>
+  isLasting(cluster) &&
+  (wantsUsers(cluster) !== undefined ||
+    isRestored(cluster) ||
+    findCondition(cluster.status?.conditions, 'UsersReady') !== undefined);

@@ -1,0 +1,178 @@
+/** RaftClients in another namespace than their cluster, with a real member of each engine. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { versions } from '../../../../hack/kubernetes/parts.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import { apiVersion } from '../../../../src/api/meta.ts';
+import type { EtcdClient } from '../../../../src/etcd/client.ts';
+import { authMethods } from '../../../../src/etcd/methods.ts';
+import { networkPolicies, type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
+import { patientClient } from '../../../etcd/client.ts';
+import { until } from '../../../setup/until.ts';
+import { put, valueAt } from '../../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { newCluster, restore, roomy } from '../../restores/changes/archiving.ts';
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('clients');
+});
+afterAll(() => server?.stop());
+
+const right = (prefix: string, permission = 'ReadWrite') => ({ prefix, permission });
+const succeeded = { reason: 'Succeeded' };
+
+/** Connects as an application does that has this Secret. */
+function use<T>(ground: Ground, secret: Secret, work: (etcd: EtcdClient) => Promise<T>, member = 'c-0'): Promise<T> {
+  const [ca, cert, key, name, password, url] = [
+    'ca.crt',
+    'tls.crt',
+    'tls.key',
+    'username',
+    'password',
+    'endpoints',
+  ].map((item) => textAt(secret, item));
+  const etcd = patientClient({
+    endpoints: [ground.node.endpoint(member, ca ? 'https' : 'http')],
+    tls: ca ? { ca, cert, key, serverName: url ? new URL(url).hostname : 'c-client' } : undefined,
+    user: name && password ? { name, password } : undefined,
+  });
+  return work(etcd).finally(() => etcd.close());
+}
+
+/** `rw`, `r-` or `--`. */
+function rightsOf(ground: Ground, secret: Secret, key: string, member?: string): Promise<string> {
+  const refused = (error: Error) => {
+    expect(error.message).toMatch(/permission denied|authentication failed|user name is empty/);
+    return '-';
+  };
+  const tryBoth = async (etcd: EtcdClient) =>
+    (await valueAt(etcd, key).then(() => 'r', refused)) + (await put(etcd, key, 'x').then(() => 'w', refused));
+  return use(ground, secret, tryBoth, member);
+}
+
+function application({ client, namespace: home }: Ground, namespace: string, name: string) {
+  const ref = { namespace, name };
+  const reaches = (reason: string) =>
+    until(`${name} to be ${reason}`, async () => {
+      const { metadata, status } = await client.get(kinds.client, ref);
+      const ready = findCondition(status?.conditions, 'Ready');
+      expect(ready).toMatchObject({ reason, observedGeneration: metadata.generation });
+      return ready!.message;
+    });
+  return {
+    ref,
+    reaches,
+    apply: (spec: object) =>
+      client.apply(kinds.client, {
+        apiVersion,
+        kind: 'RaftClient',
+        metadata: ref,
+        spec: { cluster: { name: 'c', namespace: home }, ...spec },
+      } as never),
+    secret: () => reaches('SecretReady').then(() => client.get(secrets, ref)),
+    delete: () => client.delete(kinds.client, ref),
+  };
+}
+
+test.concurrent.each([{ type: 'Embedded' }, { type: 'Etcd', version: versions.etcd }])(
+  '$type: rights follow the manifests, also through a restore',
+  async (engine) => {
+    const type = engine.type.toLowerCase();
+    const shop = await server.namespace(`shop-${type}`);
+    const story = async (ground: Ground) => {
+      const { client, namespace } = ground;
+      const change = (spec: object) => client.patch(kinds.cluster, { namespace, name: 'c' }, { spec });
+      const [api, json, old] = [
+        application(ground, shop, 'api'),
+        application(ground, shop, 'json'),
+        application(ground, shop, 'old'),
+      ];
+      await old.apply({ access: [right('/shop/')] });
+      await old.reaches('ClusterNotFound');
+      await ground.create(kinds.cluster, 'c', { ...roomy, tls: {}, engine });
+      expect(await old.reaches('NotAllowed')).toContain(
+        `{namespace: ${shop}, prefix: "/shop/", permission: ReadWrite}`,
+      );
+      await change({ allowedClients: [{ namespace: shop, ...right('/shop/') }] });
+      expect(await old.reaches('UsersOff')).toContain(`spec.engine.${type}.users.enabled`);
+      expect(await client.find(secrets, old.ref)).toBeUndefined();
+      await change({ engine: { [type]: { users: { enabled: true } } } });
+      const revoked = await old.secret();
+      await ground.until(networkPolicies, 'c', (one) => JSON.stringify(one).includes(shop));
+      const operator = (await ground.get(secrets, 'c-operator-tls'))!;
+      const byHand = { name: 'raftsman.mine', password: '', options: { noPassword: true }, hashedPassword: '' };
+      await use(ground, operator, (etcd) => etcd.call(authMethods.userAdd, byHand));
+      await volumeStore(ground, 's');
+      await ground.create(kinds.snapshot, 'early', { clusterName: 'c', storeName: 's' });
+      await ground.condition(kinds.snapshot, 'early', 'Complete', { status: 'True' });
+
+      await old.delete();
+      await old.apply({ access: [right('/shop/')] });
+      await api.apply({ access: [right('/shop/a/'), right('/shop/ä/', 'Read')] });
+      await json.apply({ access: [right('/shop/ä/')], authentication: 'Password' });
+      const [again, certified, signed] = [await old.secret(), await api.secret(), await json.secret()];
+      const unsigned = { ...signed, data: { ...signed.data, password: '' } };
+      const table = () =>
+        Promise.all(
+          [certified, signed, unsigned, revoked, again].map(async (secret) =>
+            (await Promise.all(['/shop/a/1', '/shop/ä/1', '/shop0'].map((key) => rightsOf(ground, secret, key)))).join(
+              ' ',
+            ),
+          ),
+        );
+      const declared = ['rw r- --', '-- rw --', '-- -- --', '-- -- --', 'rw rw --'];
+      expect(await table()).toEqual(declared);
+      await ground.stopOperator();
+      await ground.startOperator();
+      expect(await restore(ground, 'back', { snapshotName: 'early' }, { cluster: { name: 'c' } })).toMatchObject(
+        succeeded,
+      );
+      expect(await table()).toEqual(declared);
+      expect([await api.secret(), await json.secret()]).toEqual([certified, signed]);
+
+      await api.apply({ access: [right('/shop/a/', 'Read')] });
+      await api.secret();
+      expect((await table())[0]).toBe('r- -- --');
+      await change({ allowedClients: [{ namespace: shop, ...right('/shop/', 'Read') }] });
+      await json.reaches('NotAllowed');
+      expect(await client.find(secrets, json.ref)).toBeUndefined();
+      await until(async () => (await table()).join() === `r- -- --${',-- -- --'.repeat(4)}`);
+      expect((await use(ground, operator, (etcd) => etcd.call(authMethods.userList, {}))).users).toContain(byHand.name);
+    };
+    await server.on(`data-${type}`, story, { operator: { namespace: `${shop},${shop.replace('shop', 'data')}` } });
+  },
+);
+
+test.concurrent('without TLS: a taken name, a new password, and a clone', () =>
+  server.on('plain', async (ground) => {
+    const { client, namespace } = ground;
+    const engine = { embedded: { users: { enabled: true } } };
+    await ground.create(kinds.cluster, 'c', { ...roomy, engine });
+    const [api, far] = [application(ground, namespace, 'api'), application(ground, namespace, 'far')];
+    await far.apply({ cluster: { name: 'c', namespace: 'elsewhere' }, access: [right('/')] });
+    await far.reaches('NamespaceNotWatched');
+    const theirs = await client.create(secrets, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: api.ref,
+      data: { password: btoa('mine') },
+    });
+    await api.apply({ access: [right('/')] });
+    await api.reaches('NeedsPassword');
+    await api.apply({ access: [right('/')], authentication: 'Password' });
+    await api.reaches('NameTaken');
+    expect(await client.get(secrets, api.ref)).toEqual(theirs);
+    await client.delete(secrets, api.ref);
+    await api.apply({ access: [right('/shop/')], authentication: 'Password' });
+    const first = await api.secret();
+    await client.delete(secrets, api.ref);
+    const second = (await ground.until(secrets, 'api', Boolean))!;
+    expect([await rightsOf(ground, first, '/shop/1'), await rightsOf(ground, second, '/shop/1')]).toEqual(['--', 'rw']);
+
+    await volumeStore(ground, 's');
+    await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 's' });
+    expect(await restore(ground, 'clone', { snapshotName: 'n' }, newCluster('clone', engine))).toMatchObject(succeeded);
+    await ground.condition(kinds.cluster, 'clone', 'UsersReady', { reason: 'Enabled' });
+    expect(await rightsOf(ground, second, '/shop/1', 'clone-0')).toBe('--');
+  }));
