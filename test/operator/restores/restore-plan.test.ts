@@ -616,6 +616,16 @@ describe('after verification', () => {
     expect(complete(look({ ...created, target: target(status) }))?.message).toContain('correct what it names');
   });
 
+  test('the time that a cluster has waited for its data does not count against its members', () => {
+    const conditions = [
+      { ...condition('Verified', 'True', 'ArchiveWhole'), lastTransitionTime: '2026-11-22T02:13:00Z' },
+    ];
+    const late = restoreOf(fromSnapshot, { ...verified, conditions });
+    expect(complete(look({ restore: late, target: target() }))?.message).toBe(
+      'RaftCluster "c2": its members are being created',
+    );
+  });
+
   test('an alarm from the old cluster’s data is reported while the operator disarms it', () => {
     const inherited = [{ type: 'Corrupt', memberId: 'beef', error: 'no leader' } as const];
     const status = { conditions: [condition('Ready', 'False', 'MembersStarting', '0 of 3 members serve')] };

@@ -159,8 +159,9 @@ export function listBasesOfOthers(
 }
 
 function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {
-  const { lineage, operation, conditions, clusterId } = cluster?.status ?? {};
-  return lineage !== undefined && operation === undefined && isTrue(conditions, 'Available') ? clusterId : undefined;
+  const { lineage, operation, conditions, clusterId, autoRestore } = cluster?.status ?? {};
+  const isRestored = (lineage ?? autoRestore?.from) !== undefined;
+  return isRestored && operation === undefined && isTrue(conditions, 'Available') ? clusterId : undefined;
 }
 
 /** Whether the last snapshot found no room. A store with a little room left is ready all the same. */

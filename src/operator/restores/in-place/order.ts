@@ -77,12 +77,14 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
 function doubtOf(observed: WithCluster): string | undefined {
   const { restore, target } = observed;
   const { metadata, spec, status } = restore;
-  const { pastRestores = [], keptAside = [], lineage = 1 } = target.status ?? {};
+  const { pastRestores = [], keptAside = [], lineage = 1, autoRestore } = target.status ?? {};
   const cluster = `RaftCluster "${target.metadata.name}"`;
   const source = hashOf(spec.source);
   const namesake = pastRestores.findLast((past) => past.name === metadata.name && past.source === source);
   if (namesake)
     return `a RaftRestore with this name and source has replaced the data of ${cluster} already, at ${namesake.time}. This one would take the cluster back again, and all writes since then would go`;
+  if (autoRestore?.restoreName === metadata.name)
+    return `a RaftRestore with this name has given ${cluster} its first data. This one would take the cluster back, and later writes would go`;
   if (isLaterCluster(observed)) return `${cluster} was created after this restore, which would replace all its data`;
   const last = pastRestores.at(-1);
   const { undoOf } = spec.source;

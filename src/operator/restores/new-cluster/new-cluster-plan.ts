@@ -121,7 +121,11 @@ function awaitMembers(
   const held = progressing?.status === 'False' && progressing.reason !== 'UpToDate' ? progressing.message : undefined;
   if (held !== undefined && !words[0]!.includes(held)) words.push(held);
   words.push(...describeInherited(observed));
-  const stuckMs = Date.parse(metadata.creationTimestamp) + STUCK_MS - now.getTime();
+  // With spec.autoRestore, the RaftCluster may have waited long before its members could start.
+  const verifiedAt = Date.parse(
+    findCondition(observed.restore.status?.conditions, 'Verified')?.lastTransitionTime ?? '',
+  );
+  const stuckMs = Math.max(Date.parse(metadata.creationTimestamp), verifiedAt || 0) + STUCK_MS - now.getTime();
   if (stuckMs <= 0)
     words.push(
       `if this does not pass, correct what it names in the RaftCluster, and the restore continues; or delete the RaftCluster and its disks, and create another RaftRestore`,

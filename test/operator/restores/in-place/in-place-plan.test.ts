@@ -344,6 +344,15 @@ describe('a restore that has not begun', () => {
       target({}, { ...replaced, pastRestores: [pastOf('r', moment)] }),
       /already, at 2026-11-21/,
     ],
+    [
+      'one with its name has given the cluster its first data',
+      {},
+      target(
+        {},
+        { ...serving, autoRestore: { restoreName: 'r', from: { restoreUid: 'u', storeName: 's', key: 'k' } } },
+      ),
+      /its first data/,
+    ],
     ['the data were replaced meanwhile', {}, target({}, replaced), /while this restore waited/],
     [
       'another one ended after it was made',

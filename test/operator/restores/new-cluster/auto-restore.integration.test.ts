@@ -1,4 +1,8 @@
-/** `spec.autoRestore` with a real API server, real members and real Jobs. */
+/**
+ * `spec.autoRestore` with a real API server, real members and real Jobs.
+ *
+ * @needs root conda go
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -140,4 +144,22 @@ test.concurrent('Confirm waits, a RaftRestore that is left in Git asks, and two 
     const chosen = { moment: { ...last.moment, clusterId } };
     expect(await restore(ground, 'chosen', chosen, into)).toMatchObject({ reason: 'Succeeded' });
     expect(await everythingOf(ground, 'c-0')).toEqual(first);
+  }));
+
+test.concurrent('an etcd that was never written to comes back, and its policy takes a snapshot at once', () =>
+  server.on('blank', async (ground) => {
+    const spec = { ...automatic, engine: { type: 'Etcd' } };
+    await volumeStore(ground, 's');
+    await ground.create(kinds.cluster, 'c', spec);
+    await ready(ground);
+    await snapshot(ground, 'blank');
+    await loseCluster(ground);
+
+    await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 's', schedule: '0 0 29 2 *' });
+    await ground.create(kinds.cluster, 'c', spec);
+    const { autoRestore, clusterId } = (await ready(ground)).status!;
+    expect(await awaitEnd(ground, autoRestore!.restoreName!)).toMatchObject({ reason: 'Succeeded' });
+    expect(await everythingOf(ground, 'c-0')).toEqual({});
+    await ground.until(kinds.policy, 'p', (one) => one?.status?.restoredClusterId === clusterId);
+    await ground.until(kinds.cluster, 'c', (one) => one?.status?.health?.state === 'Healthy');
   }));

@@ -56,10 +56,12 @@ export function planAutoRestore(observed: ClusterObserved, ownership: Ownership,
 /** Undefined until this cluster has had a RaftRestore. After that, only a person orders another. */
 function followRestore(waiting: Waiting): AutoRestorePlan | undefined {
   const { cluster, backups } = waiting;
+  const recorded = cluster.status?.autoRestore?.restoreName;
   const isOwn = ({ metadata, status: { orderedFor, acknowledge } = {} }: Live<RaftRestore>) =>
-    metadata.name === automaticName(cluster) ||
-    (orderedFor?.uid === cluster.metadata.uid && orderedFor.firstStart && acknowledge === undefined);
-  // What a person orders goes ahead of what the operator has ordered.
+    metadata.name === automaticName(cluster)
+      ? (recorded ?? metadata.name) === metadata.name
+      : orderedFor?.uid === cluster.metadata.uid && orderedFor.firstStart && acknowledge === undefined;
+  // What a person orders overrules what the operator has ordered, even after it is deleted.
   const own = backups.restores
     .filter((one) => isOwn(one) && one.metadata.deletionTimestamp === undefined)
     .sort((a, b) => rank(b).localeCompare(rank(a)));
@@ -67,7 +69,7 @@ function followRestore(waiting: Waiting): AutoRestorePlan | undefined {
     return `${Number(metadata.name !== automaticName(cluster))} ${metadata.creationTimestamp} ${metadata.name}`;
   }
   const [restore] = own;
-  const restoreName = restore?.metadata.name ?? cluster.status?.autoRestore?.restoreName;
+  const restoreName = restore?.metadata.name ?? recorded;
   if (restoreName === undefined) return undefined;
   const plan = { record: { restoreName }, actions: removeJob(backups.job) };
   const { conditions, completionTime, archive = {} } = restore?.status ?? {};
@@ -122,6 +124,10 @@ function judgeBackups(waiting: Waiting, found: FoundBackups, since: number, now:
   if (disks) return wait(disks);
   if (found.kind === 'Unclear') {
     const why = `the operator does not choose among the backups in ${store}: ${upTo(2048, found.why)}`;
+    if (found.histories.length === 0) {
+      const cure = 'Thaw a snapshot in that store, copy one into it, or name another store in spec.autoRestore';
+      return wait({ reason: 'BackupUnclear', message: `${why}. ${cure}. ${START_EMPTY}` });
+    }
     return wait(askPerson(waiting, 'BackupUnclear', why, found.histories));
   }
   const isDeleted = backups.deletedIds.includes(found.clusterId);

@@ -120,6 +120,12 @@ test.each<[string, Scene, string, string[]]>([
   ['a pod with its last changes', { seen: { ...quiet, deletedIds: ['old'], isFollowed: true } }, 'StoreNotQuiet', []],
   ['disks of a restore that was given up', { seen: quiet, disks: [diskOf('c', 0, 'earlier')] }, 'DisksInUse', []],
   ['a restore that has failed', { seen: { restores: [restoreNamed(own, failed)] } }, 'RestoreEnded', []],
+  [
+    "a person's restore that was deleted, beside the automatic one that it has overruled",
+    { status: { autoRestore: { restoreName: 'mine' } }, seen: { restores: [restoreNamed(own, verified)] } },
+    'RestoreEnded',
+    [],
+  ],
   ['a restore that was deleted', { status: { autoRestore: { restoreName: own } } }, 'RestoreEnded', []],
   [
     'the restore of an earlier cluster, back from a backup',
@@ -156,4 +162,11 @@ test('the choice is recorded before members start, and then holds without the re
 test("a person's restore goes ahead of the automatic one, even if that is verified first", () => {
   const actions = plan({ seen: { restores: [restoreNamed(own, verified), restoreNamed('a-mine', {})] } });
   expect(actions.find((one) => one.kind === 'status')!.status.autoRestore).toEqual({ restoreName: 'a-mine' });
+});
+
+test('no restore is offered from a store without a snapshot that can be read', () => {
+  const actions = plan({ seen: answered({ kind: 'Unclear', why: 'no snapshot', histories: [] }) });
+  const { status } = actions.find((one) => one.kind === 'status')!;
+  expect(JSON.stringify(status)).not.toContain('last moment');
+  expect(status.health?.state).toBe('NeedsYou');
 });
