@@ -32,6 +32,9 @@ export const compaction = (spec: object = {}, name?: string) =>
   of('RaftCompaction', { clusterName: 'demo', keepRevisions: 1000, ...spec }, name);
 export const compactionPolicy = (spec: object = {}, name?: string) =>
   of('RaftCompactionPolicy', { clusterName: 'demo', schedule: '30 2 * * *', keepSeconds: 3600, ...spec }, name);
+const shop = { prefix: '/shop/', permission: 'Read' };
+const application = (spec: object = {}, name?: string) =>
+  of('RaftClient', { cluster: { name: 'demo' }, access: [shop], ...spec }, name);
 const s3 = (spec: object) => store({ s3: { bucket: 'archives', ...spec } });
 const azure = (spec: object) => store({ azure: { container: 'archives', ...spec } });
 const gcs = (spec: object) => store({ gcs: { bucket: 'archives', ...spec } });
@@ -492,6 +495,17 @@ export const examples: readonly Example[] = [
     title: 'a compaction policy by revisions',
     manifest: compactionPolicy({ keepSeconds: undefined, keepRevisions: 1000 }),
   },
+  {
+    title: 'a cluster that restores itself, and allows clients',
+    manifest: cluster({
+      autoRestore: { storeName: 'archives', mode: 'Confirm' },
+      allowedClients: [{ namespace: 'shop', ...shop }],
+    }),
+  },
+  {
+    title: 'a client with every field',
+    manifest: application({ cluster: { name: 'demo', namespace: 'data' }, authentication: 'Password' }),
+  },
   { title: 'a compaction that only defragments', manifest: compaction({ keepRevisions: undefined, defragment: {} }) },
   {
     title: 'a compaction policy with every field',
@@ -831,6 +845,9 @@ export const refused: readonly Refused[] = [
     compactionPolicy({ keepSeconds: undefined, defragment: {}, nearQuota: { keepSeconds: 1 } }),
     'a policy that only defragments never compacts',
   ),
+  refuse(application({ access: [{ ...shop, prefix: '' }] }), 'spec.access[0].prefix'),
+  refuse(application({ access: [] }), 'spec.access'),
+  refuse(application({}, 'demo-root'), 'metadata.name must not end like the Secrets of a RaftCluster'),
   refuse(compactionPolicy({ schedule: 'hourly' }), 'spec.schedule must be five cron fields'),
   refuse(compactionPolicy({}, 'p'.repeat(44)), 'metadata.name must have at most 43'),
   refuse(policy({ timeZone: 'Europe Berlin' }), 'spec.timeZone must be the IANA name'),

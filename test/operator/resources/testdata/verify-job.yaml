@@ -14,7 +14,7 @@ metadata:
     raftsman.dev/restore: r
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: d73217583b3850a0
+    raftsman.dev/runs: 8973719b07020c6a
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore
@@ -48,6 +48,8 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c2
         raftsman.dev/restore: r
+      annotations:
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
