@@ -117,4 +117,46 @@ export const restores: readonly Mutant[] = [
     search: ['--kind', 'writes-lost', '--engine', 'Etcd', '--only', 'moment,addRoles'],
     checkers,
   },
+  {
+    name: 'empty-beside-a-backup',
+    rule: 'a cluster with spec.autoRestore starts empty only if its store has no backup',
+    source,
+    changes: [
+      {
+        file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
+        from: 'if (disks) return wait(disks);',
+        to: 'return wait(disks);',
+      },
+    ],
+    search: ['--kind', 'backup-ignored', '--only', 'applyAgain'],
+    checkers,
+  },
+  {
+    name: 'restores-by-itself-twice',
+    rule: 'the operator creates one RaftRestore for a cluster, even if that is deleted',
+    source,
+    changes: [
+      {
+        file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
+        from: 'restore?.metadata.name ?? recorded;',
+        to: 'restore?.metadata.name;',
+      },
+    ],
+    search: ['--kind', 'unasked-restore', '--only', 'applyAgain,deleteRecord'],
+    checkers,
+  },
+  {
+    name: 'store-wins-over-disks',
+    rule: 'a cluster with spec.autoRestore starts on the disks that it finds',
+    source,
+    changes: [
+      {
+        file: 'operator/clusters/cluster/objects/cluster-ownership.ts',
+        from: '(blocked === undefined && kept.some(',
+        to: '(blocked === undefined && !spec.autoRestore && kept.some(',
+      },
+    ],
+    search: ['--kind', 'never-serves', '--only', 'applyAgain'],
+    checkers,
+  },
 ];

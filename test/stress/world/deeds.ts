@@ -172,7 +172,8 @@ export const disturbingDeeds = {
     // Volumes fit a new cluster only if it has the members that they know.
     const isSettled = !cluster.status.operation && cluster.status.readyReplicas === scene.setting.size;
     const keepsVolumes = isSettled && chance.next() < 0.5;
-    const engine = keepsVolumes ? scene.setting.engine : chance.pick(['Etcd', 'Embedded'] as const);
+    const keepsEngine = keepsVolumes || scene.setting.autoRestore !== undefined;
+    const engine = keepsEngine ? scene.setting.engine : chance.pick(['Etcd', 'Embedded'] as const);
     story.say(`>   ${keepsVolumes ? 'on the same volumes' : `with new volumes and ${engine}`}`);
     scene.isRecreating = true;
     api.delete(raftCluster, CLUSTER);
@@ -193,6 +194,9 @@ export const disturbingDeeds = {
     });
   },
 } satisfies Record<string, Deed>;
+
+/** With this among its deeds, the cluster has `spec.autoRestore`. */
+export const applyAgain: Deed = disturbingDeeds.recreate;
 
 function putBack(scene: Scene, chance: Chance, target: object): void {
   const revision = pickAny(chance, scene.acknowledged.revisions().slice(-12)) ?? 1;

@@ -13,6 +13,12 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(reports.filter(({ reached }) => reached.includes('RaftCluster NewDisk')).length).toBeGreaterThan(10);
   });
 
+  test('gives a cluster that is applied again its backup, once, among other deeds and faults', async () => {
+    const reports = await runSeeds(1, 10, '--also', 'applyAgain');
+    expectNoFailures(reports);
+    expect(reports.filter(({ reached }) => reached.includes('RaftCluster AutoRestored')).length).toBeGreaterThan(5);
+  });
+
   test('leaves no pod of a cluster that is deleted while its StatefulSet is created again', async () => {
     expectNoFailures(await runSeeds(766, 1, '--also', 'changeStorage,replaceMember'));
   });

@@ -8,6 +8,7 @@ import { compact, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
+import { CLUSTER } from './world.ts';
 
 /** From now on, each question of a record gets an answer within seconds. */
 export function answerQuestions(scene: Scene): void {
@@ -71,13 +72,24 @@ function giveUpNamedUndo(scene: Scene): void {
   scene.editCluster({ metadata: { annotations: { [CONFIRMED]: lineages } } });
 }
 
+/** Types the command that a cluster without data prints, or starts it empty if no backup is left. */
+function chooseFirstData(scene: Scene): void {
+  const { world } = scene;
+  const [, storeName] = /last moment --store (\S+)$/.exec(world.cluster()?.status?.health?.command ?? '') ?? [];
+  if (storeName === undefined) return;
+  const source = { moment: { clusterName: CLUSTER, storeName, last: true } };
+  if (world.bucket.archives.size === 0) scene.editCluster({ spec: { autoRestore: null } });
+  else scene.createRecord(raftRestore, { source, target: { cluster: { name: CLUSTER } } });
+}
+
 /** What the person does about a cluster that has not served for some minutes. */
 export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
   const { spec, status } = scene.world.cluster() ?? {};
   growNamedClaims(scene);
   giveUpNamedUndo(scene);
-  if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
+  if (status?.autoRestore && !status.formed) chooseFirstData(scene);
+  else if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
     const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);
     const flags = Object.fromEntries(Object.keys(spec?.engine.flags ?? {}).map((name) => [name, null]));

@@ -1,12 +1,28 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
-import { changesDeeds, diskDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds, quotaDeeds } from './deeds.ts';
+import {
+  applyAgain,
+  changesDeeds,
+  diskDeeds,
+  disturbingDeeds,
+  harmlessDeeds,
+  putBackDeeds,
+  quotaDeeds,
+} from './deeds.ts';
 import { faults, losePatience } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
 const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
-export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds, ...diskDeeds, losePatience };
+export const deeds = {
+  ...commonDeeds,
+  ...putBackDeeds,
+  ...changesDeeds,
+  ...quotaDeeds,
+  ...diskDeeds,
+  losePatience,
+  applyAgain,
+};
 export type DeedName = keyof typeof deeds;
 
 interface Step {
@@ -52,9 +68,11 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
   const filling = seed % 20 === 11 ? Array<DeedName>(3).fill('rewriteKeys') : [];
   // And one in ten.
   const disks = seed % 10 === 8 ? (Object.keys(diskDeeds) as DeedName[]) : [];
-  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes, ...filling, ...disks, ...also]).filter(
-    (name) => !without.includes(name),
-  );
+  // And another one in twenty. Twice, so that many of these runs lose their cluster a second time.
+  const losses = seed % 20 === 16 ? Array<DeedName>(2).fill('applyAgain') : [];
+  const kinds = (
+    only ?? [restore, theme, ...some, ...parts, ...changes, ...filling, ...disks, ...losses, ...also]
+  ).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const isFilled = kinds.includes('rewriteKeys');
   const setting: Setting = {
@@ -65,6 +83,7 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
     hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
     hasChanges: kinds.some((name) => name in changesDeeds),
     ...(isFilled && { quotaPolicy: kinds.length === 1 ? 'Alone' : 'AmongOthers' }),
+    ...(kinds.includes('applyAgain') && { autoRestore: happens(0.75) ? 'Automatic' : 'Confirm' }),
   };
   const steps = Array.from({ length: 4 + chance.below(10) }, (_, at) => ({
     deed: chance.pick(at === 0 && also.length > 0 ? also : kinds),

@@ -5,6 +5,7 @@ import { raftCluster, raftSnapshotPolicy, raftSnapshotStore } from '../../../src
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
 import { ChangesCheck, POLICY_NAME } from './checks/changes.ts';
+import { checkFirstStarts } from './checks/first-start.ts';
 import { checkLock } from './checks/lock.ts';
 import { addQuotaPolicy } from './checks/near-quota.ts';
 import { checkCopies } from './checks/new-disks.ts';
@@ -29,6 +30,8 @@ export interface Setting {
   readonly hasChanges: boolean;
   /** A policy compacts it near its quota. Alone: only `rewriteKeys` happens. */
   readonly quotaPolicy?: 'Alone' | 'AmongOthers';
+  /** The mode of its `spec.autoRestore`. */
+  readonly autoRestore?: 'Automatic' | 'Confirm';
 }
 
 export const SMALL_QUOTA_BYTES = 64 << 20;
@@ -56,7 +59,7 @@ export class Scene {
     this.setting = setting;
     this.orders = new Orders(world);
     checkLock(world);
-    this.acknowledged = new Acknowledged(world, this.orders);
+    this.acknowledged = new Acknowledged(world, this.orders, setting.autoRestore && checkFirstStarts(world));
     this.promises = new Promises(world);
     checkCopies(world, this.promises);
     this.clients = new Clients(world, this.acknowledged);
@@ -74,13 +77,14 @@ export class Scene {
   }
 
   createCluster(): void {
-    const { engine: type, size, hasTls, hasSmallQuota, hasWindow } = this.setting;
+    const { engine: type, size, hasTls, hasSmallQuota, hasWindow, autoRestore } = this.setting;
     const spec = {
       replicas: size,
       engine: { type, ...(hasSmallQuota && { quotaBytes: SMALL_QUOTA_BYTES }) },
       tls: { mode: hasTls ? 'Managed' : 'Disabled' },
       storage: { size: '1Gi' },
       ...(hasWindow && { maintenanceWindow: { schedule: '0 3 31 12 *' } }),
+      ...(autoRestore && { autoRestore: { storeName: STORE, mode: autoRestore } }),
     };
     this.world.api.create(raftCluster, { metadata: { name: CLUSTER }, spec });
   }

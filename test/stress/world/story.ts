@@ -13,6 +13,8 @@ export const failureKinds = {
   'untrue-status': 'a status says what is not so',
   'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
   'other-history': 'a restore began on other data than it was made for',
+  'backup-ignored': 'a cluster with spec.autoRestore serves without its newest backup, and no user has chosen that',
+  'unasked-restore': 'the operator ordered a restore that spec.autoRestore does not allow',
   'unasked-write': 'a put-back wrote a plan that no user had acknowledged',
   'two-operations': 'a record acted without the lock, or took it from another',
   'changes-unarchived': 'a policy asks for changes, and the operator does not see to them',

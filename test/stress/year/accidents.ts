@@ -51,7 +51,7 @@ function burst(state: State): Accident {
   return { what: 'clients write more than the cluster holds' };
 }
 
-function restore(state: State): Accident | undefined {
+export function restore(state: State): Accident | undefined {
   if (state.isAsleep) return undefined;
   state.revision = ++state.restores * revisionStep;
   state.followed = state.revision;

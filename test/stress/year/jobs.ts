@@ -42,9 +42,10 @@ function save(state: State, record: Live<RaftSnapshot>): boolean {
   const { home, now, time } = state;
   const store = state.findStore(spec.storeName);
   if (!isUsable(store.resource) || (spec.copyOf && home.isAway)) return false;
+  const descent = { since: state.createdAt, isRestored: state.restores > 0 };
   const source = spec.copyOf
     ? home.archives.find(({ key, isCold }) => !isCold && key === state.records.get(spec.copyOf!)?.status?.key)
-    : { clusterId: state.clusterId, revision: state.revision, takenAt: now };
+    : { clusterId: state.clusterId, revision: state.revision, takenAt: now, descent };
   const object = { key: keyOfArchive(record), sizeBytes: BYTES.archive };
   const lockedUntil = now + (spec.lockDays ?? 0) * DAY_MS;
   const failureCode = source

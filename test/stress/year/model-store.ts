@@ -1,6 +1,8 @@
 /** A store that has only what the names and facts of its objects tell. */
+import { Readable } from 'node:stream';
 import type { StoredChanges } from '../../../src/archives/changes/list-changes.ts';
-import type { Store, StoredObject } from '../../../src/archives/stores/store.ts';
+import { type Descent, factsText } from '../../../src/archives/stores/archive-facts.ts';
+import { type Store, type StoredObject, StoreError } from '../../../src/archives/stores/store.ts';
 import { storeOf } from '../../operator/resources/objects.ts';
 
 interface Written extends StoredObject {
@@ -8,7 +10,7 @@ interface Written extends StoredObject {
   readonly modifiedAt: Date;
   readonly lockedUntil: number;
 }
-export type Archive = Written & { readonly revision: number; readonly takenAt: number };
+export type Archive = Written & { readonly revision: number; readonly takenAt: number; readonly descent: Descent };
 export type Changes = Written & StoredChanges;
 
 export class ModelStore {
@@ -58,12 +60,23 @@ export class ModelStore {
     return true;
   }
 
-  /** For the product's code that lists. */
+  read(key: string): Archive | Changes {
+    const object = this.objects.get(key);
+    if (!object || object.isCold) throw new StoreError(object ? 'STORE_KEY_COLD' : 'STORE_KEY_MISSING', key);
+    return object;
+  }
+
+  /** For the product's code that lists, and that reads the facts beside archives. These freeze with their archive. */
   open(): Store {
     const { objects, listLimit, name } = this;
-    const reader: Pick<Store, 'location' | 'head' | 'list'> = {
+    const reader: Pick<Store, 'location' | 'head' | 'get' | 'list'> = {
       location: name,
       head: async (key) => objects.get(key),
+      get: async (key) => {
+        const archive = this.read(key.replace(/json$/, 'snap')) as Archive;
+        const facts = Buffer.from(factsText({ ...archive, createdAt: new Date(archive.takenAt).toISOString() }));
+        return { key, sizeBytes: facts.length, chunks: Readable.from([facts]) };
+      },
       async *list(prefix, { after = '' } = {}) {
         const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
         for (const key of prefix.includes('.changes/') ? keys : keys.slice(0, listLimit)) yield objects.get(key)!;

@@ -9,6 +9,12 @@ const rules: Readonly<Record<string, Change>> = {
     from: 'if (inARow === 0) return replacement;',
     to: 'return replacement;',
   },
+  'waiting-for-store': {
+    file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
+    from: 'blocked: { reason: usable.reason, message },',
+    to: '',
+  },
+  'last-changes': { file: 'archives/moments/plan-last.ts', from: '!continuesAfter(base, reach)', to: 'noOlder' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };
 

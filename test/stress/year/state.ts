@@ -25,6 +25,8 @@ export class Violation extends Error {}
 export class State {
   readonly chance: Chance;
   readonly periodDays: number;
+  /** One seed in four. No chance is drawn for this, so the other seeds keep their years. */
+  readonly hasAutoRestore: boolean;
   readonly story: string[] = [];
   readonly home = new ModelStore('s');
   readonly far = new ModelStore('far');
@@ -34,6 +36,8 @@ export class State {
   policy: ReturnType<typeof policyOf>;
   cluster = clusterOf();
   now = START;
+  /** When the RaftCluster was last applied. */
+  createdAt = this.time;
   restores = 0;
   revision = 1;
   /** The follower has stored or lost all revisions up to this one. */
@@ -62,6 +66,7 @@ export class State {
       ...chance.pick([{}, { copies: [{ storeName: 'far', retention: drawRetention(), ...drawLock() }] }]),
     };
     this.chance = chance;
+    this.hasAutoRestore = seed % 4 === 1;
     this.periodDays = periodDays;
     this.policy = policyOf(spec, undefined, { creationTimestamp: this.time });
     this.tell(`the policy is ${JSON.stringify(spec)}`);

@@ -12,7 +12,7 @@ const run = (...args: string[]) =>
     );
   });
 
-test.each([2, 3])('all checks hold on each day of the year of seed %i', async (seed) => {
+test.each([2, 3, 5])('all checks hold on each day of the year of seed %i', async (seed) => {
   expect(await run(`--first=${seed}`)).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
 });
 
@@ -21,6 +21,8 @@ test.each([
   ['marks', 3, /offered: snapshot \S+ has no archive/],
   ['retries', 2, /recovered: .*STORE_UNREACHABLE/],
   ['interim-bases', 6, /kept: .* no longer restores/],
+  ['waiting-for-store', 13, /applied again: it starts empty/],
+  ['last-changes', 1, /applied again: it has revision \d+, and the store has/],
 ])('the checks notice a product without %s', async (rule, seed, violation) => {
   expect(await run(`--first=${seed}`, `--without=${rule}`)).toMatch(violation);
 });

@@ -2,6 +2,7 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { isFull } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { type Accident, accidents, shortOutage } from './accidents.ts';
+import { applyAgain } from './apply-again.ts';
 import { checkDay } from './checks.ts';
 import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
 import { runJobs } from './jobs.ts';
@@ -46,6 +47,12 @@ export class Year {
     if (chance.below(5) === 0) {
       await this.#runUntil(midnight + (130 + chance.below(570)) * MINUTE_MS);
       this.#begin(chance.pick(accidents)(state));
+      await this.#settle();
+    }
+    if (state.hasAutoRestore && chance.below(10) === 0) {
+      await this.#runUntil(midnight + 710 * MINUTE_MS);
+      await this.#settle();
+      this.#begin(await applyAgain(state));
       await this.#settle();
     }
     await this.#runUntil(midnight + 12 * HOUR_MS);

@@ -25,8 +25,11 @@ export class Acknowledged {
   #recovery: RaftRecovery | undefined;
   readonly #world: World;
   readonly #orders: Orders;
+  readonly #checkFirst: ((history: History) => void) | undefined;
 
-  constructor(world: World, orders: Orders) {
+  /** Without `checkFirst`, a cluster on new volumes must be empty. */
+  constructor(world: World, orders: Orders, checkFirst?: (history: History) => void) {
+    this.#checkFirst = checkFirst;
     this.#world = world;
     this.#orders = orders;
     world.members.listeners.push(() => this.#look());
@@ -66,7 +69,8 @@ export class Acknowledged {
     if (differs) story.fail('writes-lost', 'members differ', `${differs.name} and ${leader.name}`);
     if (other || differs) return;
     if (revision < this.revision) story.fail('revision-fell', '', `from ${this.revision} to ${revision}`);
-    if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
+    if (this.#checkFirst && this.clusterId === undefined) this.#checkFirst(history);
+    else if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
     const cluster = this.#world.cluster();
     if (this.#wereUsersOn && !users.areOn && cluster && wantsUsers(cluster) && !this.isDisarming)
       story.fail('users-off');
@@ -105,7 +109,7 @@ export class Acknowledged {
   #askedBy({ restore, archived }: Order): (History | undefined)[] {
     const { moment, undoOf } = restore.spec.source;
     if (moment?.time !== undefined) return this.#around(Date.parse(moment.time));
-    if (moment) return [this.#atRevision.get(moment.revision!)?.history];
+    if (moment && !moment.last) return [this.#atRevision.get(moment.revision!)?.history];
     if (undoOf === undefined) return [archived];
     return [this.#orders.all.find((other) => other.effect && other.restore.metadata.name === undoOf)?.effect?.before];
   }

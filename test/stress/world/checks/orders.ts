@@ -90,12 +90,17 @@ export class Orders {
       Math.floor(endedAt / 1000) > Math.floor(order.createdAt / 1000);
     const since = this.#events.slice(Math.max(order.eventsBefore, undone + 1)).find(isLater);
     if (since) story.fail('other-history', `after ${since.what}`, metadata.name);
+    const first = this.#world.cluster()?.status?.autoRestore?.from?.restoreUid;
     const repeats = ({ restore, effect }: Order) =>
-      effect && restore.metadata.name === metadata.name && isEqual(restore.spec.source, spec.source);
+      (effect || restore.metadata.uid === first) &&
+      restore.metadata.name === metadata.name &&
+      isEqual(restore.spec.source, spec.source);
     if (this.all.some(repeats)) story.fail('other-history', 'created again', metadata.name);
   }
 
   #end(order: Order): void {
+    // It has replaced nothing, and `checkFirstStarts` has judged its data.
+    if (order.restore.status?.orderedFor?.firstStart && !order.hasBegun) return;
     if (stateOf(order.restore) === 'Succeeded') this.#checkSuccess(order);
     else this.#checkFailure(order);
   }

@@ -1,5 +1,6 @@
 /** The containers of a member of the engine `Embedded`, each with its real decision: `raftsman job fetch` and `raftsman node`. */
 
+import { restoredRevision } from '../../../../src/archives/format/restored-revision.ts';
 import { survivorRevision } from '../../../../src/base/lineage.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import { type NodeOptions, parseFlags } from '../../../../src/member/flags/node-options.ts';
@@ -34,6 +35,11 @@ export async function runFetch(process: Process, bucket: Bucket): Promise<Exit> 
     machine.volume.put(file, archive);
   };
   try {
+    const member = flagIn(process, 'unless-exists');
+    if (member !== undefined) {
+      if (!new DataFiles('Embedded', process).find(member)) await fetch();
+      return { code: 0 };
+    }
     const verdict = await fetchIfDue(flagIn(process, 'if-older')!, env, fetch, { disk, log });
     return verdict === undefined ? { code: 0 } : { code: 1, message: verdict };
   } catch (error) {
@@ -90,11 +96,16 @@ function memberFiles(files: DataFiles, { machine }: Process, options: NodeOption
     const members = genesis.members.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
     return new MemberData('Embedded', clusterId, memberId, { ...state, members }, 1);
   }
+  function readFirstState(): State {
+    if (options.restoreArchive === undefined) return emptyState;
+    const { state } = machine.volume.find(options.restoreArchive) as Archive;
+    return restoredState(state, state.revision, restoredRevision(state.revision), false);
+  }
   return {
     readLogEnd: files.readLogEnd,
     readLastRevision: files.readLastRevision,
     isDisarmed: files.isDisarmed,
-    create: (into, identity) => files.put(into, joined.get(identity) ?? begin(identity, emptyState)),
+    create: (into, identity) => files.put(into, joined.get(identity) ?? begin(identity, readFirstState())),
     async renew(into, from, identity) {
       const { origin = {}, revision = 0 } = options.lineage!;
       const until = 'until' in origin ? (origin.until as number | undefined) : undefined;

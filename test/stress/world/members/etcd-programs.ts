@@ -1,5 +1,6 @@
 /** The containers of a member of the engine `Etcd`: the real `raftsman job prepare`, and the model of how etcd starts. */
 import { basename, dirname } from 'node:path';
+import { restoredRevision } from '../../../../src/archives/format/restored-revision.ts';
 import { readMark } from '../../../../src/member/storage/lineage-folders.ts';
 import type { NewMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
 import { runPrepare } from '../../../../src/tools/jobs/prepare/prepare-command.ts';
@@ -35,7 +36,8 @@ export async function runModelPrepare(process: Process, bucket: Bucket): Promise
 function etcdFiles(files: DataFiles, process: Process, bucket: Bucket): EtcdFiles {
   /** The whole file is copied, with its free pages. */
   function make(into: string, from: State, fileBytes: number, until: number, member: NewMember): Promise<void> {
-    const data = MemberData.begin('Etcd', member, restoredState(from, until, member.revision!, member.isShut === true));
+    const raised = member.revision ?? restoredRevision(until);
+    const data = MemberData.begin('Etcd', member, restoredState(from, until, raised, member.isShut === true));
     data.fileBytes = Math.max(data.fileBytes, fileBytes);
     return files.put(into, data);
   }

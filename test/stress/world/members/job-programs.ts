@@ -1,6 +1,11 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
-import { type ArchiveResult, exitStatus, type JobOutcome } from '../../../../src/archives/contract/job-result.ts';
+import {
+  type ArchiveResult,
+  exitStatus,
+  type FoundBackups,
+  type JobOutcome,
+} from '../../../../src/archives/contract/job-result.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { decodeTimes, joinTimes } from '../../../../src/base/revision-times.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
@@ -27,6 +32,8 @@ const coded = (code: string, message: string): Error => Object.assign(new Error(
 export class Bucket {
   isAway = false;
   readonly archives = new Map<string, Archive>();
+  /** Also those that were deleted, the oldest first. Only checks read it. */
+  readonly everSaved: Archive[] = [];
 
   /** `env`: of the process that wants to reach the store. */
   reach(env: Command['env']): Map<string, Archive> {
@@ -89,7 +96,10 @@ export function jobPrograms(
       cluster: flagIn(command, 'cluster')!,
       users: { enabled: areOn, root: names },
     };
-    if (!archives.has(key)) archives.set(key, { state, result, sizeBytes: result.sizeBytes });
+    if (!archives.has(key)) {
+      archives.set(key, { state, result, sizeBytes: result.sizeBytes });
+      bucket.everSaved.push(archives.get(key)!);
+    }
     return archives.get(key)!.result;
   }
 
@@ -129,11 +139,33 @@ export function jobPrograms(
     });
   }
 
+  function findNewest(command: Command): Archive | undefined {
+    const prefix = flagIn(command, 'prefix') ?? '';
+    return [...bucket.reach(command.env).values()].findLast(({ result }) => result.key.startsWith(prefix));
+  }
+
+  /** The model takes all archives for one history. `make year` runs the real choice among several. */
+  function survey(command: Command): FoundBackups {
+    const { clusterId, createdAt = '' } = findNewest(command)?.result ?? {};
+    const at = Date.parse(createdAt);
+    return clusterId === undefined ? { kind: 'None' } : { kind: 'One', clusterId, writtenAt: at, datedAt: at };
+  }
+
+  function findLastMoment(command: Command): JobOutcome {
+    const newest = findNewest(command);
+    if (!newest) throw coded('ARCHIVE_MOMENT_MISSING', 'the store has no archive');
+    const { revision, history } = newest.state;
+    const range = { oldestRevision: revision, newestRevision: revision, newerChanges: 0 };
+    return { ...newest.result, recordsHash: history.hash, ...range };
+  }
+
   function perform(command: Command, machine: Machine | undefined, owner: string): JobOutcome {
     const [, verb] = command.args;
     const key = flagIn(command, 'key') ?? '';
     if (verb === 'save') return save(command, key);
     if (verb === 'put-back') return runPutBack(command, machine, owner);
+    if (verb === 'survey') return { key, backups: survey(command) };
+    if (verb === 'moment' && command.args.includes('--last')) return findLastMoment(command);
     if (verb === 'verify') return bucket.read(command.env, key).result;
     if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
     // With a policy, a restore also looks in its store. The model builds no data from archived changes, so it finds no moment there.
@@ -142,9 +174,7 @@ export function jobPrograms(
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
     const archives = bucket.reach(command.env);
     if (verb === 'delete') archives.delete(key);
-    const prefix = flagIn(command, 'prefix') ?? '';
-    const found = verb === 'find' ? [...archives].findLast(([each]) => each.startsWith(prefix)) : undefined;
-    return found?.[1].result ?? { key };
+    return (verb === 'find' && findNewest(command)?.result) || { key };
   }
 
   return (command, machine, owner) => {
