@@ -254,6 +254,8 @@ export const reasons: Vocabulary['reasons'] = {
     NeedsPassword: 'The operator issues no certificates in this TLS mode. Set `spec.authentication: Password`.',
     UserNamedAsCluster:
       'A user has the name of the cluster, and JSON requests could get its rights. Delete it. The operator notices within five minutes.',
+    UserRefused:
+      'The members refuse the user, and the message quotes them. If you have changed its Secret, delete that.',
     NamespaceNotWatched: 'One operator must manage the namespaces of both the RaftClient and its cluster.',
   },
   'RaftCompactionPolicy: `Degraded`': {

@@ -79,6 +79,33 @@ export const clientStatus = Type.Object(
   { description: 'The state of the user and of the Secret.' },
 );
 
+export const MAX_LISTED_CLIENTS = 50;
+
+export const clientList = Type.Object(
+  {
+    total: count('The number of RaftClients.'),
+    ready: count('The number of those that are ready.'),
+    listed: listOf(
+      Type.Object(
+        {
+          namespace: text('The namespace of the RaftClient.', 63),
+          name: text('Its name.', 253),
+          reason: Type.Optional(text('Why it is not ready. Absent if it is ready.', 1024)),
+        },
+        { description: 'One RaftClient.' },
+      ),
+      {
+        description: `At most ${MAX_LISTED_CLIENTS} of them. Those that are not ready come first.`,
+        maxItems: MAX_LISTED_CLIENTS,
+        keys: ['namespace', 'name'],
+      },
+    ),
+    message: Type.Optional(text('Which namespaces in spec.allowedClients this operator does not manage.', 1024)),
+  },
+  { description: "The cluster's RaftClients in its own namespace and in those of spec.allowedClients." },
+);
+
+export type ClientList = Type.Static<typeof clientList>;
 export type RaftClientStatus = Type.Static<typeof clientStatus>;
 export type RaftClient = Resource<'RaftClient', Type.Static<typeof clientSpec>, RaftClientStatus>;
 

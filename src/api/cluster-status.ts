@@ -1,6 +1,7 @@
 /** `status` of a RaftCluster. */
 import * as Type from 'typebox';
 import { archiveKey, checksum } from './archive.ts';
+import { clientList } from './client.ts';
 import { conditions } from './conditions.ts';
 import { choice, count, flag, integer, listOf, memberName, nameOf, text, time } from './schema.ts';
 
@@ -188,7 +189,7 @@ export const MAX_PAST_RESTORES = 32;
 
 const autoRestore = Type.Object(
   {
-    lookedTime: Type.Optional(time('The time when the operator first had a result from the store.')),
+    askedTime: Type.Optional(time('The time when the status first asked you to choose the data.')),
     restoreName: Type.Optional(
       nameOf('The last RaftRestore for the first data. Once it is set, the operator creates none.'),
     ),
@@ -289,6 +290,7 @@ export const clusterStatus = Type.Object(
       time('The time when the first certificate of the cluster expires, unless it is renewed.'),
     ),
     certificatesChecked: Type.Optional(certificatesChecked),
+    clients: Type.Optional(clientList),
     alarms: Type.Optional(listOf(alarm, { description: 'The active alarms.', maxItems: 64, keys: ['type', 'member'] })),
     members: Type.Optional(
       listOf(memberStatus, { description: 'The members of the cluster.', maxItems: 32, keys: ['name'] }),

@@ -2,6 +2,7 @@
 import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
+import { apiVersion } from '../../api/meta.ts';
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -10,6 +11,7 @@ import { ports } from '../../engines/member-flags.ts';
 import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
+import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
@@ -162,13 +164,28 @@ function describeRelease(cluster: AnyCluster): string | undefined {
   return engineOf(cluster) === 'Embedded' ? `API of etcd ${version}` : `version ${version}`;
 }
 
-function describeAccess(cluster: AnyCluster): Pick<ClusterDetails, 'endpoints' | 'connectCommand'> {
+function describeAccess(
+  cluster: AnyCluster,
+): Pick<ClusterDetails, 'endpoints' | 'connectCommand' | 'clientManifest' | 'clientAdvice' | 'clients'> {
   if (isExternal(cluster)) return { endpoints: cluster.spec.external.endpoints };
   const named = namedAs(cluster);
   const host = `${clusterNames(named.name).client}.${named.namespace}.svc`;
   return {
     endpoints: [`${schemeOf(cluster)}://${host}:${ports.client}`],
     connectCommand: pluginCommand('connect', named),
+    clientManifest: [
+      `apiVersion: ${apiVersion}`,
+      'kind: RaftClient',
+      `metadata: {name: app, namespace: "${named.namespace}"}`,
+      'spec:',
+      `  cluster: {name: "${named.name}", namespace: "${named.namespace}"}`,
+      '  access: [{prefix: /app/, permission: ReadWrite}]',
+      ...(cluster.spec.tls.mode === 'Managed' ? [] : ['  authentication: Password']),
+    ].join('\n'),
+    clientAdvice: wantsUsers(cluster)
+      ? undefined
+      : `This needs spec.engine.${cluster.spec.engine.type.toLowerCase()}.users.enabled: true in the cluster, which shuts out all clients without a user.`,
+    clients: cluster.status?.clients,
   };
 }
 

@@ -2,6 +2,7 @@
  * What people are shown of Raftsman's objects, by the page and by `kubectl raftsman`. This is also the JSON of both. Times are RFC 3339.
  */
 
+import type { ClientList } from '../../api/client.ts';
 import type { ArchiveState } from '../resources/restorable.ts';
 import { fromNow } from './time-words.ts';
 
@@ -255,6 +256,11 @@ export interface ClusterDetails extends ClusterRow {
   readonly endpoints: readonly string[];
   /** The command for a shell with etcdctl. */
   readonly connectCommand?: string;
+  /** A RaftClient to begin with, as YAML. Absent for an external cluster. */
+  readonly clientManifest?: string;
+  /** What the cluster needs before it takes RaftClients. */
+  readonly clientAdvice?: string;
+  readonly clients?: ClientList;
   readonly revision?: number;
   readonly quotaBytes?: number;
   /** When the data reach the quota, if they grow steadily. */

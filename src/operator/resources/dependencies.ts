@@ -82,6 +82,8 @@ export interface Dependencies {
   readonly changes: ArchivedChanges;
   /** The members of external clusters. */
   readonly external: ExternalPolls;
+  /** Whether this operator watches a namespace, and no other one acts there. */
+  manages(namespace: string): boolean;
   engine(type: EngineType): Engine;
   openStore(spec: StoreSpec, environment: Environment, authorities?: OpenOptions['authorities']): Promise<ArchiveStore>;
   /** Reads a running Job's progress: one GET, whose body it returns. */

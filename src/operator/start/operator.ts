@@ -189,6 +189,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       },
       (key) => manager.enqueue(EXTERNAL_CONTROLLER, key),
     ),
+    manages: (where) => (namespace?.split(',').includes(where) ?? true) && responsibility?.other(where) === undefined,
     engine: engineOf,
     // The S3 SDK takes tens of megabytes, so it is loaded with the first store.
     openStore:
@@ -223,9 +224,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(clusters.definition);
   add(externalController(deps));
   const declared = new DeclaredUsers(deps, (key) => manager.enqueue(CLIENT_CONTROLLER, key));
-  const manages = (where: string) =>
-    (namespace?.split(',').includes(where) ?? true) && responsibility?.other(where) === undefined;
-  add(clientController(deps, declared, manages));
+  add(clientController(deps, declared));
   add(usersController(deps, declared, (key) => manager.enqueue(CLUSTER_CONTROLLER, key)));
   add(certificates.definition);
   add(stores.definition);

@@ -192,3 +192,16 @@ test('a put-back that found nothing has no count and no undo', () => {
   const spec = { ...run.spec, target: { keys: { clusterName: 'c', prefix: '/' } } };
   expect(runRow({ ...run, spec })).toMatchObject({ part: 'keys', plan: undefined, undoCommand: undefined });
 });
+
+test('the screen lists the first clients, and a namespace that is not managed', () => {
+  const listed = [...'abcdef'].map((name) => ({
+    namespace: 'shop',
+    name,
+    ...(name === 'a' && { reason: 'NotAllowed' }),
+  }));
+  const cluster = clusterOf('c', {}, { ...formedStatus, clients: { total: 6, ready: 5, listed, message: 'not far' } });
+  const details = clusterDetails(cluster, { runs: [], policies: [], stores: [] }, now.getTime());
+  expect(onScreen(details).join('\n')).toMatch(
+    /Clients 5\/6\s+shop\/a +NotAllowed(\s+shop\/. +Ready){4}\s+and 1 more\s+not far/,
+  );
+});

@@ -1,5 +1,5 @@
 /**
- * A lost history in the web UI, with a real operator and member.
+ * A lost history and RaftClients in the web UI, with a real operator and member.
  *
  * @needs root conda chromium
  */
@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
+import { parse } from 'yaml';
 import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
 import { freePort } from '../../setup/ports.ts';
@@ -70,4 +71,16 @@ test('a cluster that was created again shows its lost history, and the command b
   await start(shop, restore, `${advised!.replace('kubectl raftsman ', '')} --yes`).ended;
   const reader = clientOf(ground, 'lost', 1);
   expect(await valueAt(reader, 'k').finally(() => reader.close())).toBe('before the loss');
+});
+
+test('the RaftClient that the page suggests can be applied, and the page then lists it', async () => {
+  await createCluster(ground, 'used');
+  const spec = { engine: { embedded: { users: { enabled: true } } } };
+  const tab = await open(`cluster/${shop.namespace}/used`);
+  await server.client.create(kinds.client, parse((await tab.page.locator('.manifest').textContent())!));
+  const listed = tab.page.getByRole('table', { name: 'Clients' });
+  await listed.getByText('UsersOff').waitFor();
+  await server.client.patch(kinds.cluster, shop.ref('used'), { spec });
+  await listed.getByText('Ready', { exact: true }).waitFor();
+  expect([await tab.inaccessible(), tab.faults]).toEqual([[], []]);
 });

@@ -43,6 +43,7 @@ export function fakeDependencies(given: Given = {}): Dependencies {
     certificates: new TlsStates(),
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
+    manages: () => true,
     engine: () => engine,
     views: { ...emptyViews(), ...views },
     workers: 1,

@@ -95,6 +95,7 @@ const policy = (verification: object) => ({
 const outcome = { annotations: { 'raftsman.dev/outcome': '{}' } };
 const proof = { labels: { 'raftsman.dev/proof': 'n' } };
 const podTemplate = { serviceAccountName: 'editor' };
+const access = [{ prefix: '/', permission: 'Read' }];
 
 const guarded: [string, Kind, object, object?][] = [
   ['spec.podTemplate', 'restore', into({ podTemplate })],
@@ -110,6 +111,7 @@ const guarded: [string, Kind, object, object?][] = [
   ['raftsman.dev/proof', 'restore', into(), proof],
   ['spec.target.cluster', 'restore', { source, target: { cluster: { name: 'demo' } } }],
   ['spec.clusterName', 'recovery', { clusterName: 'demo' }],
+  ['spec.cluster', 'client', { cluster: { name: 'demo' }, access }],
   ['spec.podTemplate', 'store', { ...bucket('own'), podTemplate }],
   ['spec.volume', 'store', { volume: { claimName: 'of-another' } }],
   ['without credentialsSecret', 'store', { s3: { bucket: 'snaps', endpoint: 'http://127.0.0.1:1' } }],
@@ -155,6 +157,7 @@ test.each<[Kind, object, object]>([
     {},
   ],
   ['store', bucket('own'), {}],
+  ['client', { cluster: { name: 'demo', namespace: 'elsewhere' }, access }, {}],
   ['policy', policy({ every: 7 }), {}],
   ['snapshot', take, { labels: { team: 'shop' }, annotations: { 'raftsman.dev/verify': 'Restore' } }],
   ['compaction', { clusterName: 'demo', keepRevisions: 10 }, {}],
@@ -207,6 +210,22 @@ test('the operator may create the objects of its policies and restore tests', as
   expect(await create(OPERATOR, 'restore', into({ podTemplate }), proof)).toBe('allowed');
   expect(await create(OPERATOR, 'policy', policy({ priorityClassName: 'low' }))).toBe('allowed');
   expect(await create(OPERATOR, 'snapshot', take, { labels: { 'raftsman.dev/policy': 'p' } })).toBe('allowed');
+});
+
+test('the operator may order a restore into a cluster, for spec.autoRestore', async () => {
+  expect(await create(OPERATOR, 'restore', { source, target: { cluster: { name: 'demo' } } })).toBe('allowed');
+});
+
+test('a RaftClient that names its own namespace is guarded, and so is a change of its rights', async () => {
+  const spec = { cluster: here.ref('demo'), access };
+  const patch = (user: string, what: Record<string, unknown>) =>
+    as(user, (client) => client.patch(kinds.client, here.ref('app'), what));
+  expect(await create('narrow', 'client', spec)).toMatch(/403.*denied request: spec.cluster/);
+  expect(await create('owner', 'client', spec, { name: 'app' })).toBe('allowed');
+  const wider = { spec: { access: [{ prefix: '/', permission: 'ReadWrite' }] } };
+  expect(await patch('narrow', wider)).toMatch(/403.*denied request: spec.cluster/);
+  expect(await patch('owner', wider)).toBe('allowed');
+  expect(await patch('narrow', { metadata: { labels: { team: 'shop' } } })).toBe('allowed');
 });
 
 const putBack = (user: string) =>

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "695"
+    raftsman.dev/extent: "704"
 spec:
   group: raftsman.dev
   names:
@@ -3135,6 +3135,57 @@ spec:
                       description: The time when the operator renews the first certificate.
                       type: string
                       format: date-time
+                clients:
+                  description: The cluster's RaftClients in its own namespace and in those of spec.allowedClients.
+                  type: object
+                  required:
+                    - total
+                    - ready
+                    - listed
+                  properties:
+                    total:
+                      description: The number of RaftClients.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    ready:
+                      description: The number of those that are ready.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    listed:
+                      description: At most 50 of them. Those that are not ready come first.
+                      type: array
+                      maxItems: 50
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - namespace
+                        - name
+                      items:
+                        description: One RaftClient.
+                        type: object
+                        required:
+                          - namespace
+                          - name
+                        properties:
+                          namespace:
+                            description: The namespace of the RaftClient.
+                            type: string
+                            maxLength: 63
+                          name:
+                            description: Its name.
+                            type: string
+                            maxLength: 253
+                          reason:
+                            description: Why it is not ready. Absent if it is ready.
+                            type: string
+                            maxLength: 1024
+                    message:
+                      description: Which namespaces in spec.allowedClients this operator does not manage.
+                      type: string
+                      maxLength: 1024
                 alarms:
                   description: The active alarms.
                   type: array
@@ -3341,8 +3392,8 @@ spec:
                   description: The progress of spec.autoRestore. Absent if the cluster has started empty, or on earlier disks.
                   type: object
                   properties:
-                    lookedTime:
-                      description: The time when the operator first had a result from the store.
+                    askedTime:
+                      description: The time when the status first asked you to choose the data.
                       type: string
                       format: date-time
                     restoreName:

@@ -28,12 +28,7 @@ const RECHECK_MS = 30_000;
 
 type Outcome = ClientReport & { readonly requeueAfterMs?: number | undefined };
 
-/** `manages`: whether this operator manages the clusters of a namespace. */
-export function clientController(
-  deps: Dependencies,
-  declared: DeclaredUsers,
-  manages: (namespace: string) => boolean,
-): ControllerDefinition<RaftClient> {
+export function clientController(deps: Dependencies, declared: DeclaredUsers): ControllerDefinition<RaftClient> {
   const { views } = deps;
   const { own, managed } = selections(deps.namespace);
 
@@ -61,7 +56,7 @@ export function clientController(
   async function serve(client: Live<RaftClient>, context: ReconcileContext): Promise<Outcome | undefined> {
     const key = clusterKeyOf(client);
     const { namespace = '' } = refOf(key);
-    if (!manages(namespace)) {
+    if (!deps.manages(namespace)) {
       const message = `spec.cluster.namespace: the operator of this namespace does not manage "${namespace}". One operator must manage both: see the chart's watchNamespaces`;
       return { state: 'Stalled', reason: 'NamespaceNotWatched', message, requeueAfterMs: RECHECK_MS };
     }
@@ -81,6 +76,11 @@ export function clientController(
     if (unknown !== undefined) return { state: 'Stalled', reason: 'SpecNotKnown', message: unknown };
     const user = declared.userOf(client);
     if (same(held?.declared.get(user.name), user)) return provide({ client, cluster, user, there }, context);
+    const answer = held?.refused.get(user.name);
+    if (answer !== undefined) {
+      const message = `the members of RaftCluster "${key}" refuse this user: ${answer}. If you have changed Secret "${client.metadata.name}", delete it to get a new one`;
+      return { state: 'Stalled', reason: 'UserRefused', message };
+    }
     // After a restart of the operator or a restore, the members are asked within seconds.
     const { metadata, status } = client;
     const wasReady = isTrue(status?.conditions, 'Ready') && status?.observedGeneration === metadata.generation;

@@ -2,6 +2,7 @@
 import type { RaftClient } from '../../../api/client.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
+import { EngineError } from '../../../base/engine-error.ts';
 import type { DeclaredUser } from '../../../engines/engine.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live } from '../../../kube/objects.ts';
@@ -22,6 +23,8 @@ interface Held {
   readonly of: string;
   names: readonly string[];
   readonly declared: Map<string, DeclaredUser>;
+  /** What the members have answered, by the name of each user that they refuse. */
+  readonly refused: Map<string, string>;
   /** Absent while something is left to do. */
   done?: { readonly at: number; readonly wanted: readonly DeclaredUser[] } | undefined;
 }
@@ -60,7 +63,7 @@ export class DeclaredUsers {
   }
 
   /** Undefined until the members have been asked. */
-  in(cluster: Live<RaftCluster>): Pick<Held, 'names' | 'declared'> | undefined {
+  in(cluster: Live<RaftCluster>): Pick<Held, 'names' | 'declared' | 'refused'> | undefined {
     const held = this.#held.get(keyOf(cluster));
     return held?.of === dataOf(cluster) ? held : undefined;
   }
@@ -73,7 +76,9 @@ export class DeclaredUsers {
     if (clients.length === 0 && !mayHaveDeclared(cluster)) return;
     const before = this.#held.get(key);
     const held: Held =
-      before?.of === dataOf(cluster) ? before : { of: dataOf(cluster), names: [], declared: new Map() };
+      before?.of === dataOf(cluster)
+        ? before
+        : { of: dataOf(cluster), names: [], declared: new Map(), refused: new Map() };
     const admit = () =>
       clients
         .filter((one) => !findRefusal(one, cluster, held.names))
@@ -95,19 +100,30 @@ export class DeclaredUsers {
     const admitted = admit();
     const [wanted, present] = [new Set(admitted.map(({ user }) => user.name)), new Set(held.names)];
     for (const name of held.declared.keys()) if (!wanted.has(name) || !present.has(name)) held.declared.delete(name);
+    for (const name of held.refused.keys()) if (!wanted.has(name)) held.refused.delete(name);
     for (const name of held.names.filter((one) => isDeclaredName(one) && !wanted.has(one))) {
       mayChange();
       await users.remove(endpoints, name, options);
     }
-    for (const { client, user } of admitted) {
+    // A restore keeps clients out only for a while, and new passwords take time. Users that exist may have too many rights.
+    const urgentFirst = admitted.toSorted(
+      (a, b) => Number(present.has(b.user.name)) - Number(present.has(a.user.name)),
+    );
+    for (const { client, user } of urgentFirst) {
       if (findUnknownFields(client, cluster) || same(held.declared.get(user.name), user)) continue;
       mayChange();
       held.declared.delete(user.name);
-      await users.declare(endpoints, user, options);
-      held.declared.set(user.name, user);
+      try {
+        await users.declare(endpoints, user, options);
+        held.declared.set(user.name, user);
+        held.refused.delete(user.name);
+      } catch (error) {
+        if (!(error instanceof EngineError) || error.code !== 'ENGINE_REFUSED') throw error;
+        held.refused.set(user.name, error.message);
+      }
       this.#wake(keyOf(client));
     }
-    held.done = { at: clock.monotonic(), wanted: admitted.map(({ user }) => user) };
+    if (held.refused.size === 0) held.done = { at: clock.monotonic(), wanted: admitted.map(({ user }) => user) };
   }
 
   forgetCluster(key: Key): void {

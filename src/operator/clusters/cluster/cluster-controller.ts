@@ -1,7 +1,9 @@
 /** Reconciles RaftClusters: observes, asks the plan, does what it says. */
 
+import { clusterKeyOf } from '../../../api/client.ts';
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import {
+  raftClient,
   raftCluster,
   raftCompaction,
   raftCompactionPolicy,
@@ -164,6 +166,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     { ...ofCluster(pods), keys: (pod) => byLabel(CLUSTER)(pod).filter((key) => isMember(pod) || isWaiting(key)) },
     { ...ofCluster(jobs), keys: (job) => byLabel(CLUSTER)(job).filter(isWaiting) },
     ofCluster(persistentVolumeClaims),
+    watch({ kind: raftClient, selector: own, keys: (client) => [clusterKeyOf(client)] }),
     watch({
       kind: raftSnapshotStore,
       selector: own,

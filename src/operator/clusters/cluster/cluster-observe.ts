@@ -3,6 +3,7 @@
  * API server.
  */
 
+import type { ClientList } from '../../../api/client.ts';
 import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import { raftCluster } from '../../../api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -42,6 +43,7 @@ import { type Latest, readAgain } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { BackupsObserved } from './auto-restore/observe-backups.ts';
+import { listClients } from './list-clients.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
@@ -92,6 +94,7 @@ export interface ClusterObserved {
   readonly tls?: Extract<TlsState, { kind: 'on' }>;
   /** The state of the members' users, if there is something to report. */
   readonly users?: UsersReport;
+  readonly clients?: ClientList;
   /** How far other clusters are with an update of the operator; absent if there are none. A function, because few plans need it. */
   readonly pace?: () => UpdatePace;
   /** What is known of members that may not answer any more. A function, because it is needed only without a majority. */
@@ -174,6 +177,7 @@ export async function observeCluster(
     store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
     tls: tls.kind === 'on' ? tls : undefined,
     users: deps.users.of(cluster, replacement?.lineage?.number),
+    clients: listClients(cluster, views.clients.byIndex('cluster', key), deps.manages),
     views: withoutMember(answers, memory.removed),
     snapshots: views.snapshots.cache.byIndex('cluster', key),
     policies: views.policies.cache.byIndex('cluster', key),

@@ -129,6 +129,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     operator: observed.settings.operator,
     certificatesExpire: observed.tls?.report.expires,
     certificatesChecked: observed.tls?.checked,
+    clients: observed.clients,
     alarms: isReplaced(input) || isReopening(input) ? undefined : alarmsOf(members),
     quorumLoss: input.loss,
     members: members.map((member) => memberStatus(member, input)),

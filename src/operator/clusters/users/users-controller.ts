@@ -24,7 +24,6 @@ import {
   type ReconcileResult,
   watch,
 } from '../../runtime/runtime-types.ts';
-import type { DeclaredUsers } from '../clients/declared-users.ts';
 import {
   type Asked,
   askRoot,
@@ -80,10 +79,16 @@ interface Memory {
   inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
 }
 
+/** Keeps the users of RaftClients. */
+interface ClientUsers {
+  follow(asked: Asked, mayChange: () => void): Promise<void>;
+  forgetCluster(key: Key): void;
+}
+
 /** `wake` is called with a cluster when the report on its users has changed. */
 export function usersController(
   deps: Dependencies,
-  declared: DeclaredUsers,
+  declared: ClientUsers,
   wake: (key: Key) => void,
 ): ControllerDefinition<RaftCluster> {
   const { views, clock, users: state } = deps;

@@ -93,6 +93,7 @@ export function clusterView(
     ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}
     ${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}
+    ${cluster.clients ? section('Clients', clientTable(cluster.clients)) : nothing}
     ${section('How to connect', access(cluster))}
     ${events ? section('Events', eventTable(cluster, events, now)) : nothing}`;
 }
@@ -128,8 +129,22 @@ function troubleCard({ isOutage, title, message, command: line }: ShownTrouble, 
   return html`<article class="notice ${isOutage ? 'bad' : 'warn'}"><h3>${title}</h3>${sourceLine(run)}${planOrMessage(run, message)}${command(line)}</article>`;
 }
 
-function access({ endpoints, connectCommand }: ClusterDetails): Shown {
-  return html`<p>Clients in Kubernetes connect to <code>${endpoints.join(', ')}</code>. ${connectCommand ? 'For a shell with etcdctl on your machine:' : ''}</p>
+function clientTable({ total, listed, message }: NonNullable<ClusterDetails['clients']>): Shown {
+  const rows = table('Clients', listed, [
+    { title: 'RaftClient', is: 'prose', cell: ({ name }) => html`<span class="name">${name}</span>` },
+    { title: 'Namespace', is: 'prose', cell: ({ namespace }) => namespace },
+    { title: 'State', cell: ({ reason }) => badge(reason ? 'Warning' : 'Healthy', reason ?? 'Ready') },
+  ]);
+  return html`${total === 0 ? nothing : rows}
+    ${remark(total > listed.length ? `${total - listed.length} more are not shown: kubectl get raftclients -A lists them.` : undefined)}
+    ${message ? html`<p class="notice warn">${sentence(message)}</p>` : nothing}`;
+}
+
+function access({ endpoints, connectCommand, clientManifest, clientAdvice }: ClusterDetails): Shown {
+  const declared = html`<p>Give each application a RaftClient. It gets its own user, and a Secret of the same name.
+    Other namespaces must be in the cluster's <code>spec.allowedClients</code>. ${clientAdvice}</p>
+    <pre class="manifest">${clientManifest}</pre>`;
+  return html`${clientManifest ? declared : nothing}<p>Clients in Kubernetes connect to <code>${endpoints.join(', ')}</code>. ${connectCommand ? 'For a shell with etcdctl on your machine:' : ''}</p>
     ${connectCommand ? command(connectCommand) : nothing}`;
 }
 

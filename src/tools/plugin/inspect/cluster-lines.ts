@@ -20,6 +20,7 @@ import { formatTime } from '../../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
 
 const MAX_SNAPSHOTS = 3;
+const MAX_CLIENTS = 5;
 const MAX_GAPS = 2;
 const EARLIEST = 'Earliest moment';
 /** Of one message. `-o json` has all of it. */
@@ -68,7 +69,7 @@ export function clusterLines(
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
   const shown = snapshots.slice(0, MAX_SNAPSHOTS);
-  const { troubles } = cluster;
+  const { troubles, clients } = cluster;
   // While the cluster is down, all that waits for it quotes its status.
   const isDown = state === 'Down';
   const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
@@ -121,6 +122,17 @@ export function clusterLines(
         ? []
         : listProblems(memberRows.map((member) => ({ ...member, problem: member.message })))),
     ]),
+    ...(clients
+      ? part(`Clients ${clients.ready}/${clients.total}`, [
+          ...tabled(
+            clients.listed.slice(0, MAX_CLIENTS).map((one) => [`${one.namespace}/${one.name}`, one.reason ?? 'Ready']),
+            columns,
+            '  ',
+          ),
+          ...(clients.total > MAX_CLIENTS ? text(`and ${clients.total - MAX_CLIENTS} more`) : []),
+          ...(clients.message === undefined ? [] : text(clients.message)),
+        ])
+      : []),
     ...part(snapshotCount > shown.length ? `Snapshots, the newest of ${snapshotCount}` : 'Snapshots', [
       ...tabled(
         shown.map((one) => [

@@ -1,0 +1,134 @@
+/** The rules for RaftClients, without members or an API server. */
+import { expect, test } from '@jest/globals';
+import type { RaftClient } from '../../../../src/api/client.ts';
+import { apiVersion } from '../../../../src/api/meta.ts';
+import { EngineError } from '../../../../src/base/engine-error.ts';
+import type { DeclaredUser } from '../../../../src/engines/engine.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
+import { findRefusal, isDeclaredName, userNameOf } from '../../../../src/operator/clusters/clients/admit-client.ts';
+import { certify, clientSecret } from '../../../../src/operator/clusters/clients/client-secret.ts';
+import { DeclaredUsers } from '../../../../src/operator/clusters/clients/declared-users.ts';
+import { listClients } from '../../../../src/operator/clusters/cluster/list-clients.ts';
+import type { Asked } from '../../../../src/operator/clusters/users/users-actions.ts';
+import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { clusterOf, condition, meta, now, view } from '../../resources/objects.ts';
+
+const asks = (prefix: string, permission = 'ReadWrite') => ({ access: [{ prefix, permission }] });
+const password = { authentication: 'Password' };
+const users = { enabled: true };
+const etcd = { engine: { type: 'Etcd', version: '3.6.8', etcd: { users } } };
+const allowedClients = [
+  { namespace: 'shop', prefix: '/shop/', permission: 'ReadWrite' },
+  { namespace: 'shop', prefix: '/all/', permission: 'Read' },
+  { namespace: 'bank', prefix: '/bank/', permission: 'ReadWrite' },
+];
+const clusterWith = (spec = {}, name = 'c') =>
+  clusterOf(name, { tls: { mode: 'Managed' }, engine: { embedded: { users } }, allowedClients, ...spec });
+const clientOf = (name: string, spec = {}, metadata = {}) =>
+  ({
+    apiVersion,
+    kind: 'RaftClient',
+    metadata: meta(name, { namespace: 'shop', ...metadata }),
+    spec: { cluster: { name: 'c', namespace: 'default' }, authentication: 'Certificate', ...asks('/shop/'), ...spec },
+  }) as Live<RaftClient>;
+
+test.each<[string, RaftClient, object, string | undefined]>([
+  ['the allowed prefix', clientOf('a'), {}, undefined],
+  ['a longer prefix', clientOf('a', asks('/shop/a', 'Read')), {}, undefined],
+  ['a shorter prefix', clientOf('a', asks('/shop')), {}, 'NotAllowed'],
+  ['reading where that is allowed', clientOf('a', asks('/all/', 'Read')), {}, undefined],
+  ['writing there', clientOf('a', asks('/all/')), {}, 'NotAllowed'],
+  [
+    "also another namespace's prefix",
+    clientOf('a', { access: [...asks('/shop/').access, ...asks('/bank/').access] }),
+    {},
+    'NotAllowed',
+  ],
+  ['a namespace that is not listed', clientOf('a', {}, { namespace: 'shop2' }), {}, 'NotAllowed'],
+  ["the cluster's namespace", clientOf('a', asks('/'), { namespace: 'default' }), {}, undefined],
+  ['users that are not set', clientOf('a'), { engine: {} }, 'UsersOff'],
+  ['users that are off', clientOf('a'), { engine: { embedded: { users: { enabled: false } } } }, 'UsersOff'],
+  ['an external cluster', clientOf('a'), { external: { endpoints: [] } }, 'ClusterIsExternal'],
+  ["a password in a Secret that is named like root's", clientOf('other-root', password), {}, 'NameTaken'],
+  ["a password for etcd, beside a user with the cluster's name", clientOf('a', password), etcd, 'UserNamedAsCluster'],
+  ['a certificate there', clientOf('a'), etcd, undefined],
+  ['a password for the embedded engine there', clientOf('a', password), {}, undefined],
+])('what is refused: %s', (_, client, spec, reason) => {
+  expect(findRefusal(client, clusterWith(spec), ['root', 'c'])?.reason).toBe(reason);
+});
+
+test.each(['root', 'raftsman-operator'])('nobody is told to delete the user %s', (name) => {
+  expect(findRefusal(clientOf('a', password), clusterWith(etcd, name), [name])?.message).toMatch(/another name$/);
+});
+
+test('each RaftClient and each password has its own user, whose name fits into a certificate', () => {
+  const [first, second] = [clientOf('a'.repeat(253)), clientOf('a'.repeat(253), {}, { uid: 'new' })];
+  const names = [
+    userNameOf(first, undefined),
+    userNameOf(second, undefined),
+    userNameOf(first, 'x'),
+    userNameOf(first, 'y'),
+  ];
+  expect(new Set(names).size).toBe(4);
+  expect(names.filter((name) => name.length > 64 || !isDeclaredName(name))).toEqual([]);
+  expect(['root', 'raftsman-operator', 'c-client', 'raftsman.shop.api'].filter(isDeclaredName)).toEqual([]);
+});
+
+test.each(['Secrets', 'CertManager'])(
+  "mode %s gives a password and the CA, and never the operator's key",
+  async (mode) => {
+    const [cluster, client] = [clusterWith({ tls: { mode } }), clientOf('a', password)];
+    expect(findRefusal(clientOf('a'), cluster, [])?.reason).toBe('NeedsPassword');
+    expect(findRefusal(client, cluster, [])).toBeUndefined();
+    const deps = fakeDependencies({
+      certificates: { of: () => ({ kind: 'on', credentials: { ca: 'CA', cert: 'C', key: 'K' } }) },
+    });
+    const admitted = { client, cluster, user: { name: 'u', password: 'p', access: [] }, there: undefined };
+    const { files } = (await certify(deps, admitted, now, contextOf(deps).signal))!;
+    expect(clientSecret(admitted, files).data).toEqual({
+      endpoints: btoa('https://c-client.default.svc:2379'),
+      'ca.crt': btoa('CA'),
+      username: btoa('u'),
+      password: btoa('p'),
+    });
+  },
+);
+
+test('rights end before users are added, a refused user holds up no other, and at rest members are not asked', async () => {
+  const deps = fakeDependencies({ views: { clients: view(clientOf('bad'), clientOf('new'), clientOf('old')) } });
+  const declared = new DeclaredUsers(deps, () => {});
+  const present = new Set(['old', 'gone'].map((name) => userNameOf(clientOf(name), undefined)));
+  const calls: string[] = [];
+  let refuses = true;
+  const members = {
+    async names() {
+      calls.push('list');
+      return [...present];
+    },
+    async remove(_: unknown, name: string) {
+      calls.push(`-${name.split('.')[2]}`);
+      present.delete(name);
+    },
+    async declare(_: unknown, { name }: DeclaredUser) {
+      calls.push(`+${name.split('.')[2]}`);
+      if (refuses && name.includes('.bad.')) throw new EngineError('ENGINE_REFUSED', 'no');
+      present.add(name);
+    },
+  };
+  const asked = { cluster: clusterWith(), users: members } as unknown as Asked;
+  const follow = () => declared.follow(asked, () => {}).then(() => calls.splice(0).join(' '));
+  expect(await follow()).toBe('list -gone +old +bad +new');
+  refuses = false;
+  expect([await follow(), await follow()]).toEqual(['list +bad', '']);
+});
+
+test("a cluster's list is bounded, begins with trouble, and has no clients of other namespaces", () => {
+  const status = { conditions: [condition('Ready', 'True', 'SecretReady')] };
+  const ready = Array.from({ length: 60 }, (_, at) => ({ ...clientOf(`a${at}`), status }));
+  const all = [...ready, clientOf('z'), clientOf('a', {}, { namespace: 'other' })];
+  const list = (clients: RaftClient[]) => listClients(clusterWith(), clients, (namespace) => namespace !== 'bank')!;
+  expect(list(all)).toMatchObject({ total: 61, ready: 60, message: expect.stringContaining('in bank get no Secret') });
+  expect([list(all).listed.length, list(all).listed[0]?.name]).toEqual([50, 'z']);
+  expect(list(all.toReversed())).toEqual(list(all));
+  expect(listClients(clusterWith(), [], () => true)).toBeUndefined();
+});
