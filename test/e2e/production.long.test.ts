@@ -136,10 +136,12 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   await reader.type(`kubectl create namespace ${namespace}`);
   const [apply, wait] = commandsOf(pageOf(regionPage), 'Restore')[0]!.split(/^(?=kubectl wait)/m);
   await reader.type(apply!);
-  const hasLooked = '--for=jsonpath={.status.autoRestore.lookedTime}';
-  await there.run(['wait', 'raftcluster/demo', hasLooked, '--timeout=5m']);
+  const reason = await until('a look into the bucket', async () => {
+    const cluster = (await there.get('raftcluster', 'demo'))!;
+    return Object.keys(cluster.status?.['autoRestore'] ?? {}).length > 0 && condition(cluster, 'Ready')?.reason;
+  });
   // On a slow machine, the bucket has been quiet for long enough by now.
-  if (condition((await there.get('raftcluster', 'demo'))!, 'Ready')?.reason === 'StoreNotQuiet') {
+  if (reason === 'StoreNotQuiet') {
     const user = await newPluginUser(there);
     await user.answer(/kubectl raftsman (restore [^\n]+)/.exec(await user.type('status demo'))![1]!, 'y');
   }

@@ -47,7 +47,7 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
   const orderedFor = { uid: target.metadata.uid, lineage: 1, firstStart: true };
   const acknowledge = `start-${hashOf([metadata.uid, target.metadata.uid]).slice(0, 6)}`;
   if (mayBeLeftOver(restore, target) && spec.acknowledge !== acknowledge) {
-    const facts = `this restore was created before the operator had looked for backups of RaftCluster "${name}". If it is left from an earlier day, it names old data. Nothing was changed: delete this RaftRestore if you do not want it.`;
+    const facts = `this restore was created before RaftCluster "${name}" had asked for one. If it is left from an earlier day, it names old data. Nothing was changed: delete this RaftRestore if you do not want it.`;
     const question = formatRestoreQuestion(restore, facts, acknowledge);
     return planWait(observed, 'NeedsAcknowledgement', question, now, { orderedFor, acknowledge });
   }
@@ -72,6 +72,6 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
 
 /** A RaftRestore that stays in Git is applied again with the cluster. */
 function mayBeLeftOver(restore: Live<RaftRestore>, { status }: RaftCluster): boolean {
-  const { lookedTime } = status?.autoRestore ?? {};
-  return !isAutomatic(restore) && (lookedTime === undefined || restore.metadata.creationTimestamp < lookedTime);
+  const { askedTime } = status?.autoRestore ?? {};
+  return !isAutomatic(restore) && (askedTime === undefined || restore.metadata.creationTimestamp < askedTime);
 }

@@ -33,6 +33,8 @@ type Waiting = ClusterObserved & { readonly backups: BackupsObserved; readonly s
 /** For an upload, and for clocks that differ. */
 const MARGIN_MS = 50_000;
 const START_EMPTY = 'To start empty, remove spec.autoRestore until the cluster is ready';
+/** A RaftRestore that is created after one of these is a person's answer. */
+const QUESTIONS = ['StoreNotQuiet', 'StoreInUse', 'BackupUnclear', 'BackupFound', 'RestoreEnded'];
 /** These stand while the next Job looks. */
 const RESULTS = ['StoreNotListed', 'StoreNotQuiet', 'StoreInUse', 'BackupUnclear', 'BackupFound', 'DisksInUse'];
 
@@ -48,9 +50,9 @@ export function planAutoRestore(observed: ClusterObserved, ownership: Ownership,
   if (ownership.blocked) return { record, actions };
   const waiting = { ...observed, backups, storeName: autoRestore.storeName };
   const plan = followRestore(waiting) ?? lookForBackup(waiting, now);
-  return plan.blocked
-    ? { ...plan, blocked: { ...plan.blocked, recheck: true }, record: { ...record, ...plan.record } }
-    : plan;
+  if (!plan.blocked) return plan;
+  const asked = QUESTIONS.includes(plan.blocked.reason) && { askedTime: timestamp(now) };
+  return { ...plan, blocked: { ...plan.blocked, recheck: true }, record: { ...asked, ...record, ...plan.record } };
 }
 
 /** Undefined until this cluster has had a RaftRestore. After that, only a person orders another. */
@@ -104,10 +106,7 @@ function lookForBackup(waiting: Waiting, now: Date): AutoRestorePlan {
     };
     return { blocked: RESULTS.includes(reason) ? { reason, message } : looking, actions };
   }
-  const plan = judgeBackups(waiting, found, since, now);
-  return plan.blocked
-    ? { ...plan, record: { lookedTime: cluster.status?.autoRestore?.lookedTime ?? timestamp(now) } }
-    : plan;
+  return judgeBackups(waiting, found, since, now);
 }
 
 /** `since`: the store was listed at this time or later. */

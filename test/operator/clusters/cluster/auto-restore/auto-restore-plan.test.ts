@@ -170,3 +170,9 @@ test('no restore is offered from a store without a snapshot that can be read', (
   expect(JSON.stringify(status)).not.toContain('last moment');
   expect(status.health?.state).toBe('NeedsYou');
 });
+
+test('only a question to a person lets a later RaftRestore count as the answer', () => {
+  const askedTime = (spec: object) =>
+    plan({ seen: quiet, spec }).find((one) => one.kind === 'status')!.status.autoRestore?.askedTime;
+  expect([askedTime({}), askedTime(confirm)]).toEqual([undefined, timestamp(now)]);
+});
