@@ -29,8 +29,8 @@ async function installed(
 }
 
 /** The folder for `PYTHONPATH`. */
-export const pythonPackages = (): Promise<string> =>
-  installed('python', ['requirements.txt'], (folder) =>
+export const pythonPackages = (of: 'python' | 'patroni' = 'python'): Promise<string> =>
+  installed(of, ['requirements.txt'], (folder) =>
     run(
       'python3',
       ['-m', 'pip', 'install', '--quiet', '--no-deps', '--target', folder, '-r', join(folder, 'requirements.txt')],

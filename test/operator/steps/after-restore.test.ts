@@ -61,9 +61,9 @@ describe.each<[string, () => End | undefined]>([
     expect(await taken({ 1: policy({ suspend: true }), 5: renew(2), 15: resume })).toEqual(['15 id-2']);
   });
 
-  test('it is not repeated if it fails', async () => {
+  test('it is taken again two minutes after it has failed', async () => {
     const fail = (world: World) => world.nodes.outcomes.set('p-29921885-save', failure);
-    expect(await taken({ 1: policy(), 2: fail, 5: renew(2) })).toEqual(['05 failed']);
+    expect(await taken({ 1: policy(), 2: fail, 5: renew(2) })).toEqual(['05 failed', '07 id-2']);
   });
 
   test('it gets the name of the next minute if this one has had a snapshot, and the schedule goes on', async () => {

@@ -5,7 +5,6 @@ import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import type { Explanation } from '../../../api/conditions.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { rootSecretName } from '../../resources/certificates.ts';
 import { wantsUsers } from '../../resources/users-state.ts';
 
 /** Why the client gets neither a user nor a Secret. `users`: the names of the cluster's users, as far as they are known. */
@@ -45,12 +44,6 @@ export function findRefusal(
     return {
       reason: 'NeedsPassword',
       message: `set spec.authentication to Password: the operator issues no certificates for ${named}, whose spec.tls.mode is ${tls.mode}`,
-    };
-  // Any cluster of the client's namespace, also a later one, would give root the password in such a Secret.
-  if (spec.authentication === 'Password' && metadata.name.endsWith(rootSecretName('')))
-    return {
-      reason: 'NameTaken',
-      message: `metadata.name: Secrets whose names end in "${rootSecretName('')}" hold the password of a cluster's root. Create this RaftClient with another name`,
     };
   const cure = ['root', OPERATOR_USER].includes(cluster.metadata.name)
     ? 'Use a certificate, or a cluster with another name'

@@ -10,13 +10,14 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 import { run } from '../../../../hack/kubernetes/command.ts';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { silent } from '../../../../hack/kubernetes/progress.ts';
 import { unpackReady } from '../../../../hack/kubernetes/ready.ts';
 import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { certificatesOf, textAt } from '../../../../src/operator/tls/inspect-secret.ts';
-import { nodePackages } from '../../../clients/packages.ts';
+import { nodePackages, pythonPackages } from '../../../clients/packages.ts';
 import { pageOf } from '../../../e2e/pages.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePort } from '../../../setup/ports.ts';
@@ -89,6 +90,20 @@ async function askCoreDns(corefile: string, env: NodeJS.ProcessEnv, name: string
   return until('CoreDNS to answer', () => resolver.resolve4(name)).finally(() => child.kill('SIGKILL'));
 }
 
+/** Resolves to the name of the leader. */
+async function runPatroni(secret: Secret, host: string): Promise<string> {
+  const env: NodeJS.ProcessEnv = {
+    PATH: process.env['PATH'],
+    PYTHONPATH: await pythonPackages('patroni'),
+    PATRONI_SCOPE: 'pg',
+    PATRONI_NAME: 'pg-0',
+  };
+  for (const { name, value, valueFrom } of parse(recipe('Patroni', secret).replace('demo-client.data.svc:2379', host))
+    .env)
+    env[name] = value ?? textAt(secret, valueFrom.secretKeyRef.key);
+  return (await run('python3', [join(import.meta.dirname, '../../../clients/patroni/lead.py')], { env })).trim();
+}
+
 test.concurrent.each([embedded, etcd])('$type: JSON needs a token, and the recipes of the manual work', (engine) =>
   server.on(`recipes-${engine.type.toLowerCase()}`, async (ground) => {
     await createCluster(ground, engine);
@@ -120,6 +135,8 @@ test.concurrent.each([embedded, etcd])('$type: JSON needs a token, and the recip
       const env = { ENDPOINTS: `https://localhost:${port}` };
       const options = { env, cwd: await nodePackages(), input: recipe('Node', api) };
       expect((await run(process.execPath, ['--input-type=module'], options)).trim()).toBe('3');
+      const patroni = await declare(ground, 'patroni', '/service/pg/', 'ReadWrite', 'Password');
+      expect(await runPatroni(patroni, `localhost:${port}`)).toBe('pg-0');
       // etcd resets the streams of CoreDNS 1.8.4 before it looks at rights.
       if (engine === embedded)
         expect(await askCoreDns(recipe('CoreDNS', dns), env, 'www.example.org')).toEqual(['192.0.2.7']);

@@ -49,7 +49,6 @@ test.each<[string, RaftClient, object, string | undefined]>([
   ['users that are not set', clientOf('a'), { engine: {} }, 'UsersOff'],
   ['users that are off', clientOf('a'), { engine: { embedded: { users: { enabled: false } } } }, 'UsersOff'],
   ['an external cluster', clientOf('a'), { external: { endpoints: [] } }, 'ClusterIsExternal'],
-  ["a password in a Secret that is named like root's", clientOf('other-root', password), {}, 'NameTaken'],
   ["a password for etcd, beside a user with the cluster's name", clientOf('a', password), etcd, 'UserNamedAsCluster'],
   ['a certificate there', clientOf('a'), etcd, undefined],
   ['a password for the embedded engine there', clientOf('a', password), {}, undefined],
