@@ -107,7 +107,10 @@ function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obsta
   const { name } = target.metadata;
   const size = target.status?.size ?? target.spec.replicas;
   // Members that have begun with different users make their data once more (comparing-members.ts).
-  const copies = origin.aside !== undefined && size > 1 && wantsUsers(target) ? 2 : 1;
+  // Clients can change roles whatever spec says. Then only an earlier restore that took two lineages tells of it.
+  const mayRepeat =
+    wantsUsers(target) || target.status?.pastRestores?.some(({ lineage, from }) => lineage > from.lineage + 1);
+  const copies = origin.aside !== undefined && size > 1 && mayRepeat ? 2 : 1;
   const needed = copies * profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
   const [least] = memberNames(name, size)
     .flatMap((member) => {

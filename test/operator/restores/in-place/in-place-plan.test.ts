@@ -115,6 +115,31 @@ describe('before the data of a cluster are replaced', () => {
       /need 278/,
     ],
     [
+      'so must members that have had to do that before',
+      {
+        ...target(
+          { engine: { type: 'Etcd' } },
+          {
+            ...serving,
+            pastRestores: [
+              {
+                name: 'r0',
+                uid: 'r0',
+                time: '2020-01-01T00:00:00Z',
+                source: '',
+                lineage: 3,
+                from: { lineage: 1, revision: 5 },
+              },
+            ],
+          },
+        ),
+        restore: restoreInto(moment, verified),
+        disks: disksOf('200Mi'),
+      },
+      'VolumesTooSmall',
+      /need 278/,
+    ],
+    [
       'a member that says that its volume is full is believed',
       { restore: restoreInto(moment, verified), disks: disksOf('1Ti'), volumes: reporting({ freeBytes: 1_000 }) },
       'VolumesTooSmall',
