@@ -76,14 +76,14 @@ function judgeArchiving(
     wantsSnapshotFor === 'Users' ? '. Users or roles have changed: a restore has them after the next snapshot' : '';
   const times = undated ? '. Moments in status.changes.undated can be restored only by revision' : '';
   const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}${users}${times}`;
-  if (datesAheadSeconds !== undefined) {
-    const message = `changes are archived with times that are ${describeLead(datesAheadSeconds)} the API server's, so restore them by revision. Set the clock of the node of Job "${job.metadata.name}", or let its pod reach the API server`;
-    return { status: 'True', reason: 'ClockDiffers', message };
-  }
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
     const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;
     return { status: 'True', reason: 'JobOutdated', message };
+  }
+  if (datesAheadSeconds !== undefined) {
+    const message = `changes are archived with times that are ${describeLead(datesAheadSeconds)} the API server's, so restore them by revision. Set the clock of the node of Job "${job.metadata.name}", or let its pod reach the API server`;
+    return { status: 'True', reason: 'ClockDiffers', message };
   }
   if (foreignFolder !== undefined) {
     const message = `${usual}. Another cluster of the same name writes to ${inShort(foreignFolder)}, so restores may take its data, and earlier histories do not expire: give the store of each Kubernetes cluster its own prefix`;

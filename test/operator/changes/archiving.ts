@@ -16,8 +16,11 @@ export async function createCluster(on: Ground, name: string, spec: object = {})
   await on.condition(kinds.cluster, name, 'Ready', { status: 'True' });
 }
 
+/** Jobs keep their clock when a test sets the operator's forward. A policy that archives then says so. */
 export const waitForReason = (on: Ground, policy: string, reason: string): Promise<Live<RaftSnapshotPolicy>> =>
-  on.condition(kinds.policy, policy, CHANGES_ARCHIVED, { reason });
+  on.condition(kinds.policy, policy, CHANGES_ARCHIVED, {
+    reason: reason === 'Archiving' && on.clock.aheadMs >= 60_000 ? 'ClockDiffers' : reason,
+  });
 
 export async function listJobs({ client, namespace }: Ground): Promise<readonly Live<Job>[]> {
   return (await client.listAll(jobs, { namespace, labelSelector: CHANGES })).items;

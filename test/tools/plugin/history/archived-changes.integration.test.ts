@@ -97,7 +97,12 @@ test('restore says before it asks that the data may come from the store, with ot
 });
 
 test('snapshots points from the last snapshot of a deleted cluster to its changes', async () => {
-  await here.put(kinds.snapshot, 'nightly', { clusterName: 'gone', storeName: 'far' });
+  await here.put(
+    kinds.snapshot,
+    'nightly',
+    { clusterName: 'gone', storeName: 'far' },
+    { conditions: [condition('Complete', 'True', 'Succeeded')], key: 'nightly.snap', completionTime: ago(600) },
+  );
   const { told } = await start(here, snapshots, 'snapshots gone', { columns: 100 }).ended;
   expect(told).toMatch(/Store far also has the changes since .*, with 3 gaps\..*\n.* restore gone -n \S+ last moment$/);
 });
