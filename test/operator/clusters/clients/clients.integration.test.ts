@@ -5,7 +5,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
-import { networkPolicies, type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { networkPolicies, persistentVolumeClaims, pods, type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { until } from '../../../setup/until.ts';
@@ -144,7 +144,7 @@ test.concurrent.each([{ type: 'Embedded' }, { type: 'Etcd', version: versions.et
   },
 );
 
-test.concurrent('without TLS: a taken name, a new password, and a clone', () =>
+test.concurrent('without TLS: a taken name, a new password, a clone, and an automatic restore', () =>
   server.on('plain', async (ground) => {
     const { client, namespace } = ground;
     const engine = { embedded: { users: { enabled: true } } };
@@ -175,4 +175,16 @@ test.concurrent('without TLS: a taken name, a new password, and a clone', () =>
     expect(await restore(ground, 'clone', { snapshotName: 'n' }, newCluster('clone', engine))).toMatchObject(succeeded);
     await ground.condition(kinds.cluster, 'clone', 'UsersReady', { reason: 'Enabled' });
     expect(await rightsOf(ground, second, '/shop/1', 'clone-0')).toBe('--');
+
+    await client.delete(kinds.cluster, { namespace, name: 'c' });
+    await api.reaches('ClusterNotFound');
+    await api.apply({ access: [right('/shop/', 'Read')], authentication: 'Password' });
+    await ground.until(pods, 'c-0', (one) => !one);
+    await client.delete(persistentVolumeClaims, { namespace, name: 'data-c-0' });
+    await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !one);
+    ground.node.eraseDisk('data-c-0');
+    await ground.create(kinds.cluster, 'c', { ...roomy, engine, autoRestore: { storeName: 's' } });
+    expect(await api.secret()).toEqual(second);
+    expect(await rightsOf(ground, second, '/shop/1')).toBe('r-');
+    expect(await use(ground, second, (etcd) => valueAt(etcd, '/shop/1'))).toBe('x');
   }));
