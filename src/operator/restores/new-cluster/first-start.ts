@@ -7,7 +7,7 @@ import { isTrue } from '../../../api/conditions.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { orderedVersion } from '../../../engines/versions.ts';
-import type { Live } from '../../../kube/objects.ts';
+import { controllerOf, type Live } from '../../../kube/objects.ts';
 import { isAutomatic } from '../../resources/first-data.ts';
 import { formatRestoreQuestion } from '../../resources/replacement/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
@@ -32,7 +32,7 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
   const { restore, target } = observed;
   const { metadata, spec, status } = restore;
   const name = targetName(restore);
-  const uid = isAutomatic(restore) ? metadata.ownerReferences?.[0]?.uid : status?.orderedFor?.uid;
+  const uid = isAutomatic(restore) ? controllerOf(restore)?.uid : status?.orderedFor?.uid;
   if (
     !target ||
     target.metadata.deletionTimestamp !== undefined ||

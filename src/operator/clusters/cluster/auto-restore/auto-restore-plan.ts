@@ -14,8 +14,7 @@ import { isSound } from '../../../resources/restorable.ts';
 import { storeFor } from '../../../resources/stores/store-readiness.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
-import { isDisk, type Ownership } from '../objects/cluster-ownership.ts';
-import { isUnbound } from '../objects/disks.ts';
+import { listKeptDisks, type Ownership } from '../objects/cluster-ownership.ts';
 import type { BackupsObserved } from './observe-backups.ts';
 import { removeJob, surveyStore } from './survey-store.ts';
 
@@ -168,8 +167,8 @@ const notListed = ({ storeName }: Waiting, why: string): Explanation => ({
 });
 
 /** They may be empty, as after a restore that was given up. Or they have writes that no backup has. */
-function findUnfinishedDisks({ cluster, disks }: Waiting): Explanation | undefined {
-  const left = disks.filter((disk) => isDisk(cluster, disk.metadata.name) && !isUnbound(disk));
+function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
+  const left = listKeptDisks(waiting);
   if (left.length === 0) return undefined;
   return {
     reason: 'DisksInUse',

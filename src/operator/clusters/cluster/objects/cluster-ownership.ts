@@ -19,11 +19,11 @@ export interface Ownership {
 }
 
 export function ownershipOf(input: OwnershipInput): Ownership {
-  const { cluster, children, disks } = input;
+  const { cluster, children } = input;
   const { metadata, spec, status } = cluster;
   const profile = profileOf(spec.engine.type);
   const fresh = `${metadata.namespace ?? 'default'}-${metadata.name}-${metadata.uid}`;
-  const kept = disks.filter((disk) => isDisk(cluster, disk.metadata.name) && !isUnbound(disk));
+  const kept = listKeptDisks(input);
   const tokenOf = (object: KubeObject) => object.metadata.annotations?.[TOKEN];
   const tokens = [...new Set(kept.flatMap((disk) => tokenOf(disk) ?? []))];
   const config = children.config && isOurs(cluster, children.config) ? children.config : undefined;
@@ -154,3 +154,7 @@ function usedDisks(cluster: Live<RaftCluster>, disks: readonly Live<PersistentVo
 export function isDisk({ metadata }: Live<RaftCluster>, name: string): boolean {
   return ordinalOf(metadata.name, name, `${DISK}-`) !== undefined;
 }
+
+/** The claims with the names of this cluster's disks that may hold data. */
+export const listKeptDisks = ({ cluster, disks }: Pick<OwnershipInput, 'cluster' | 'disks'>) =>
+  disks.filter((disk) => isDisk(cluster, disk.metadata.name) && !isUnbound(disk));
