@@ -28,6 +28,8 @@ const stubs = [
   'undici',
   'js-yaml',
   'openid-client',
+  // prom-client: exemplars.
+  '@opentelemetry/api',
   // grpc-js: the definitions of channelz and of load reports.
   '@grpc/proto-loader',
   // The AWS SDK: the name of a browser.
@@ -84,6 +86,7 @@ const forNode = {
   metafile: true,
   minifyWhitespace: true,
   minifySyntax: true,
+  legalComments: 'eof',
   platform: 'node',
   // ES modules where a package has them: smaller chunks, and names that survive a lazy import.
   mainFields: ['module', 'main'],
@@ -100,13 +103,14 @@ const program = build({
     'bcrypt-thread': 'src/member/serve/users/bcrypt-thread.ts',
     'segment-thread': 'src/member/storage/segment-thread.ts',
     'state-thread': 'src/member/state/state-thread.ts',
+    // No thread. This keeps the largest library apart from our code, so that its variables can be shortened.
+    grpc: '@grpc/grpc-js',
   },
   outdir,
   outExtension: { '.js': '.mjs' },
   splitting: true,
   target: 'node26',
   format: 'esm',
-  legalComments: 'linked',
   // CommonJS packages in an ES module bundle still call require for Node's own modules.
   banner: {
     js: "import { createRequire as raftsmanRequire } from 'node:module'; const require = raftsmanRequire(import.meta.url);",
@@ -128,7 +132,6 @@ const plugin = build({
   target: 'node20',
   // A file without an ending is CommonJS or an ES module, as a package.json above it says. This code runs as both.
   format: 'iife',
-  legalComments: 'eof',
   // Only in code that runs from the sources.
   logOverride: { 'empty-import-meta': 'silent' },
   banner: {
@@ -158,6 +161,34 @@ const inputs = (await Promise.all([program, plugin, page])).flatMap(({ metafile 
 if (unmatchedStubs.size > 0)
   throw new Error(`Nothing imports ${[...unmatchedStubs].join(', ')}. Update the list of stubs in esbuild.config.js`);
 chmodSync(pluginFile, 0o755);
+
+/**
+ * Short variable names save 1 MB. Functions and classes keep their names, for stack traces. esbuild can keep
+ * them only with an extra call for each closure that is created.
+ */
+async function shortenVariables(files) {
+  // npm leaves out this package's binary if it runs on an old Node.js.
+  const { minifySync } = await import('oxc-minify').catch(() => ({}));
+  if (!minifySync) return console.warn('oxc-minify does not load here. The program works the same, but is 1 MB larger');
+  for (const file of files) {
+    const { code, errors } = minifySync(file, readFileSync(file, 'utf8'), {
+      module: true,
+      compress: false,
+      mangle: { keepNames: true },
+      // One character outside ASCII can double the memory that V8 needs for a file's text.
+      codegen: { asciiOnly: true, legalComments: 'inline' },
+    });
+    if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`);
+    writeFileSync(file, code);
+  }
+}
+
+// oxc-minify always renames private methods. Our own keep their names, since a bug report needs them.
+const hasOwnPrivateMethod = (path) => path.startsWith('src/') && /\.#\w+\(/.test(readFileSync(path, 'utf8'));
+const { outputs } = (await program).metafile;
+await shortenVariables(
+  Object.keys(outputs).filter((file) => !Object.keys(outputs[file].inputs).some(hasOwnPrivateMethod)),
+);
 
 /** The folders of the packages of which something is in the bundle. */
 const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));

@@ -4,7 +4,17 @@
  * @needs git
  */
 import { execFile } from 'node:child_process';
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -64,6 +74,18 @@ test('is small, and has JavaScript, its licences and no sources', () => {
   const needed = ['bin/raftsman', 'dist/main.mjs', 'dist/THIRD-PARTY-LICENSES.txt', 'LICENSE'];
   expect(paths).toEqual(expect.arrayContaining(needed));
   expect(paths.filter((path) => !/^(bin|dist)\/|^(package\.json|README\.md|LICENSE)$/.test(path))).toEqual([]);
+});
+
+test('keeps the names that a stack trace shows', () => {
+  const read = (below: string, ending: string) =>
+    globSync(join(below, `**/*${ending}`))
+      .map((file) => readFileSync(file, 'utf8'))
+      .join('\n');
+  const code = read(join(folder, 'elsewhere/node_modules/raftsman/dist'), '.mjs');
+  const privateMethods = new Set(read(join(root, 'src/member/raft'), '.ts').match(/(?<=^ {2})#\w+\(/gm));
+  expect(privateMethods.size).toBeGreaterThan(10);
+  const names = [...privateMethods, 'function withProductStores(', 'warnOfRetry=', 'ConfigurationError=class'];
+  expect(names.filter((name) => !code.includes(name))).toEqual([]);
 });
 
 test('runs `raftsman node` and `raftsman archive`', async () => {
