@@ -35,9 +35,11 @@ const APPLETS = [
 export async function baseFiles(busybox: string): Promise<ImageFile[]> {
   const node = realpathSync(process.execPath);
   const loaded = parseLdd(await run('ldd', [node]));
-  // The public image has all of the C library. Nomad, which runs there in a restore test, loads this part of it.
-  const resolver = loaded.filter((path) => path.endsWith('/libc.so.6')).map((path) => join(path, '../libresolv.so.2'));
-  const libraries = [...new Set([...loaded, ...resolver])];
+  // The public image has all of the C library. Nomad loads its resolver in a restore test, and oxc-minify loads librt in a build.
+  const more = loaded
+    .filter((path) => path.endsWith('/libc.so.6'))
+    .flatMap((path) => ['libresolv.so.2', 'librt.so.1'].map((name) => join(path, '..', name)));
+  const libraries = [...new Set([...loaded, ...more])];
   const folders = [
     '/tmp',
     '/home',
@@ -73,7 +75,7 @@ export async function baseFiles(busybox: string): Promise<ImageFile[]> {
 export async function baseArchive(progress: Progress): Promise<string> {
   const busybox = join(await unpackDebian('node', progress), 'bin', 'busybox');
   const version = execFileSync(realpathSync(process.execPath), ['--version'], { encoding: 'utf8' }).trim();
-  const archive = join(cacheRoot(), 'images', `base-node-${version}-4.tar`);
+  const archive = join(cacheRoot(), 'images', `base-node-${version}-5.tar`);
   return withLock('images', async () => {
     if (!existsSync(archive)) {
       await progress.step(`base image from Node ${version}`, async () =>
