@@ -78,8 +78,8 @@ export const progress = Type.Optional(
   Type.Object(
     {
       percent: integer('The progress, in percent.', { minimum: 0, maximum: 100 }),
-      bytes: count('The number of bytes that were transferred.'),
-      totalBytes: Type.Optional(count('The total number of bytes to transfer, once it is known.')),
+      bytes: count('The bytes that were processed. Each pass over the data counts.'),
+      totalBytes: Type.Optional(count('The bytes of all passes, once that is known.')),
     },
     { description: 'The progress of the transfer.' },
   ),

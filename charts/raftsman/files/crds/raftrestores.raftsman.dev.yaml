@@ -2914,13 +2914,13 @@ spec:
                       minimum: 0
                       maximum: 100
                     bytes:
-                      description: The number of bytes that were transferred.
+                      description: The bytes that were processed. Each pass over the data counts.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     totalBytes:
-                      description: The total number of bytes to transfer, once it is known.
+                      description: The bytes of all passes, once that is known.
                       type: integer
                       format: int64
                       minimum: 0

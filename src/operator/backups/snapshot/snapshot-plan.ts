@@ -223,7 +223,8 @@ function lockFault({ snapshot, store }: SnapshotObserved): Work | undefined {
   };
 }
 
-const describeProgress = ({ phase, bytes }: JobProgress): string =>
+/** The Job counts the bytes of each pass, so they would seem to exceed the data. */
+const describeProgress = ({ phase, bytes, percent }: JobProgress): string =>
   phase === 'Hashing'
     ? 'Hashing: every key is read once, which takes minutes for gigabytes'
-    : `${phase}: ${bytes} bytes`;
+    : `${phase}: ${percent === undefined ? `${bytes} bytes` : `${percent} % done`}`;
