@@ -23,6 +23,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(766, 1, '--also', 'changeStorage,replaceMember'));
   });
 
+  test('keeps clients out until users are on again, also if the operator was away at the end of a restore', async () => {
+    expectNoFailures(await runSeeds(264_819_070, 1));
+  });
+
   test('gives members smaller disks if a growth is taken back before the StatefulSet has its size', async () => {
     expectNoFailures(await runSeeds(418, 1, '--also', 'changeStorage,replaceMember'));
   });

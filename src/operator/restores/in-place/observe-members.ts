@@ -84,7 +84,9 @@ export function inPlaceObserver(
       const { replacement, conditions } = restore.status ?? {};
       // The users of a paused cluster are not changed, and the time of a pause does not count.
       const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
-      const areUsersReady = isUnderway && (isSettled || clock.now() - Date.parse(replacement?.since ?? '') >= USERS_MS);
+      // Nor does a time without an operator: clients would come in while authentication is still off.
+      const waitedMs = replaced.askedMs(keyOf(restore), questionsOf(restore, target, false));
+      const areUsersReady = isUnderway && (isSettled || waitedMs >= USERS_MS);
       return {
         replaced: replaced.poll(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),
         userChanges: changes,

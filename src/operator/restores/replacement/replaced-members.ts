@@ -99,6 +99,8 @@ export interface ReplacedMembersPolls {
     target: Live<RaftCluster>,
     pods: readonly Live<Pod>[],
   ): ReplacedMembers;
+  /** For how long this operator has asked in the step of these questions. */
+  askedMs(key: Key, questions: Questions | undefined): number;
   forget(key: Key): void;
   close(): void;
 }
@@ -120,6 +122,10 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
   const all = [statusPolls, hashes, fingerprints, shutCalls];
   /** Since when the members are asked in the present step. */
   const steps = new Map<Key, { readonly step: string; readonly at: number }>();
+  const askedMs = (key: Key, questions: Questions | undefined) => {
+    const begun = steps.get(key);
+    return begun && begun.step === questions?.step ? deps.clock.monotonic() - begun.at : 0;
+  };
   const forget = (key: Key) => {
     for (const each of all) each.ask(key, []);
     steps.delete(key);
@@ -202,10 +208,11 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           };
         }),
         ...(shutCall && { shutCall: readCallFailure(shutCall) }),
-        askedMs: deps.clock.monotonic() - steps.get(key)!.at,
+        askedMs: askedMs(key, questions),
         takesWrites: move === 'Opening' && shutCall?.value === true,
       };
     },
+    askedMs,
     forget,
     close() {
       for (const each of all) each.close();
