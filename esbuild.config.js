@@ -6,6 +6,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { minifySync } from 'oxc-minify';
 
 const { version } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'));
 const outdir = process.argv[2] ?? 'dist';
@@ -162,33 +163,23 @@ if (unmatchedStubs.size > 0)
   throw new Error(`Nothing imports ${[...unmatchedStubs].join(', ')}. Update the list of stubs in esbuild.config.js`);
 chmodSync(pluginFile, 0o755);
 
-/**
- * Short variable names save 1 MB. Functions and classes keep their names, for stack traces. esbuild can keep
- * them only with an extra call for each closure that is created.
- */
-async function shortenVariables(files) {
-  // npm leaves out this package's binary if it runs on an old Node.js.
-  const { minifySync } = await import('oxc-minify').catch(() => ({}));
-  if (!minifySync) return console.warn('oxc-minify does not load here. The program works the same, but is 1 MB larger');
-  for (const file of files) {
-    const { code, errors } = minifySync(file, readFileSync(file, 'utf8'), {
-      module: true,
-      compress: false,
-      mangle: { keepNames: true },
-      // One character outside ASCII can double the memory that V8 needs for a file's text.
-      codegen: { asciiOnly: true, legalComments: 'inline' },
-    });
-    if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`);
-    writeFileSync(file, code);
-  }
-}
-
-// oxc-minify always renames private methods. Our own keep their names, since a bug report needs them.
+/** oxc-minify always renames private methods. Our own keep their names, since a bug report needs them. */
 const hasOwnPrivateMethod = (path) => path.startsWith('src/') && /\.#\w+\(/.test(readFileSync(path, 'utf8'));
-const { outputs } = (await program).metafile;
-await shortenVariables(
-  Object.keys(outputs).filter((file) => !Object.keys(outputs[file].inputs).some(hasOwnPrivateMethod)),
-);
+
+// Short variable names save 1 MB. Functions and classes keep their names, for stack traces. esbuild can keep
+// them only with an extra call for each closure that is created.
+for (const [file, output] of Object.entries((await program).metafile.outputs)) {
+  if (Object.keys(output.inputs).some(hasOwnPrivateMethod)) continue;
+  const { code, errors } = minifySync(file, readFileSync(file, 'utf8'), {
+    module: true,
+    compress: false,
+    mangle: { keepNames: true },
+    // One character outside ASCII can double the memory that V8 needs for a file's text.
+    codegen: { asciiOnly: true, legalComments: 'inline' },
+  });
+  if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`);
+  writeFileSync(file, code);
+}
 
 /** The folders of the packages of which something is in the bundle. */
 const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));

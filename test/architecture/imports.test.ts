@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { circles, type Import, modulesBelow, wayTo } from './modules.ts';
+import { circles, type Import, importsIn, modulesBelow, wayTo } from './modules.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const { texts, imports } = modulesBelow(join(root, 'src'));
@@ -227,8 +227,9 @@ describe('the packages', () => {
   });
 
   test('every package is imported, or is a tool', () => {
-    const tools = /^(@biomejs|@bufbuild\/buf|@swc|@types|esbuild|jest|knip|node|ts-proto|typescript)\b/;
-    const used = [...imports, ...tests.imports].map(({ target }) => target);
+    const tools = /^(@biomejs|@bufbuild\/buf|@swc|@types|jest|knip|node|ts-proto|typescript)\b/;
+    const build = importsIn(root, 'esbuild.config.js', readFileSync(join(root, 'esbuild.config.js'), 'utf8'));
+    const used = [...imports, ...tests.imports, ...build].map(({ target }) => target);
     const unused = Object.keys(manifest.devDependencies).filter(
       (name) => !tools.test(name) && !used.some((target) => target === name || target.startsWith(`${name}/`)),
     );

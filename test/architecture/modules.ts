@@ -14,24 +14,26 @@ export interface Import {
 const imported =
   /(?:^|[\s;])(?:import|export)\s(?<type>type\s)?[^'"`;]*?from\s*['"](?<from>[^'"]+)['"]|import\s*\(\s*['"](?<dynamic>[^'"]+)['"]|(?:^|\n)import\s+['"](?<bare>[^'"]+)['"]/g;
 
+const fromFolder = (folder: string, path: string) => relative(folder, path).split(sep).join('/');
+
+export const importsIn = (folder: string, file: string, text: string): Import[] =>
+  [...text.matchAll(imported)].map(({ groups = {} }) => {
+    const name = (groups['from'] ?? groups['dynamic'] ?? groups['bare'])!;
+    const isPackage = !name.startsWith('.');
+    const target = isPackage ? name : fromFolder(folder, resolve(folder, file, '..', name));
+    return { file, target, isPackage, typesOnly: groups['type'] !== undefined };
+  });
+
 /** The files below a folder, with their text and their imports. All paths are relative to the folder, with slashes. */
 export function modulesBelow(folder: string, only: readonly string[] = ['.']) {
-  const fromFolder = (path: string) => relative(folder, path).split(sep).join('/');
   const texts = new Map(
     only
       .flatMap((part) => readdirSync(join(folder, part), { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
       .map((entry) => join(entry.parentPath, entry.name))
-      .map((path) => [fromFolder(path), readFileSync(path, 'utf8')]),
+      .map((path) => [fromFolder(folder, path), readFileSync(path, 'utf8')]),
   );
-  const imports = [...texts].flatMap(([file, text]) =>
-    [...text.matchAll(imported)].map(({ groups = {} }): Import => {
-      const name = (groups['from'] ?? groups['dynamic'] ?? groups['bare'])!;
-      const isPackage = !name.startsWith('.');
-      const target = isPackage ? name : fromFolder(resolve(folder, file, '..', name));
-      return { file, target, isPackage, typesOnly: groups['type'] !== undefined };
-    }),
-  );
+  const imports = [...texts].flatMap(([file, text]) => importsIn(folder, file, text));
   return { texts, imports };
 }
 
