@@ -4,6 +4,16 @@ import { fromNow, spanWords } from './time-words.ts';
 
 export const isOverLimit = ({ atRiskSeconds = 0, limitSeconds }: ChangesRow): boolean => atRiskSeconds > limitSeconds;
 
+/** The oldest gap that no snapshot has closed. A restore reaches none of the changes behind it. */
+export const findOpenGap = ({ gaps, needsSnapshot, archivedRevision = Infinity }: ChangesRow): GapRow | undefined =>
+  gaps.findLast((gap, at) => gap.nextRevision > archivedRevision || (needsSnapshot && at === 0));
+
+/** The newest moment that a restore reaches with these changes. */
+export function findLastMoment(changes: ChangesRow): string | undefined {
+  const open = findOpenGap(changes);
+  return open || changes.needsSnapshot ? open?.from : changes.anyMomentSince && changes.safeUntil;
+}
+
 /** For a cell of a list: `6 seconds`. Changes without a snapshot to build on protect nothing yet. */
 export function formatRisk({ pause, atRiskSeconds, anyMomentSince }: ChangesRow): string {
   if (pause !== undefined) return 'paused';
@@ -17,9 +27,9 @@ export const formatSnapshotRisk = ({ lastSnapshot }: ClusterRow): string =>
 
 /** What has to be said beside that, if anything. */
 export function explainRisk(changes: ChangesRow, now: number): string | undefined {
-  const { pause, atRiskSeconds, isStale, reportedAt, safeUntil } = changes;
-  if (pause !== undefined)
-    return `${pause}${safeUntil ? `. The last archived moment was ${fromNow(safeUntil, now)}` : ''}`;
+  const { pause, atRiskSeconds, isStale, reportedAt } = changes;
+  const last = findLastMoment(changes);
+  if (pause !== undefined) return `${pause}${last ? `. The last archived moment was ${fromNow(last, now)}` : ''}`;
   if (atRiskSeconds === undefined) return 'archiving has not begun';
   if (changes.needsSnapshot) return 'until the next snapshot';
   if (isStale) return 'or less: no operator has reported since then';

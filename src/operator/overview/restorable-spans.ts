@@ -1,32 +1,22 @@
 /** The periods in which a restore to a time finds archived changes. A period in doubt is left out. Pure. */
 import { MAX_GAPS } from '../../api/changes.ts';
+import { findLastMoment } from './changes-words.ts';
 import type { ChangesRow, TimeSpan } from './shown.ts';
 
 /** The oldest first. */
 export function listRestorableSpans(changes: ChangesRow): TimeSpan[] {
-  const {
-    anyMomentSince,
-    safeUntil,
-    needsSnapshot,
-    archivedRevision = Infinity,
-    gaps,
-    gapCount = 0,
-    undated = [],
-  } = changes;
-  if (anyMomentSince === undefined || safeUntil === undefined) return [];
+  const { anyMomentSince, gaps, gapCount = 0, undated = [] } = changes;
+  const last = findLastMoment(changes);
+  if (anyMomentSince === undefined || last === undefined) return [];
   // A hole without one of its ends reaches as far as it can.
-  const holes: Partial<TimeSpan>[] = [
-    ...gaps.map((gap) => (gap.nextRevision > archivedRevision ? { from: gap.from } : gap)),
-    ...undated,
-  ];
-  if (needsSnapshot) holes.push({ from: gaps[0]?.from });
+  const holes: Partial<TimeSpan>[] = [...gaps, ...undated];
   // Only the newest holes are listed, so the others may be anywhere before them.
   if (gapCount > gaps.length) holes.push({ until: gaps.at(-1)?.until });
   if (undated.length >= MAX_GAPS) holes.push({ until: undated[0]!.until });
   return holes
     .reduce<TimeSpan[]>(
       (spans, hole) => spans.flatMap((span) => cutOut(span, hole)),
-      [{ from: anyMomentSince, until: safeUntil }],
+      [{ from: anyMomentSince, until: last }],
     )
     .filter(({ from, until }) => !isBefore(until, from));
 }

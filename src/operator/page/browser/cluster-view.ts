@@ -1,7 +1,13 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
 
 import { html, nothing } from 'lit-html';
-import { explainRisk, formatMissing, formatSnapshotRisk } from '../../overview/changes-words.ts';
+import {
+  explainRisk,
+  findLastMoment,
+  findOpenGap,
+  formatMissing,
+  formatSnapshotRisk,
+} from '../../overview/changes-words.ts';
 import type { Events, SampleHistory } from '../../overview/page-answers.ts';
 import {
   type ChangesRow,
@@ -199,9 +205,9 @@ function members(rows: readonly MemberRow[]): Shown {
 }
 
 function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRow, now: number): Shown {
-  const { policy, store, anyMomentSince, safeUntil, archivedRevision, gapCount = 0, gaps } = changes;
-  const [open] = changes.needsSnapshot ? gaps : [];
-  const [end, last] = open ? [open.from, open.afterRevision] : [safeUntil, archivedRevision];
+  const { policy, store, anyMomentSince, archivedRevision, gapCount = 0, gaps } = changes;
+  const open = findOpenGap(changes);
+  const [end, last] = [findLastMoment(changes), open?.afterRevision ?? archivedRevision];
   if (anyMomentSince === undefined)
     return empty(`Policy ${policy} has no moment in store ${store} yet: changes need a snapshot to build on.`);
   const exact = (time: string | undefined) =>
@@ -214,7 +220,7 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
       title: 'First moment after',
       is: 'prose',
       cell: ({ until, afterRevision }) =>
-        afterRevision === open?.afterRevision ? 'after the next snapshot' : exact(until),
+        open && afterRevision >= open.afterRevision ? 'only from a later snapshot' : exact(until),
     },
   ]);
   return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>

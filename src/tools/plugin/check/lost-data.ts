@@ -3,7 +3,7 @@ import { hibernates, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { isOverLimit } from '../../../operator/overview/changes-words.ts';
+import { findLastMoment, isOverLimit } from '../../../operator/overview/changes-words.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { findBackupTrouble } from '../../../operator/overview/health.ts';
 import { fromNow, spanWords } from '../../../operator/overview/time-words.ts';
@@ -96,7 +96,7 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
     const { changes, restoreTest, lastSnapshotNote } = details;
     const isArchived = changes?.anyMomentSince !== undefined && holders[0].store.metadata.name === changes.store;
     const seconds = isArchived ? changes.atRiskSeconds : undefined;
-    const newest = [...holders.map(({ time }) => time), (isArchived && changes.safeUntil) || ''].sort().at(-1)!;
+    const newest = [...holders.map(({ time }) => time), (isArchived && findLastMoment(changes)) || ''].sort().at(-1)!;
     const loss =
       seconds === undefined
         ? `you would lose the writes since the backup of ${fromNow(newest, now)}${lastSnapshotNote ? `, ${lastSnapshotNote}` : ''}`

@@ -5,6 +5,7 @@ import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftRestoreSpec } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { OUTVOTED_WORDS } from '../../../archives/stores/archive-facts.ts';
+import { findLastMoment } from '../../../operator/overview/changes-words.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
 import type { ChangesRow } from '../../../operator/overview/shown.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
@@ -65,8 +66,8 @@ export async function findSource(
     return { ...found, data, mayUseChanges };
   }
   const found = describeMoment(session, clusterName, moment, changes?.store ?? (await storeFor(session, clusterName)));
-  const safeUntil = 'last' in moment ? changes?.safeUntil : undefined;
-  const time = safeUntil === undefined ? found.time : `${describeTime(session, Date.parse(safeUntil))} or later`;
+  const last = changes && 'last' in moment ? findLastMoment(changes) : undefined;
+  const time = last === undefined ? found.time : `${describeTime(session, Date.parse(last))} or later`;
   return { ...found, time, mayUseChanges };
 }
 

@@ -38,6 +38,12 @@ const snapshot = (name: string, spec = {}, status = {}) =>
   });
 const tested = { verification: { mode: 'Restore', time: ago(500), restoreSeconds: 51 } };
 const changes = { atRiskSeconds: 4, updateTime: ago(5), anyMomentSince: ago(600) };
+const behindGap = {
+  ...changes,
+  archivedRevision: 40,
+  safeUntil: ago(130),
+  lastGaps: [{ afterRevision: 9, nextRevision: 41, from: ago(490), until: ago(130) }],
+};
 const policy = (spec = {}, status = {}) =>
   policyOf(
     { changes: {}, copies: [{ storeName: 'far' }], ...spec },
@@ -309,6 +315,12 @@ const rows: Row[] = [
   ['no right for Nodes is needed', { hidden: ['nodes', 'pods'] }, 'node', /^Good/],
   ['no right', { hidden: ['raftsnapshots'], runs: [] }, 'data', /^Unknown you may not list raftsnapshots/],
   ['no snapshot', { runs: [] }, 'data', /^Problem there is no good snapshot.*snapshot c/],
+  [
+    'a policy that was suspended before a snapshot closed its gap',
+    { policies: [policy({ suspend: true }, { changes: behindGap })] },
+    'data',
+    /you would lose the writes since the backup of 8 minutes ago/,
+  ],
   ['no restore test', { runs: [snapshot('n')] }, 'data', /^Note you would lose 4 seconds.*verify c/],
   ['only snapshots', { policies: [withoutChanges] }, 'data', /^Note.*backup of 10 minutes ago.*spec.changes/],
   ['a suspended policy', { policies: [policy({ suspend: true })] }, 'data', /^Note.*10 minutes ago.*resume/],
