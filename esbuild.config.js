@@ -104,7 +104,7 @@ const program = build({
     'bcrypt-thread': 'src/member/serve/users/bcrypt-thread.ts',
     'segment-thread': 'src/member/storage/segment-thread.ts',
     'state-thread': 'src/member/state/state-thread.ts',
-    // No thread. This keeps the largest library apart from our code, so that its variables can be shortened.
+    // This entry is not a thread. It keeps the largest library apart from our code, so that its variables can be shortened.
     grpc: '@grpc/grpc-js',
   },
   outdir,

@@ -78,8 +78,8 @@ export const progress = Type.Optional(
   Type.Object(
     {
       percent: integer('The progress, in percent.', { minimum: 0, maximum: 100 }),
-      bytes: count('The bytes that were processed. Each pass over the data counts.'),
-      totalBytes: Type.Optional(count('The bytes of all passes, once that is known.')),
+      bytes: count('The work so far, in bytes. It can exceed the size of the data, which are read more than once.'),
+      totalBytes: Type.Optional(count('The whole work in the same measure, once it is known.')),
     },
     { description: 'The progress of the transfer.' },
   ),

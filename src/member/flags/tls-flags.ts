@@ -87,7 +87,11 @@ export const tlsFlags = {
     default: '',
     help: 'certificate of this member for the other members, in PEM format. It is used as a server and as a client certificate',
   },
-  'peer-key-file': { value: 'FILE', default: '', help: 'private key for --cert-file, in PEM format, not encrypted' },
+  'peer-key-file': {
+    value: 'FILE',
+    default: '',
+    help: 'private key for --peer-cert-file, in PEM format, not encrypted',
+  },
   'peer-client-cert-auth': {
     value: 'true|false',
     default: 'false',

@@ -273,13 +273,13 @@ spec:
                       minimum: 0
                       maximum: 100
                     bytes:
-                      description: The bytes that were processed. Each pass over the data counts.
+                      description: The work so far, in bytes. It can exceed the size of the data, which are read more than once.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
                     totalBytes:
-                      description: The bytes of all passes, once that is known.
+                      description: The whole work in the same measure, once it is known.
                       type: integer
                       format: int64
                       minimum: 0
