@@ -7,12 +7,21 @@ import type { Part } from '../../hack/kubernetes/sandbox.ts';
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { progressPort } from '../../src/engines/member-containers.ts';
 import { patienceMs, until } from '../setup/until.ts';
-import { untilArchived } from './archiving.ts';
+import { untilArchived, watchArchiving } from './archiving.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
 import { systemNamespace } from './install.ts';
 import { lacksServerTime, recordJobPods } from './job-pods.ts';
 import { condition, type Kubectl } from './kubectl.ts';
-import { anywhere, example, kubeconfig, localName, newNamespace, productionOnOneNode, ready } from './namespace.ts';
+import {
+  anywhere,
+  example,
+  kubeconfig,
+  localName,
+  newNamespace,
+  productionOnOneNode,
+  ready,
+  removeNamespace,
+} from './namespace.ts';
 import { withOperator } from './operator.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
@@ -30,6 +39,12 @@ const production = productionOnOneNode({
   'mycompany-backups': s3.bucket,
   '# endpoint: https://s3.example.com': `endpoint: http://${s3.service}.${s3.namespace}.svc:${s3.port}`,
   '# forcePathStyle': 'forcePathStyle',
+});
+const credentials = JSON.stringify({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'archive-credentials' },
+  stringData: { AWS_ACCESS_KEY_ID: s3.accessKeyId, AWS_SECRET_ACCESS_KEY: s3.secretAccessKey },
 });
 const members = ['demo-0', 'demo-1', 'demo-2'];
 const REFUSED = 'ECONNREFUSED';
@@ -107,10 +122,7 @@ test("without the example's policy, the status names DNS, egress and port 2380",
 test('with it, production.yaml gives a cluster with continuous backup and a passed restore test', async () => {
   await kubectl.apply(example('network-policy-cluster.yaml', storePort));
   await ready(kubectl, 'demo');
-  const stringData = { AWS_ACCESS_KEY_ID: s3.accessKeyId, AWS_SECRET_ACCESS_KEY: s3.secretAccessKey };
-  await kubectl.apply(
-    JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'archive-credentials' }, stringData }),
-  );
+  await kubectl.apply(credentials);
   await kubectl.apply(production);
   await untilArchived(kubectl, 'demo');
   const [first] = await kubectl.list('raftsnapshots');
@@ -182,4 +194,22 @@ test("Jobs have worked by the API server's time", () => {
   expect(verbs).toContain('follow');
   expect(verbs.filter((verb) => verb === 'save').length).toBeGreaterThan(10);
   expect(begun.filter(lacksServerTime)).toEqual([]);
+});
+
+test('after the loss of the namespace, the same files bring the data back', async () => {
+  await onCluster(kubectl, 'demo', (target) => writeData(target, '/late', 20));
+  const before = await onCluster(kubectl, 'demo', readData);
+  const pod = await watchArchiving(kubectl, 'demo');
+  await pod.untilStored(before.revision).finally(pod.close);
+  await removeNamespace(kubectl);
+  await newNamespace(kubectl.namespace);
+  // The loss may have ended a Job that was at work.
+  jobPods.stop();
+  jobPods = await recordJobPods(kubectl);
+  for (const file of [denyAll, example('network-policy-cluster.yaml', storePort), credentials, production])
+    await kubectl.apply(file);
+  await ready(kubectl, 'demo');
+  const { items } = await until('the data', () => onCluster(kubectl, 'demo', readData));
+  expect(items).toEqual(before.items);
+  await untilArchived(kubectl, 'demo');
 });
