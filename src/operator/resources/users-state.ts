@@ -20,6 +20,8 @@ export interface KnownUsers {
   readonly report?: UsersReport | undefined;
   /** Clients gain nothing by waiting any longer. */
   readonly isSettled?: boolean;
+  /** The members change no users while clients are kept out. Embedded members of version 0.3 are like that. */
+  readonly needsAdmission?: boolean;
   /** How the users differ from those of the lineage before. */
   readonly changes?: readonly string[];
 }
@@ -63,6 +65,15 @@ export class UsersState {
     // Without TLS, root gets the password of its Secret also where spec leaves users as they are.
     const signsIn = cluster.spec.tls.mode === 'Disabled' && this.of(cluster) !== undefined;
     return { isSettled: isSettled || (wantsUsers(cluster) === undefined && !signsIn), changes };
+  }
+
+  /**
+   * Whether clients have to wait for authentication. They do not if the condition asks for a person: either the members refuse the operator,
+   * so it is on, or the operator has never been able to turn it on.
+   */
+  mustBeOn(cluster: Live<RaftCluster>): boolean {
+    const { report, needsAdmission } = this.#inLineageOf(cluster) ?? {};
+    return wantsUsers(cluster) === true && report?.status !== 'False' && !needsAdmission;
   }
 
   /** Adds to what is known of the lineage in this cluster's status. Returns whether the report is new. */

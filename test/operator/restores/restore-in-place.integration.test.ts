@@ -4,8 +4,10 @@
  *
  * @needs root conda go
  */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { systemClock } from '../../../src/base/clock.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';
@@ -88,6 +90,59 @@ test.concurrent.each(engines)(
       await ground.create(kinds.restore, 'back', { source: { undoOf: 'oops' }, target });
       await ground.condition(kinds.restore, 'back', 'Complete', complete);
       expect(await dataOf(endpoints)).toEqual(endpoints.map(() => after));
+    });
+  },
+);
+
+test.concurrent.each(engines)(
+  '$engine.type: clients stay out for as long as authentication cannot be turned on again',
+  async ({ engine, replicas }) => {
+    const field = engine.type.toLowerCase();
+    await server.on(`late-users-${field}`, async (ground) => {
+      const { client, namespace, node, clock, operatorClient } = ground;
+      await ground.create(kinds.cluster, 'c', { ...small, replicas, storage, engine });
+      await settled(ground, replicas);
+      const url = () => node.endpoint('c-0');
+      const { after } = await writeAndDelete([{ url: url() }]);
+      await ground.create(kinds.restore, 'oops', { source: beforeDeletion, target });
+      await ground.condition(kinds.restore, 'oops', 'Complete', complete);
+      const spec = { engine: { [field]: { users: { enabled: true } } } };
+      await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec });
+      await ground.condition(kinds.cluster, 'c', 'UsersReady', { reason: 'Enabled' });
+      await settled(ground, replicas);
+
+      const find = operatorClient.find.bind(operatorClient);
+      const outage = jest
+        .spyOn(operatorClient, 'find')
+        .mockImplementation((type, ref, options) =>
+          ref.name === 'c-root' ? Promise.reject(new Error('no answer')) : find(type, ref, options),
+        );
+      await ground.create(kinds.restore, 'back', { source: { undoOf: 'oops' }, target });
+      await ground.condition(kinds.restore, 'back', 'Complete', { reason: 'Opening' });
+      jest.spyOn(clock, 'monotonic').mockImplementation(() => systemClock.monotonic() + clock.aheadMs);
+      const ended = await until(
+        'the restore to end',
+        async () => {
+          clock.aheadMs += 10_000;
+          const { status } = (await ground.get(kinds.restore, 'back'))!;
+          return status?.completionTime !== undefined && findCondition(status.conditions, 'Complete');
+        },
+        { everyMs: 500 },
+      );
+      const cause = 'authentication is still off';
+      expect(ended).toMatchObject({ reason: 'Failed', message: expect.stringContaining(cause) });
+      await ground.until(kinds.cluster, 'c', (one) =>
+        findCondition(one?.status?.conditions, 'Ready')!.message.includes(cause),
+      );
+      const stranger = patientClient({ endpoints: [url()] });
+      await expect(put(stranger, 'first', 'changed')).rejects.toThrow(/corrupt cluster/);
+
+      outage.mockRestore();
+      await settled(ground, replicas);
+      await expect(put(stranger, 'first', 'changed')).rejects.toThrow(/user name is empty/);
+      stranger.close();
+      const password = textAt(await client.get(secrets, { namespace, name: 'c-root' }), 'password')!;
+      expect(await dataAt({ url: url(), user: { name: 'root', password } })).toEqual(after);
     });
   },
 );

@@ -358,7 +358,11 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   if (input.loss) return { status: 'False', reason: 'QuorumLost', message: `${serve}${why}` };
   // All existing members serve, so what keeps others from joining keeps the cluster from being ready.
   const { reason, message } = progressing(facts);
-  const rest = formed && why === '' && reason !== 'UpToDate' ? `; ${message}` : why;
+  // No pod is ready while clients are kept out, so the pods are not the cause.
+  const isShut = members.every(
+    ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
+  );
+  const rest = formed && (why === '' || isShut) && reason !== 'UpToDate' ? `; ${message}` : why;
   const missing = reason === 'ForeignMember' ? reason : 'MembersNotReady';
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };
 }

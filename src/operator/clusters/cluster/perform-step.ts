@@ -24,6 +24,7 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { GROWN, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf, ordinalOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods/pods.ts';
+import { admitClients } from '../../resources/replacement/admit-clients.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import type { EndPods } from './cluster-plan.ts';
 import type { ClusterStep, Newcomer } from './cluster-step.ts';
@@ -265,7 +266,7 @@ async function change(
       return 'done';
     case 'letClientsIn':
       if (!leader.status.alarms.some(({ type }) => type === 'Shut')) return 'already';
-      await engine.open(endpoints, options);
+      await admitClients(deps, cluster, endpoints, options);
       return 'done';
     case 'disarm': {
       const alarms = leader.status.alarms.filter(({ type }) => type === 'NoSpace');

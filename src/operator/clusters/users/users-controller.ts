@@ -141,14 +141,14 @@ export function usersController(
     } catch (error) {
       // Without an answer there is nothing new to report.
       if (!(error instanceof EngineError)) throw error;
-      // Embedded members of version 0.3 change no users while clients are kept out.
-      if (turn !== 'opening' || error.code !== 'ENGINE_REFUSED') return soon;
-      state.set(cluster, { isSettled: true });
-      return { requeueAfterMs: 4 * HURRY_MS };
+      if (turn === 'leaving' || turn === 'arriving' || error.code !== 'ENGINE_REFUSED') return soon;
+      state.set(cluster, { isSettled: true, needsAdmission: isRefusedByAlarm(error) });
+      return turn === 'opening' ? { requeueAfterMs: 4 * HURRY_MS } : soon;
     }
     const shown = findCondition(cluster.status?.conditions, 'UsersReady');
     // In a paused cluster the users are only read.
-    if (state.set(cluster, { report, isSettled: turn !== 'arriving' && !cluster.spec.paused })) {
+    const isSettled = turn !== 'arriving' && !cluster.spec.paused;
+    if (state.set(cluster, { report, isSettled, needsAdmission: false })) {
       const previous = before ?? shown;
       if (report?.status === 'False' && report.reason !== previous?.reason)
         deps.events.record(cluster, warning(report.reason, 'WatchUsers', report.message));
@@ -180,6 +180,8 @@ export function usersController(
   async function noteRoster(given: Asked, memory: Memory): Promise<void> {
     const asked = { ...given, endpoints: await greet(given) };
     memory.roster = await readRoster(asked);
+    // If a person has turned users off, clients must not wait for the next routine check.
+    if (!memory.roster.areOn) memory.sure = undefined;
     if (memory.roster.areOn && wantsUsers(asked.cluster)) memory.rootSecret = await checkRootSecret(deps, asked);
   }
 
@@ -328,6 +330,9 @@ export function usersController(
 }
 
 const isPlain = ({ spec }: RaftCluster): boolean => spec.tls.mode === 'Disabled';
+
+const isRefusedByAlarm = ({ cause }: EngineError): boolean =>
+  (cause as { code?: string } | undefined)?.code === 'ETCD_CORRUPT';
 
 type Holder = Live<RaftRestore> | Live<RaftRecovery>;
 

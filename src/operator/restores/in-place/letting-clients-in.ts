@@ -67,7 +67,9 @@ export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
   const cure =
     replaced && isFull(replaced)
       ? cureOfFull(name)
-      : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
+      : replaced?.shutCall?.code === 'ENGINE_BUSY'
+        ? 'The operator keeps trying, and its log says what fails'
+        : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
   const refuses = `RaftCluster "${name}" takes no writes: ${why}`;
   // Only members that start can tell.
   const unless = state.step === 'Reviving' ? ', unless a client has ended the alarm meanwhile' : '';

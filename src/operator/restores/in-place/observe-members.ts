@@ -20,7 +20,7 @@ import type { ExistingFacts, Volumes } from '../existing-cluster/existing-cluste
 import { replacedMembers } from '../replacement/replaced-members.ts';
 import { questionsOf } from './replacing-data.ts';
 
-/** Clients wait so long at most for the users to be as spec says. */
+/** Clients wait so long at most for root's password and the users of RaftClients. `admitClients` waits for authentication itself. */
 const USERS_MS = 30_000;
 const VOLUME_MS = 10_000;
 const CALL_TIMEOUT_MS = 5_000;
@@ -84,7 +84,7 @@ export function inPlaceObserver(
       const { replacement, conditions } = restore.status ?? {};
       // The users of a paused cluster are not changed, and the time of a pause does not count.
       const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
-      // Nor does a time without an operator: clients would come in while authentication is still off.
+      // Nor does a time without an operator.
       const waitedMs = replaced.askedMs(keyOf(restore), questionsOf(restore, target, false));
       const areUsersReady = isUnderway && (isSettled || waitedMs >= USERS_MS);
       return {

@@ -12,6 +12,7 @@ import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { obstacleOf, podReady } from '../../resources/pods/pods.ts';
+import { admitClients } from '../../resources/replacement/admit-clients.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type PollAnswer, Polls } from '../../runtime/polls.ts';
 
@@ -150,7 +151,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
       const endpoints = present.map(({ endpoint }) => endpoint);
       shutCalls.ask(
         key,
-        move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(engine, endpoints, move, signal) }] : [],
+        move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(deps, target, endpoints, move, signal) }] : [],
       );
       const shutCall = move && shutCalls.answers(key).get(move);
       // Clients wait from the moment when they are kept out, so the members are then asked at once.
@@ -254,15 +255,17 @@ async function awaitAnswer(engine: Engine, endpoint: Endpoint, signal: AbortSign
 
 /** Clients are let in only if the cluster then takes writes: so the operator tries one. */
 async function shutOrOpen(
-  engine: Engine,
+  deps: Dependencies,
+  target: Live<RaftCluster>,
   endpoints: readonly Endpoint[],
   move: 'Shutting' | 'Opening',
   signal: AbortSignal,
 ): Promise<true> {
   const options = { signal, timeoutMs: CALL_TIMEOUT_MS };
+  const engine = deps.engine(target.spec.engine.type);
   if (move === 'Shutting') await engine.shut(endpoints, options);
   else {
-    await engine.open(endpoints, options);
+    await admitClients(deps, target, endpoints, options);
     await engine.proveWrite(endpoints, options);
   }
   return true;

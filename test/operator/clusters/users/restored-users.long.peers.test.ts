@@ -1,4 +1,8 @@
-/** Users while a restore replaces the data, with real members of both engines. A second cluster stands for the restored data. */
+/**
+ * Users while a restore replaces the data, with real members of both engines. A second cluster stands for the restored data.
+ *
+ * @needs go history
+ */
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { issue, newAuthority } from '../../../../hack/kubernetes/certificates.ts';
@@ -7,10 +11,13 @@ import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { EmbeddedEngine } from '../../../../src/engines/embedded/embedded-engine.ts';
 import { OPERATOR_USER } from '../../../../src/engines/engine.ts';
 import { describeUserChanges } from '../../../../src/operator/clusters/users/users-messages.ts';
+import { admitClients } from '../../../../src/operator/resources/replacement/admit-clients.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
+import { beforeChanges } from '../../../e2e/released.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
 import { etcdctl } from '../../../etcd/etcdctl.ts';
-import { TestCluster } from '../../../member/members.ts';
+import { programAt } from '../../../member/first-release.ts';
+import { programIn, TestCluster } from '../../../member/members.ts';
 import { bundle, clientOf, MountedSecret, serving } from '../../../member/tls-files.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { type Secured, UsersWorld } from './users-world.ts';
@@ -20,13 +27,15 @@ interface Members extends Secured {
   close(): Promise<void>;
 }
 
-async function embedded(): Promise<Members> {
+async function embedded(commit?: string): Promise<Members> {
   const authority = newAuthority('secured');
   const mount = (commonName: string) =>
     MountedSecret.create(join(newFolder(), 'tls'), { pair: serving(authority, commonName), authorities: [authority] });
   const [own, anybody] = [await mount('member'), await mount('anybody')];
   const tls = { flags: [...own.flags('client'), ...own.flags('peer')], client: clientOf(authority) };
-  const cluster = await (await TestCluster.create(1, ['--bcrypt-cost=4'], 'test', tls)).start();
+  const cluster = await TestCluster.create(1, ['--bcrypt-cost=4'], 'test', tls);
+  if (commit) cluster.members[0]!.program = programIn(await programAt(commit));
+  await cluster.start();
   const url = cluster.members[0]!.clientUrl;
   const engine = new EmbeddedEngine();
   const pairs = new Map<string, ReturnType<typeof issue>>();
@@ -52,6 +61,9 @@ async function embedded(): Promise<Members> {
 
 const operator = [`user add ${OPERATOR_USER} --no-password`, `user grant-role ${OPERATOR_USER} root`];
 const rootWith = (password: string) => ['role add root', `user add root:${password}`, 'user grant-role root root'];
+
+const admit = ({ members, users, cluster }: UsersWorld) =>
+  admitClients({ engine: () => members.engine, users }, cluster, members.as(OPERATOR_USER), {});
 
 describe.each([
   ['Etcd', (): Promise<Members> => SecuredEtcd.start()],
@@ -156,6 +168,21 @@ describe.each([
     await restored.ctl('anybody', '--user=root:new', 'user', 'list');
   });
 
+  test('a restore that is given up admits clients at once, although a person had turned users off', async () => {
+    const members = await membersAfter();
+    const world = new UsersWorld(members, specOf(true));
+    await world.look();
+    await members.engine.users!.turnOff(members.as(OPERATOR_USER));
+    world.hold('RaftRestore', 'Shutting');
+    await members.engine.shut(members.as(OPERATOR_USER));
+    await world.look();
+    world.hold('RaftRestore', 'Opening');
+    await expect(admit(world)).rejects.toThrow('authentication is still off');
+    await world.look();
+    await admit(world);
+    await members.engine.proveWrite(members.as(OPERATOR_USER));
+  });
+
   test('root keeps its password if the Secret was out of date before the restore', async () => {
     const old = await membersAfter(...rootWith('first'));
     const world = new UsersWorld(old, specOf(true));
@@ -202,6 +229,31 @@ describe.each([
     await restored.engine.recordsHash(restored.as(OPERATOR_USER)[0]!, 1);
   });
 });
+
+test.each(['holds', 'has released'])(
+  'members of 0.3 admit clients first, and get users then: a restore %s the lock',
+  async (lock) => {
+    const members = await embedded(beforeChanges.commit);
+    try {
+      const world = new UsersWorld(members, {
+        engine: { embedded: { users: { enabled: true } } },
+        tls: { mode: 'Managed' },
+      });
+      // Authentication is off in the first round, and on in the second.
+      for (const lineage of [2, 3]) {
+        await members.engine.shut(members.as(OPERATOR_USER));
+        world.hold('RaftRestore', 'Opening', { wanted: lineage, lineage });
+        if (lock !== 'holds') world.release();
+        await world.look();
+        await admit(world);
+        await members.engine.proveWrite(members.as(OPERATOR_USER));
+        expect(await world.look()).toBe('Enabled');
+      }
+    } finally {
+      await members.close();
+    }
+  },
+);
 
 test('a message names at most ten users', () => {
   const names = Array.from({ length: 12 }, (_, at) => String.fromCharCode(97 + at));
