@@ -91,6 +91,12 @@ function readFigures(report: ClusterReport): Figures {
     from: formatTime(from),
     until: formatTime(until, Math.ceil),
   }));
+  const newest = gaps.at(-1);
+  // The condition names another trouble, so the gap itself has to say that no snapshot has closed it.
+  if (newest && report.needsSnapshotAfter !== undefined && report.state !== 'NeedsSnapshot') {
+    newest.nextRevision = (report.archivedRevision ?? newest.nextRevision) + 1;
+    newest.until = formatTime(report.safeUntil);
+  }
   const undated = report.undated?.slice(-MAX_GAPS).flatMap((one) => {
     const [from, until] = [formatTime(one.from), formatTime(one.until, Math.ceil)];
     return from && until ? [{ from, until }] : [];

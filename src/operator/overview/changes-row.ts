@@ -3,6 +3,7 @@ import { CHANGES_ARCHIVED, fillChangesDefaults, STATUS_EVERY_SECONDS } from '../
 import { findCondition } from '../../api/conditions.ts';
 import type { AnySnapshotPolicy, RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
+import { findOpenGap } from './changes-words.ts';
 import type { ChangesRow } from './shown.ts';
 
 /** Reasons of the condition for which no changes are expected. */
@@ -50,9 +51,10 @@ export function changesRow(
     gaps,
     undated: (live ?? status?.changes)?.undated,
   };
-  if (pause !== undefined || condition?.reason !== 'NeedsSnapshot') return row;
+  const open = condition?.status === 'False' ? findOpenGap(row) : undefined;
+  if (pause !== undefined || (!open && condition?.reason !== 'NeedsSnapshot')) return row;
   // Changes behind a gap are in the store, but no restore reaches them before the next snapshot.
-  const since = (anyMomentSince && gaps[0]?.from) || condition.lastTransitionTime;
+  const since = (anyMomentSince && (open ?? gaps[0])?.from) || condition!.lastTransitionTime;
   return { ...row, needsSnapshot: true, atRiskSeconds: Math.max(row.atRiskSeconds ?? 0, countSeconds(since, now)) };
 }
 

@@ -10,8 +10,9 @@ export const findOpenGap = ({ gaps, needsSnapshot, archivedRevision = Infinity }
 
 /** The newest moment that a restore reaches with these changes. */
 export function findLastMoment(changes: ChangesRow): string | undefined {
+  if (changes.anyMomentSince === undefined) return undefined;
   const open = findOpenGap(changes);
-  return open || changes.needsSnapshot ? open?.from : changes.anyMomentSince && changes.safeUntil;
+  return open || changes.needsSnapshot ? open?.from : changes.safeUntil;
 }
 
 /** For a cell of a list: `6 seconds`. Changes without a snapshot to build on protect nothing yet. */

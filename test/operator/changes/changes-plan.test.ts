@@ -220,6 +220,11 @@ describe('the status', () => {
     until: '2026-11-22T01:05:00.100Z',
   };
 
+  test.each(['ClusterAway', 'StoreAway'] as const)('keeps a gap open if %s hides the need for a snapshot', (state) => {
+    const { changes } = plan(running([report({ state, gapCount: 1, gaps: [gap], needsSnapshotAfter: 29 })]));
+    expect(changes).toMatchObject({ archivedRevision: 40, lastGaps: [{ nextRevision: 41, until: ago(4) }] });
+  });
+
   test('has the figures of the report, with times on the side on which a restore succeeds', () => {
     const observed = running([report({ gapCount: 1, gaps: [gap], anyMomentSince: '2026-11-22T00:00:00.001Z' })]);
     const { changes, events } = plan(observed);

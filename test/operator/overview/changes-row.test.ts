@@ -43,6 +43,8 @@ test.each([
   ['a cluster that has never served', policy({}, { ...away, status: 'Unknown', reason: 'Starting' }), [], 'unknown, archiving has not begun', false],
   ['changes behind a gap that is still open', policy({ ...written(1), lastGaps }, { ...away, reason: 'NeedsSnapshot' }), [], '20 minutes, until the next snapshot', true],
   ['the same while the policy is suspended', policy({ ...written(1), lastGaps, archivedRevision: 14 }, away, { suspend: true }), [], 'paused, the policy is suspended. The last archived moment was 20 minutes ago', false],
+  ['the same while the store is away', policy({ ...written(1), lastGaps, archivedRevision: 14 }, away), [], '20 minutes, until the next snapshot', true],
+  ['an open gap, and no snapshot before it', policy({ ...written(1), lastGaps, archivedRevision: 14, anyMomentSince: undefined }, away, { suspend: true }), [], 'paused, the policy is suspended', false],
   ['two open gaps', policy({ ...written(1), lastGaps: lastGaps.map((gap) => ({ ...gap, nextRevision: 15 })), archivedRevision: 14 }, away, { suspend: true }), [], 'paused, the policy is suspended. The last archived moment was 2 hours ago', false],
   ['gaps that are closed', policy({ ...written(1), lastGaps, archivedRevision: 15 }, away, { suspend: true }), [], 'paused, the policy is suspended. The last archived moment was 5 seconds ago', false],
 ])('%s', (_, given, reports, words, isAlarming) => {
