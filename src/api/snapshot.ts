@@ -79,7 +79,7 @@ export const progress = Type.Optional(
     {
       percent: integer('The progress, in percent.', { minimum: 0, maximum: 100 }),
       bytes: count('The work so far, in bytes. It can exceed the size of the data, which are read more than once.'),
-      totalBytes: Type.Optional(count('The whole work in the same measure, once it is known.')),
+      totalBytes: Type.Optional(count('The total work in bytes, once it is known.')),
     },
     { description: 'The progress of the transfer.' },
   ),

@@ -20,8 +20,8 @@ export interface KnownUsers {
   readonly report?: UsersReport | undefined;
   /** Clients gain nothing by waiting any longer. */
   readonly isSettled?: boolean;
-  /** The members change no users while clients are kept out. Embedded members of version 0.3 are like that. */
-  readonly needsAdmission?: boolean;
+  /** Clients need not wait until the members say that authentication is on. */
+  readonly admitsClientsFirst?: boolean;
   /** How the users differ from those of the lineage before. */
   readonly changes?: readonly string[];
 }
@@ -67,13 +67,9 @@ export class UsersState {
     return { isSettled: isSettled || (wantsUsers(cluster) === undefined && !signsIn), changes };
   }
 
-  /**
-   * Whether clients have to wait for authentication. They do not if the condition asks for a person: either the members refuse the operator,
-   * so it is on, or the operator has never been able to turn it on.
-   */
+  /** Whether clients that are kept out have to wait for authentication. */
   mustBeOn(cluster: Live<RaftCluster>): boolean {
-    const { report, needsAdmission } = this.#inLineageOf(cluster) ?? {};
-    return wantsUsers(cluster) === true && report?.status !== 'False' && !needsAdmission;
+    return wantsUsers(cluster) === true && !this.#inLineageOf(cluster)?.admitsClientsFirst;
   }
 
   /** Adds to what is known of the lineage in this cluster's status. Returns whether the report is new. */

@@ -2920,7 +2920,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     totalBytes:
-                      description: The whole work in the same measure, once it is known.
+                      description: The total work in bytes, once it is known.
                       type: integer
                       format: int64
                       minimum: 0

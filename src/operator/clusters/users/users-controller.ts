@@ -2,7 +2,7 @@
 
 import { clusterKeyOf } from '../../../api/client.ts';
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
-import { findCondition } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { raftClient, raftCluster, raftRecovery, raftRestore } from '../../../api/kinds.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -75,6 +75,8 @@ interface Memory {
   roster?: Roster | undefined;
   /** Without TLS: the last passwords with which the operator has signed in, in any lineage. An undo brings one of them back. */
   passwords: readonly string[];
+  /** When clients were last served, in any lineage, the operator could not turn users on without a person. */
+  servedWithoutUsers: boolean;
   /** What the lineage before has left. Present until the users of this one are as spec says. */
   inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
 }
@@ -111,8 +113,8 @@ export function usersController(
     }
     const turn = turnOf(cluster, views);
     const memory = recall(key, cluster, turn);
+    if (turn !== 'free') memory.sure = undefined;
     if (turn === 'waiting' || turn === 'arriving') {
-      memory.sure = undefined;
       // An operator that has just started finds a condition of the lineage before.
       const isStale = turn === 'waiting' || state.of(cluster) === undefined;
       if (state.set(cluster, { isSettled: false, ...(isStale && saidBefore(cluster) && { report: notSeenYet }) }))
@@ -139,16 +141,23 @@ export function usersController(
       }
       report = await look(asked, memory, turn);
     } catch (error) {
-      // Without an answer there is nothing new to report.
       if (!(error instanceof EngineError)) throw error;
+      // Without an answer there is nothing new to report.
       if (turn === 'leaving' || turn === 'arriving' || error.code !== 'ENGINE_REFUSED') return soon;
-      state.set(cluster, { isSettled: true, needsAdmission: isRefusedByAlarm(error) });
+      // Embedded members of version 0.3 change no users while clients are kept out.
+      state.set(cluster, { isSettled: true, admitsClientsFirst: isRefusedByAlarm(error) });
       return turn === 'opening' ? { requeueAfterMs: 4 * HURRY_MS } : soon;
     }
     const shown = findCondition(cluster.status?.conditions, 'UsersReady');
     // In a paused cluster the users are only read.
     const isSettled = turn !== 'arriving' && !cluster.spec.paused;
-    if (state.set(cluster, { report, isSettled, needsAdmission: false })) {
+    // Members that refuse the operator have authentication on.
+    const isRefused = report?.reason === 'AuthenticationRequired';
+    const staysOff = report?.status === 'False' && !isRefused;
+    // Only the lineage that clients have used counts.
+    if (turn === 'free' && isTrue(cluster.status?.conditions, 'Available')) memory.servedWithoutUsers = staysOff;
+    const admitsClientsFirst = isRefused || (staysOff && memory.servedWithoutUsers);
+    if (state.set(cluster, { report, isSettled, admitsClientsFirst })) {
       const previous = before ?? shown;
       if (report?.status === 'False' && report.reason !== previous?.reason)
         deps.events.record(cluster, warning(report.reason, 'WatchUsers', report.message));
@@ -171,7 +180,8 @@ export function usersController(
     // Clients have never seen a lineage that a restore gave up before it opened.
     const inherited =
       old?.uid === uid ? (old.inherited ?? { rootSecret: old.rootSecret, roster: old.roster }) : isNew ? {} : undefined;
-    const memory = { uid, lineage, inherited, passwords: old?.uid === uid ? old.passwords : [] };
+    const { passwords = [], servedWithoutUsers = false } = old?.uid === uid ? old : {};
+    const memory = { uid, lineage, inherited, passwords, servedWithoutUsers };
     memories.set(key, memory);
     return memory;
   }
@@ -180,8 +190,6 @@ export function usersController(
   async function noteRoster(given: Asked, memory: Memory): Promise<void> {
     const asked = { ...given, endpoints: await greet(given) };
     memory.roster = await readRoster(asked);
-    // If a person has turned users off, clients must not wait for the next routine check.
-    if (!memory.roster.areOn) memory.sure = undefined;
     if (memory.roster.areOn && wantsUsers(asked.cluster)) memory.rootSecret = await checkRootSecret(deps, asked);
   }
 

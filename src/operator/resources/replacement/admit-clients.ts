@@ -5,7 +5,7 @@ import type { CallOptions, Endpoint } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../dependencies.ts';
 
-/** The data may be from before `users.enabled`. So this rejects until the members themselves say that authentication is on. */
+/** The data may be from before `users.enabled`. So where authentication must be on, this rejects until the members say that it is. */
 export async function admitClients(
   deps: Pick<Dependencies, 'engine' | 'users'>,
   cluster: Live<RaftCluster>,
@@ -14,10 +14,12 @@ export async function admitClients(
 ): Promise<void> {
   const { type } = cluster.spec.engine;
   const engine = deps.engine(type);
+  const report = deps.users.of(cluster);
+  const obstacle = cluster.spec.paused ? 'spec.paused is true' : report?.status === 'False' && report.message;
   if (deps.users.mustBeOn(cluster) && (await engine.users?.areOn(endpoints, options)) === false)
     throw new EngineError(
       'ENGINE_BUSY',
-      `authentication is still off, and clients wait until the operator has turned it on. To admit them without it, set spec.engine.${type.toLowerCase()}.users.enabled to false`,
+      `authentication is still off, and clients wait until the operator has turned it on${obstacle ? ` (${obstacle})` : ''}. To admit them without it, set spec.engine.${type.toLowerCase()}.users.enabled to false`,
     );
   await engine.open(endpoints, options);
 }

@@ -68,7 +68,7 @@ export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
     replaced && isFull(replaced)
       ? cureOfFull(name)
       : replaced?.shutCall?.code === 'ENGINE_BUSY'
-        ? 'The operator keeps trying, and its log says what fails'
+        ? 'The operator keeps trying'
         : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
   const refuses = `RaftCluster "${name}" takes no writes: ${why}`;
   // Only members that start can tell.

@@ -505,7 +505,9 @@ function letClientsIn(
     if (isOverdue(observed, replacement, now))
       return fail(
         observed,
-        `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(observed)}`,
+        replaced?.shutCall?.code === 'ENGINE_BUSY'
+          ? `${refuses}. The operator keeps trying`
+          : `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(observed)}`,
         now,
       );
     return planWait(observed, `clients are let in to ${member}${why}`, now);

@@ -173,9 +173,7 @@ describe.each([
     const world = new UsersWorld(members, specOf(true));
     await world.look();
     await members.engine.users!.turnOff(members.as(OPERATOR_USER));
-    world.hold('RaftRestore', 'Shutting');
     await members.engine.shut(members.as(OPERATOR_USER));
-    await world.look();
     world.hold('RaftRestore', 'Opening');
     await expect(admit(world)).rejects.toThrow('authentication is still off');
     await world.look();

@@ -207,6 +207,22 @@ describe('users of a cluster of etcd without TLS', () => {
     expect(await etcd.ctl('', '--user=root:chosen', 'user', 'list')).toBe('root\n');
   });
 
+  test.each([true, false])(
+    'that wait for root’s Secret keep clients out of restored data, unless they were off before: %s',
+    async (wereOff) => {
+      const world = new UsersWorld(etcd, plain(true));
+      world.show({ Available: 'QuorumServes' });
+      if (wereOff) await etcd.ctl('', 'user', 'add', 'root', '--no-password');
+      expect(await world.look()).toBe(wereOff ? 'RootSecretRequired' : 'Enabled');
+      if (!wereOff)
+        await etcd.engine.users.turnOff([{ url: etcd.urls[0]!, user: world.certificates.rootOf(world.cluster) }]);
+      world.secrets.clear();
+      world.hold('RaftRestore', 'Opening', { wanted: 2, lineage: 2 });
+      expect(await world.look()).toBe('RootSecretRequired');
+      expect(world.users.mustBeOn(world.cluster)).toBe(!wereOff);
+    },
+  );
+
   test('an operator that starts lets no member be asked before it has read the password, and can turn users off', async () => {
     const world = new UsersWorld(etcd, plain(true));
     expect(await world.look()).toBe('Enabled');
