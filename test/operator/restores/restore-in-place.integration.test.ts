@@ -10,6 +10,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
+import { restoreDeadlines } from '../../../src/operator/resources/replacement/deadlines.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
@@ -120,16 +121,14 @@ test.concurrent.each(engines)(
       await ground.create(kinds.restore, 'back', { source: { undoOf: 'oops' }, target });
       await ground.condition(kinds.restore, 'back', 'Complete', { reason: 'Opening' });
       jest.spyOn(clock, 'monotonic').mockImplementation(() => systemClock.monotonic() + clock.aheadMs);
-      const ended = await until(
-        'the restore to end',
-        async () => {
-          clock.aheadMs += 10_000;
-          const { status } = (await ground.get(kinds.restore, 'back'))!;
-          return status?.completionTime !== undefined && findCondition(status.conditions, 'Complete');
-        },
-        { everyMs: 500 },
-      );
       const cause = 'authentication is still off';
+      clock.aheadMs += 30_000;
+      await ground.until(kinds.restore, 'back', (one) =>
+        findCondition(one?.status?.conditions, 'Complete')!.message.includes(cause),
+      );
+      clock.aheadMs += restoreDeadlines.Opening.deadlineMs;
+      const back = await ground.until(kinds.restore, 'back', (one) => one?.status?.completionTime !== undefined);
+      const ended = findCondition(back?.status?.conditions, 'Complete');
       expect(ended).toMatchObject({ reason: 'Failed', message: expect.stringContaining(cause) });
       await ground.until(kinds.cluster, 'c', (one) =>
         findCondition(one?.status?.conditions, 'Ready')!.message.includes(cause),
