@@ -27,6 +27,14 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(264_819_070, 1));
   });
 
+  test.each([
+    ['a first restore names a snapshot that waits for the same cluster', 185_852_036],
+    ['a restore needs an update that waits for its window', 185_852_207],
+    ['a flag is mistyped before the first restore has ended', 185_852_616],
+  ])('names a way out if %s', async (_, seed) => {
+    expectNoFailures(await runSeeds(seed, 1));
+  });
+
   test('gives members smaller disks if a growth is taken back before the StatefulSet has its size', async () => {
     expectNoFailures(await runSeeds(418, 1, '--also', 'changeStorage,replaceMember'));
   });

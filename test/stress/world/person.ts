@@ -4,7 +4,7 @@ import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import { CONFIRMED } from '../../../src/operator/resources/labels.ts';
-import { compact, recover } from './deeds.ts';
+import { compact, harmlessDeeds, MISTYPED_FLAG, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
@@ -72,6 +72,23 @@ function giveUpNamedUndo(scene: Scene): void {
   scene.editCluster({ metadata: { annotations: { [CONFIRMED]: lineages } } });
 }
 
+/** A restore may need an update that waits for the maintenance window. */
+function restartIfNamed(scene: Scene): void {
+  const { api, story } = scene.world;
+  const messages = api.all(raftRestore).map(({ status }) => findCondition(status?.conditions, 'Complete')?.message);
+  if (!messages.some((message) => message?.includes('rollout restart'))) return;
+  story.say('> the members are restarted');
+  harmlessDeeds.restart(scene);
+}
+
+/** A new cluster has no members that could serve with an earlier spec. */
+function correctFirstSpec(scene: Scene): void {
+  const { formed, conditions } = scene.world.cluster()?.status ?? {};
+  if (formed || !findCondition(conditions, 'Ready')?.message.includes(MISTYPED_FLAG)) return;
+  scene.world.story.say('> the mistyped flag is removed');
+  scene.editCluster({ spec: { engine: { flags: { [MISTYPED_FLAG]: null } } } });
+}
+
 /** Types the command that a cluster without data prints, or starts it empty if no backup is left. */
 function chooseFirstData(scene: Scene): void {
   const { world } = scene;
@@ -88,6 +105,8 @@ export function helpCluster(scene: Scene): void {
   const { spec, status } = scene.world.cluster() ?? {};
   growNamedClaims(scene);
   giveUpNamedUndo(scene);
+  restartIfNamed(scene);
+  correctFirstSpec(scene);
   if (status?.autoRestore && !status.formed) chooseFirstData(scene);
   else if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');

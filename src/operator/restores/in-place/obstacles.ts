@@ -66,9 +66,12 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
       message: `the operator cannot change the members of ${cluster}: ${progressing.message}`,
     };
   if (!isTemplateUntried) return undefined;
+  // No change of spec is behind an update of the operator, and its window may be days away.
+  const isUpdate = progressing?.reason === 'OutsideWindow' || progressing?.reason === 'UpdateWaits';
+  const way = isUpdate ? `. Its ${progressing.message}` : ', or once you change spec back';
   return {
     reason: 'WaitingForOperation',
-    message: `all members of ${cluster} would start with a change that no member has served with yet: the restore goes on once one does, or once you change spec back`,
+    message: `all members of ${cluster} would start with a change that no member has served with yet: the restore goes on once one does${way}`,
   };
 }
 

@@ -3,7 +3,7 @@
  * RaftCluster exists already. That takes the verified archive of one such restore. Pure.
  */
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
-import { isTrue } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { orderedVersion } from '../../../engines/versions.ts';
@@ -29,7 +29,7 @@ export function isForFirstStart(restore: Live<RaftRestore>, target: Live<RaftClu
 }
 
 export function planFirstStart(observed: NewClusterObserved, now: Date): RestorePlan {
-  const { restore, target } = observed;
+  const { restore, target, snapshot } = observed;
   const { metadata, spec, status } = restore;
   const name = targetName(restore);
   const uid = isAutomatic(restore) ? controllerOf(restore)?.uid : status?.orderedFor?.uid;
@@ -42,6 +42,14 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
   if (isOfRestore(restore, target)) return planRestoredCluster(observed, status?.archive ?? {}, now);
   if (!awaitsData(target)) {
     const message = `RaftCluster "${name}" no longer waits for its first data. Nothing was changed. To replace the data that it has now, create another RaftRestore`;
+    return planEnd(observed, 'Rejected', message, now);
+  }
+  // The snapshot waits for the cluster, which would wait for this restore.
+  if (
+    snapshot?.spec.clusterName === name &&
+    findCondition(snapshot.status?.conditions, 'Complete')?.reason === 'ClusterNotReady'
+  ) {
+    const message = `RaftSnapshot "${snapshot.metadata.name}" has no archive, and cannot be taken before RaftCluster "${name}" has data. Create another RaftRestore with an older snapshot, or with a moment`;
     return planEnd(observed, 'Rejected', message, now);
   }
   const orderedFor = { uid: target.metadata.uid, lineage: 1, firstStart: true };
