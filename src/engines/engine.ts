@@ -90,6 +90,8 @@ export function knowsLeader(status: MemberStatus | undefined): boolean {
   return status?.leaderId !== undefined && !status.isLearner;
 }
 
+export const keepsClientsOut = ({ alarms }: MemberStatus): boolean => alarms.some(({ type }) => type === 'Shut');
+
 /** How many committed entries a member has not applied yet. `all`: the answers of all members, of which the highest index counts. */
 export function lagOf({ appliedIndex }: MemberStatus, all: Iterable<MemberStatus>): number {
   return Math.max(0, ...Array.from(all, ({ index }) => index - appliedIndex));

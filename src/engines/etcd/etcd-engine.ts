@@ -13,7 +13,13 @@ import { EngineError } from '../../base/engine-error.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { methods } from '../../etcd/methods.ts';
 import type { SnapshotStream } from '../../etcd/snapshot-stream.ts';
-import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
+import {
+  type CallOptions,
+  type Endpoint,
+  keepsClientsOut,
+  type OpenSnapshot,
+  type OpenSnapshotOptions,
+} from '../engine.ts';
 import { EtcdProtocol, refused, translate } from '../etcd-protocol.ts';
 import { readAveragePut, readSpaceMetrics } from '../etcd-quota.ts';
 import { failOnStall } from '../stalled-stream.ts';
@@ -122,7 +128,7 @@ export class EtcdEngine extends EtcdProtocol {
     const found = asked.flatMap((each, at) =>
       each.status === 'fulfilled' ? [{ endpoint: endpoints[at]!, status: each.value }] : [],
     );
-    const isShut = found.some(({ status }) => status.alarms.some(({ type }) => type === 'Shut'));
+    const isShut = found.some(({ status }) => keepsClientsOut(status));
     const leader = found.find(({ status }) => status.leaderId === status.memberId);
     const [next] = found
       .filter((each) => each !== leader && !each.status.isLearner)

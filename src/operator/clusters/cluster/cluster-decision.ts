@@ -1,7 +1,7 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
-import { knowsLeader } from '../../../engines/engine.ts';
+import { keepsClientsOut, knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
@@ -197,9 +197,7 @@ function planReopening(
   { cluster, holderEnded }: ClusterObserved,
   { members, formed }: ClusterFacts,
 ): ClusterWork | undefined {
-  const isShut = members.some(
-    ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
-  );
+  const isShut = members.some(({ status }) => knowsLeader(status) && keepsClientsOut(status!));
   if (!formed || !isShut || foreignLock(cluster, holderEnded)) return undefined;
   const operation = { type: 'Restore', message: 'clients are let in again' } as const;
   return { operation, step: { kind: 'letClientsIn' }, recheckMs: 1_000 };

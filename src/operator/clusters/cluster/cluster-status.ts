@@ -17,7 +17,7 @@ import {
   upTo,
 } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import { knowsLeader, type Member, quorumOf } from '../../../engines/engine.ts';
+import { keepsClientsOut, knowsLeader, type Member, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -359,9 +359,7 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   // All existing members serve, so what keeps others from joining keeps the cluster from being ready.
   const { reason, message } = progressing(facts);
   // No pod is ready while clients are kept out, so the pods are not the cause.
-  const isShut = members.every(
-    ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
-  );
+  const isShut = members.every(({ status }) => knowsLeader(status) && keepsClientsOut(status!));
   const rest = formed && (why === '' || isShut) && reason !== 'UpToDate' ? `; ${message}` : why;
   const missing = reason === 'ForeignMember' ? reason : 'MembersNotReady';
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };

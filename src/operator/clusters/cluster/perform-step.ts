@@ -8,7 +8,7 @@ import { raftCluster, raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { pause } from '../../../base/clock.ts';
 import { EngineError } from '../../../base/engine-error.ts';
-import { type CallOptions, NEAR_ENTRIES, quorumOf } from '../../../engines/engine.ts';
+import { type CallOptions, keepsClientsOut, NEAR_ENTRIES, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../../kube/errors.ts';
@@ -265,7 +265,7 @@ async function change(
       await engine.moveLeader(leader.endpoint, step.toId, options);
       return 'done';
     case 'letClientsIn':
-      if (!leader.status.alarms.some(({ type }) => type === 'Shut')) return 'already';
+      if (!keepsClientsOut(leader.status)) return 'already';
       await admitClients(deps, cluster, endpoints, options);
       return 'done';
     case 'disarm': {

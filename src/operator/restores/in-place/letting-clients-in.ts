@@ -14,7 +14,7 @@ import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
-import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { findCure, isFull } from '../replacement/replaced-members.ts';
 import { describeAppliedChanges, planEnd, planProgress, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { originJob } from '../source/source-jobs.ts';
@@ -65,11 +65,8 @@ export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
   const { restore, state, replaced, now } = underway;
   const name = targetName(restore);
   const cure =
-    replaced && isFull(replaced)
-      ? cureOfFull(name)
-      : replaced?.shutCall?.code === 'ENGINE_BUSY'
-        ? 'The operator keeps trying'
-        : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
+    findCure(replaced, name) ??
+    `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
   const refuses = `RaftCluster "${name}" takes no writes: ${why}`;
   // Only members that start can tell.
   const unless = state.step === 'Reviving' ? ', unless a client has ended the alarm meanwhile' : '';

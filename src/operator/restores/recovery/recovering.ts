@@ -22,7 +22,7 @@ import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
-import { beginningAt, cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { beginningAt, findCure, isFull } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { findEarlierData } from './earlier-data.ts';
 import { planStatus } from './recovery-status.ts';
@@ -501,15 +501,11 @@ function letClientsIn(
     const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
     const { name } = cluster.metadata;
     const refuses = `RaftCluster "${name}" has the data of ${member}, but takes no writes${why}`;
-    if (replaced && isFull(replaced)) return fail(observed, `${refuses}. ${cureOfFull(name)}`, now);
-    if (isOverdue(observed, replacement, now))
-      return fail(
-        observed,
-        replaced?.shutCall?.code === 'ENGINE_BUSY'
-          ? `${refuses}. The operator keeps trying`
-          : `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(observed)}`,
-        now,
-      );
+    if ((replaced && isFull(replaced)) || isOverdue(observed, replacement, now)) {
+      const cure =
+        findCure(replaced, name) ?? `The operator lets clients in once ${member} runs. ${restoreInstead(observed)}`;
+      return fail(observed, `${refuses}. ${cure}`, now);
+    }
     return planWait(observed, `clients are let in to ${member}${why}`, now);
   }
   const { mayLose } = recovery.status!;

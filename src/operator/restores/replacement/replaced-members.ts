@@ -6,7 +6,13 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { type AlarmVerdict, parseAlarmVerdict } from '../../../base/lineage.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
-import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
+import {
+  type Endpoint,
+  type Engine,
+  keepsClientsOut,
+  knowsLeader,
+  type MemberStatus,
+} from '../../../engines/engine.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
@@ -236,7 +242,7 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
     memberId,
     clusterId,
     revision,
-    isShut: !isLearner && alarms.some(({ type }) => type === 'Shut'),
+    isShut: !isLearner && keepsClientsOut(status),
     voters: members.filter((member) => !member.isLearner).length,
     listed: members.length,
     hasLeader: knowsLeader(status),
@@ -282,8 +288,12 @@ export function readCallFailure(answer: PollAnswer<unknown> | undefined): CallFa
 export const isFull = ({ members }: ReplacedMembers): boolean =>
   members.some(({ status }) => status?.isFull && status.hasLeader && !status.isShut);
 
-export const cureOfFull = (cluster: string): string =>
-  `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
+/** The advice if members answer, but take no writes. Undefined if their answers show no cause. */
+export function findCure(replaced: ReplacedMembers | undefined, cluster: string): string | undefined {
+  if (replaced && isFull(replaced))
+    return `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
+  return replaced?.shutCall?.code === 'ENGINE_BUSY' ? 'The operator keeps trying' : undefined;
+}
 
 /**
  * Where new data begin. etcd's sign-in tokens name an index of its log, and a member waits until it has reached that one. So the index is
