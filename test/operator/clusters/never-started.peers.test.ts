@@ -8,7 +8,7 @@ import { seenIn } from '../../../src/operator/resources/external-members/externa
 import { Pods } from '../../engines/etcd/pods.ts';
 import { until } from '../../setup/until.ts';
 import { formedStatus, meta, now } from '../resources/objects.ts';
-import { viewsFrom } from './cluster/members/real-members.ts';
+import { formSettled, viewsFrom } from './cluster/members/real-members.ts';
 import { actionsOf, running } from './cluster/scene.ts';
 
 let pods: Pods;
@@ -17,7 +17,7 @@ const endpoints = ['e-0', 'e-1', 'e-2'].map((name) => () => pods.endpoint(name))
 
 beforeAll(async () => {
   pods = await Pods.of();
-  await pods.form(3);
+  await formSettled(pods);
   const newcomer = { peerUrls: ['http://10.9.8.7:2380'], learner: false };
   await until('it is added', async () => {
     ({ id } = await pods.engine.addMember([pods.endpoint('e-0')], newcomer));

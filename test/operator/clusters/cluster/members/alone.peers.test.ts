@@ -8,13 +8,14 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import type { ClusterAction } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { heldOn } from '../../../../../src/operator/clusters/cluster/members/listed-members.ts';
 import { Pods } from '../../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../../etcd/client.ts';
 import { quickElections } from '../../../../setup/elections.ts';
 import { until } from '../../../../setup/until.ts';
 import { diskOf, formedStatus } from '../../../resources/objects.ts';
 import { actionsOf, running, token } from '../scene.ts';
-import { viewsFrom } from './real-members.ts';
+import { formSettled, viewsFrom } from './real-members.ts';
 
 const stepOf = (actions: readonly ClusterAction[]) => actions.find((action) => action.kind === 'step')?.step;
 
@@ -23,7 +24,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
   const client = (...names: string[]) => patientClient({ endpoints: names.map((name) => pods.endpoint(name).url) });
   let forced: ChildProcess | undefined;
   try {
-    await pods.form(3);
+    await formSettled(pods);
     const clusterId = (await pods.engine.status(pods.endpoint('e-0'))).clusterId;
     let disks = [0, 1, 2].map((ordinal) => diskOf('c', ordinal, token, true, { annotations: {} }));
     let asked: object = {};
@@ -46,6 +47,10 @@ test('their disks are kept, and with them a write that only they had confirmed',
           });
       return actions;
     };
+    await until('the operator has recorded whose data each disk holds', async () => {
+      await plan();
+      return disks.every((disk) => heldOn(disk)?.as === 'in');
+    });
     expect(stepOf(await plan())).toBeUndefined();
 
     const command = readFileSync(`/proc/${pods.pid('e-0')}/cmdline`, 'utf8')
@@ -78,6 +83,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
       const peerUrl = pods.peerUrl(step.member.replace('c-', 'e-'));
       await pods.engine.addMember([pods.endpoint('e-0')], { peerUrls: [peerUrl], learner: true });
     }
+    expect(disks.map((disk) => heldOn(disk)?.as)).toEqual(['in', 'apart', 'apart']);
     const said = (await plan()).find((action) => action.kind === 'status')?.status;
     expect(JSON.stringify(said?.conditions)).toContain('pvc/data-c-1 pod/c-1');
 
