@@ -275,6 +275,11 @@ export const clusterStatus = Type.Object(
         'Whether all members have served clients together once. After that, a member with an empty volume counts as lost.',
       ),
     ),
+    servedWithoutUsers: Type.Optional(
+      flag(
+        'Whether authentication was still off when the cluster last served, because `UsersReady` waited for you. A restore then admits clients without it.',
+      ),
+    ),
     size: Type.Optional(
       integer('The number of members that the cluster has, or had before it was hibernated.', {
         minimum: 0,

@@ -14,6 +14,10 @@ export const notSeenYet: UsersReport = {
   message: 'the data of this cluster are replaced, and the operator has not seen their users yet',
 };
 
+/** Whether the operator cannot turn users on without a person. Members that refuse the operator have them on. */
+export const staysOff = (report: UsersReport | undefined): boolean =>
+  report?.status === 'False' && report.reason !== 'AuthenticationRequired';
+
 /** What is known of the users in one lineage. */
 export interface KnownUsers {
   /** Undefined: nothing is known, or there is nothing to report. */

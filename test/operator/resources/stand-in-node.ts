@@ -37,7 +37,7 @@ interface Container {
     readonly valueFrom?: {
       readonly fieldRef?: { readonly fieldPath: string };
       readonly configMapKeyRef?: { readonly name: string; readonly key: string; readonly optional?: boolean };
-      readonly secretKeyRef?: { readonly name: string; readonly key: string };
+      readonly secretKeyRef?: { readonly name: string; readonly key: string; readonly optional?: boolean };
     };
   }[];
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
@@ -177,8 +177,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       if (valueFrom?.fieldRef?.fieldPath === 'metadata.name') environment[name] = pod.metadata.name;
       const secret = valueFrom?.secretKeyRef;
       if (secret) {
-        const { data } = await client.get(secrets, { namespace, name: secret.name });
-        environment[name] = Buffer.from(data?.[secret.key] ?? '', 'base64').toString();
+        const found = await client[secret.optional ? 'find' : 'get'](secrets, { namespace, name: secret.name });
+        if (found) environment[name] = Buffer.from(found.data?.[secret.key] ?? '', 'base64').toString();
       }
       const from = valueFrom?.configMapKeyRef;
       if (!from) continue;

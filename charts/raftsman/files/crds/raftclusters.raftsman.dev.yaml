@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "724"
+    raftsman.dev/extent: "725"
 spec:
   group: raftsman.dev
   names:
@@ -3030,6 +3030,10 @@ spec:
                 formed:
                   description: Whether all members have served clients together once. After that, a member with an empty volume counts as
                     lost.
+                  type: boolean
+                servedWithoutUsers:
+                  description: Whether authentication was still off when the cluster last served, because `UsersReady` waited for you. A
+                    restore then admits clients without it.
                   type: boolean
                 size:
                   description: The number of members that the cluster has, or had before it was hibernated.

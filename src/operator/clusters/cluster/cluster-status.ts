@@ -28,6 +28,7 @@ import { isCompared } from '../../resources/odd-members.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
+import { staysOff } from '../../resources/users-state.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
@@ -123,6 +124,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     version: reported.version ?? old?.version,
     image: listImages(members) ?? old?.image,
     formed: formed || undefined,
+    servedWithoutUsers: servedWithoutUsers(facts) || undefined,
     size: input.size,
     diskSize: largestDisk(cluster, observed.disks),
     operation: input.operation,
@@ -153,6 +155,16 @@ function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterSt
   const revision = old?.autoRestore?.from?.revision ?? Number(metadata.annotations?.[RESTORE_REVISION] ?? Number.NaN);
   const { storeName, key } = old?.restoredFrom ?? restore;
   return { storeName, key, ...(Number.isSafeInteger(revision) ? { revision } : {}) };
+}
+
+/** Only data that clients have used count. The status keeps this, since an operator may restart during a restore. */
+function servedWithoutUsers(facts: StatusFacts): boolean {
+  const { users, cluster } = facts.input.observed;
+  const before = cluster.status?.servedWithoutUsers === true;
+  if (users === undefined || users.status === 'Unknown') return before;
+  const isShut = facts.input.members.some(({ status }) => status && keepsClientsOut(status));
+  const serves = cluster.status?.operation?.type !== 'Restore' && !isShut && available(facts).status === 'True';
+  return serves ? staysOff(users) : before && users.status === 'False';
 }
 
 function listImages(members: readonly MemberObserved[]): string | undefined {

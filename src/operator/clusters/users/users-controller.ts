@@ -2,7 +2,7 @@
 
 import { clusterKeyOf } from '../../../api/client.ts';
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
-import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import { raftClient, raftCluster, raftRecovery, raftRestore } from '../../../api/kinds.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -15,7 +15,7 @@ import { type Dependencies, selections } from '../../resources/dependencies.ts';
 import { isMember, lineageOn } from '../../resources/labels.ts';
 import { replacementOf } from '../../resources/replacement/lock.ts';
 import { type Turn, turnOf } from '../../resources/replacement/users-turn.ts';
-import { lineageOfStatus, notSeenYet, type UsersReport, wantsUsers } from '../../resources/users-state.ts';
+import { lineageOfStatus, notSeenYet, staysOff, type UsersReport, wantsUsers } from '../../resources/users-state.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { MAX_REFUSED_MS, retryDelay } from '../../runtime/retry.ts';
 import {
@@ -75,8 +75,6 @@ interface Memory {
   roster?: Roster | undefined;
   /** Without TLS: the last passwords with which the operator has signed in, in any lineage. An undo brings one of them back. */
   passwords: readonly string[];
-  /** When clients were last served, in any lineage, the operator could not turn users on without a person. */
-  servedWithoutUsers: boolean;
   /** What the lineage before has left. Present until the users of this one are as spec says. */
   inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
 }
@@ -153,10 +151,7 @@ export function usersController(
     const isSettled = turn !== 'arriving' && !cluster.spec.paused;
     // Members that refuse the operator have authentication on.
     const isRefused = report?.reason === 'AuthenticationRequired';
-    const staysOff = report?.status === 'False' && !isRefused;
-    // Only the lineage that clients have used counts.
-    if (turn === 'free' && isTrue(cluster.status?.conditions, 'Available')) memory.servedWithoutUsers = staysOff;
-    const admitsClientsFirst = isRefused || (staysOff && memory.servedWithoutUsers);
+    const admitsClientsFirst = isRefused || (staysOff(report) && cluster.status?.servedWithoutUsers === true);
     if (state.set(cluster, { report, isSettled, admitsClientsFirst })) {
       const previous = before ?? shown;
       if (report?.status === 'False' && report.reason !== previous?.reason)
@@ -180,8 +175,7 @@ export function usersController(
     // Clients have never seen a lineage that a restore gave up before it opened.
     const inherited =
       old?.uid === uid ? (old.inherited ?? { rootSecret: old.rootSecret, roster: old.roster }) : isNew ? {} : undefined;
-    const { passwords = [], servedWithoutUsers = false } = old?.uid === uid ? old : {};
-    const memory = { uid, lineage, inherited, passwords, servedWithoutUsers };
+    const memory = { uid, lineage, inherited, passwords: old?.uid === uid ? old.passwords : [] };
     memories.set(key, memory);
     return memory;
   }
@@ -271,7 +265,9 @@ export function usersController(
     const { inherited } = memory;
     if (!(await users.areOn(endpoints, options))) {
       // Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree.
-      const isAwaited = AWAITING_SECRET.includes(findCondition(cluster.status?.conditions, 'UsersReady')?.reason ?? '');
+      const { servedWithoutUsers, conditions } = cluster.status ?? {};
+      const isAwaited =
+        servedWithoutUsers || AWAITING_SECRET.includes(findCondition(conditions, 'UsersReady')?.reason ?? '');
       const password =
         isPlain(cluster) && isAwaited ? await readRootSecret(deps, asked) : await chooseRootPassword(deps, asked);
       if (isPlain(cluster)) {

@@ -211,7 +211,7 @@ describe('users of a cluster of etcd without TLS', () => {
     'that wait for root’s Secret keep clients out of restored data, unless they were off before: %s',
     async (wereOff) => {
       const world = new UsersWorld(etcd, plain(true));
-      world.show({ Available: 'QuorumServes' });
+      world.cluster = { ...world.cluster, status: { ...formedStatus, servedWithoutUsers: wereOff } };
       if (wereOff) await etcd.ctl('', 'user', 'add', 'root', '--no-password');
       expect(await world.look()).toBe(wereOff ? 'RootSecretRequired' : 'Enabled');
       if (!wereOff)

@@ -169,3 +169,49 @@ test.concurrent.each(engines)(
       await until(async () => (await ground.events('c')).includes('RootPasswordSet'));
     }),
 );
+
+test.concurrent.each(engines)(
+  '$engine.type: users that wait for root’s Secret stay off through a restore, also if the operator restarts in it',
+  (given) =>
+    server.on(`waiting-${given.engine.type.toLowerCase()}`, async (ground) => {
+      const { client, namespace, node } = ground;
+      const secretRef = { namespace, name: 'c-root' };
+      const anonymous = () => ({ url: node.endpoint('c-0') });
+      await ground.create(kinds.cluster, 'c', { ...plain, ...given });
+      await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+      await using(anonymous(), (etcd) => put(etcd, 'first', 'one'));
+      const before = await dataAt(anonymous());
+      // The snapshot has no root, so the operator could choose a password by itself.
+      await takeSnapshot(ground);
+      await using(anonymous(), async (etcd) => {
+        await etcd.call(authMethods.userAdd, {
+          name: 'root',
+          password: 'lost',
+          hashedPassword: '',
+          options: undefined,
+        });
+        await put(etcd, 'wrong', 'value');
+      });
+      const engine = { [given.engine.type.toLowerCase()]: { users: { enabled: true } } };
+      await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { engine } });
+      await settled(ground, given.replicas, 'RootSecretRequired');
+
+      const spec = { source: { snapshotName: 'good' }, target };
+      await ground.create(kinds.restore, 'oops', spec);
+      await ground.until(kinds.cluster, 'c', (one) => one?.status?.lineage === 2);
+      await ground.stopOperator();
+      await ground.startOperator();
+      await ground.condition(kinds.restore, 'oops', 'Complete', succeeded);
+      expect(await dataAt(anonymous())).toEqual(before);
+      await settled(ground, given.replicas, 'RootSecretRequired');
+      expect(await client.find(secrets, secretRef)).toBeUndefined();
+
+      const stringData = { password: 'chosen' };
+      await client.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata: secretRef, stringData });
+      expect((await settled(ground, given.replicas))?.status).not.toHaveProperty('servedWithoutUsers');
+      await ground.create(kinds.restore, 'again', spec);
+      await ground.condition(kinds.restore, 'again', 'Complete', succeeded);
+      await expect(dataAt(anonymous())).rejects.toThrow(/user name is empty/);
+      expect(await dataAt(asRoot(ground, 'c-0', 'chosen'))).toEqual(before);
+    }),
+);
