@@ -212,7 +212,8 @@ export function usersController(
         // The condition tells the next operator to read the Secret before it asks members.
         return report ?? (turn === 'arriving' ? notSeenYet : asTheyAre);
       }
-      if (name === undefined) return nameless(secretsOf(cluster).operator);
+      // Only this reason tells other controllers that authentication is on.
+      if (name === undefined) return { ...nameless(secretsOf(cluster).operator), reason: 'AuthenticationRequired' };
       // Also before the new data are compared, since the operator cannot compare them otherwise. No member makes other data out of them.
       expectTurn(cluster, turn);
       const report = await askRoot(deps, asked, name, error.message);

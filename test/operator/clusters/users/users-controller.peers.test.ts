@@ -156,6 +156,16 @@ describe('users of a cluster of etcd', () => {
     expect(await etcd.engine.users.areOn(etcd.as('anybody'))).toBe(false);
   });
 
+  test('a certificate without a common name counts as keeping users off only while they are off', async () => {
+    const tls = { mode: 'Secrets', secrets: { server: 's', peer: 'p', client: 'k' } };
+    const world = new UsersWorld(etcd, secured(true, { tls }));
+    world.name = '';
+    expect(await world.look()).toBe('CertificateNameless');
+    await etcd.enableByHand();
+    expect(await world.look()).toBe('AuthenticationRequired');
+    expect(world.message).toContain('has no common name');
+  });
+
   test('with certificates of others the operator is the user that its certificate names', async () => {
     const tls = { mode: 'Secrets', secrets: { server: 's', peer: 'p', client: 'k' } };
     const world = new UsersWorld(etcd, secured(true, { tls }));
