@@ -36,11 +36,11 @@ export class Calls {
     this.#world = world;
   }
 
-  /** Resolves to whether the call was answered. Never settles if the member ends meanwhile. */
-  async make(member: Member, call: Call, which: number): Promise<boolean> {
+  /** Resolves to the call's record, if the member runs. Never settles if the member ends meanwhile. */
+  async make(member: Member, call: Call, which: number): Promise<Operation | undefined> {
     const world = this.#world;
     const { running, life } = member;
-    if (!running || !life) return false;
+    if (!running || !life) return undefined;
     const key = `k${which % world.climate.keys}`;
     const number = ++this.#count;
     const name = `${call} ${number} of ${key} on ${member.name}`;
@@ -50,11 +50,11 @@ export class Calls {
         this.#ask(running, operation, number, which).then(
           () => {
             world.count('answered');
-            resolve(true);
+            resolve(operation);
           },
           (error: unknown) => {
             this.#failed(operation, error);
-            resolve(false);
+            resolve(operation);
           },
         );
       });

@@ -6,7 +6,7 @@ import { membersOf } from '../../../src/member/raft/configuration.ts';
 import { isJoint } from '../../../src/member/raft/membership.ts';
 import { all, range } from '../../member/mvcc/operations.ts';
 import { type Calls, heldOf } from './calls.ts';
-import type { Held } from './history.ts';
+import type { Held, Operation } from './history.ts';
 import type { Member, Running } from './member.ts';
 import { Violation } from './violation.ts';
 import type { World } from './world.ts';
@@ -130,7 +130,7 @@ export class Ending {
     const voters = members.filter(({ running }) => !running.membership.isLearner);
     const asked = voters.map(({ running }) => running);
     const answers = await Promise.all(
-      voters.flatMap((member, at) => [this.#make(member, 'put', at), this.#make(member, 'read', at)]),
+      voters.flatMap((member, at) => [this.#probe(member, 'put', at), this.#probe(member, 'read', at)]),
     );
     if (isSettled) return;
     isSettled = true;
@@ -144,11 +144,20 @@ export class Ending {
     this.#settle();
   }
 
+  /** A member that gets its own put within a snapshot cannot know the result. It has to answer the next one. */
+  async #probe(member: Member, call: 'put' | 'read', which: number) {
+    const first = await this.#make(member, call, which);
+    const isInSnapshot =
+      call === 'put' && first?.state === 'unknown' && (first.position ?? Infinity) <= member.installedIndex;
+    const last = isInSnapshot ? await this.#make(member, call, which) : first;
+    return { ok: last?.state === 'answered', call, name: member.name };
+  }
+
   /** Each call is an event of its own, and belongs to no member. */
-  #make(member: Member, call: 'put' | 'read', which: number): Promise<{ ok: boolean; call: string; name: string }> {
+  #make(member: Member, call: 'put' | 'read', which: number): Promise<Operation | undefined> {
     return new Promise((resolve) => {
       this.#world.clock.after(1, undefined, () => {
-        void this.#calls.make(member, call, which).then((ok) => resolve({ ok, call, name: member.name }));
+        void this.#calls.make(member, call, which).then(resolve);
       });
     });
   }

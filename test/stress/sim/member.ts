@@ -66,6 +66,8 @@ export class Member {
   isStopping = false;
   /** A bit on its disk was flipped. */
   isDamaged = false;
+  /** The last entry that it got within a snapshot. */
+  installedIndex = 0;
   diskSlowMs = 0;
   readonly #world: World;
   readonly #place: number;
@@ -260,6 +262,7 @@ export class Member {
         );
         break;
       case 'installSnapshot':
+        this.installedIndex = command.meta.index;
         world.note(() => `${this.name} installs a snapshot at ${command.meta.index}`);
         break;
       case 'apply':

@@ -16,6 +16,10 @@ describe('simulated clusters', () => {
     expect(await sim('--seed', '259953215')).toMatchObject({ code: 0 });
   });
 
+  test('a member that gets its own put within a snapshot answers the next one', async () => {
+    expect(await sim('--seed', '83819446')).toMatchObject({ code: 0 });
+  });
+
   test('the same seed gives the same run', async () => {
     const once = await sim('--seeds', '12', '--processes', '1', '--digest');
     const again = await sim('--seeds', '12', '--processes', '1', '--digest');
