@@ -47,6 +47,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
           });
       return actions;
     };
+    expect(stepOf(await plan())).toBeUndefined();
     await until('the operator has recorded whose data each disk holds', async () => {
       await plan();
       return disks.every((disk) => heldOn(disk)?.as === 'in');
