@@ -9,7 +9,7 @@ import { type KubernetesMinor, readyKubernetes } from '../../hack/kubernetes/par
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { unpackPackages } from '../../hack/kubernetes/ready.ts';
 import type { Manifest } from '../../src/api/kinds.ts';
-import { beforeChanges, beforeInterim, released } from '../e2e/released.ts';
+import { beforeChanges, beforeClients, beforeInterim, released } from '../e2e/released.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { examples } from './manifests.ts';
@@ -18,7 +18,15 @@ import { findWrongAnswers } from './wrong-answers.ts';
 const root = resolve(import.meta.dirname, '../..');
 
 /** The commits of all releases. */
-const releases = ['d2f7ab2', '4b578f9', beforeChanges.commit, 'a3100798', beforeInterim.commit, released.commit];
+const releases = [
+  'd2f7ab2',
+  '4b578f9',
+  beforeChanges.commit,
+  'a3100798',
+  beforeInterim.commit,
+  beforeClients.commit,
+  released.commit,
+];
 
 const parseManifests = (text: string): Manifest[] => parseAllDocuments(text).flatMap((one) => one.toJS() ?? []);
 

@@ -9,7 +9,7 @@ import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { localValues, release } from './operator.ts';
-import { bringReleased, released } from './released.ts';
+import { beforeClients, bringReleased } from './released.ts';
 
 const engines = ['Embedded', 'Etcd'];
 let data: Kubectl;
@@ -129,8 +129,8 @@ test('they work at each step to a new CA', () =>
     }
   }));
 
-test('the last release leaves their users, Secrets and network access alone, and their namespaces can go', async () => {
-  const old = await bringReleased(released);
+test('a release without RaftClients leaves their users, Secrets and network access alone, and their namespaces can go', async () => {
+  const old = await bringReleased(beforeClients);
   const before = await shop.list('secrets');
   await install({ ...release(), ...old, values: localValues }, patienceMs);
   await until(

@@ -9,7 +9,10 @@ import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
 import { localName, root } from './namespace.ts';
 
-export const released = { version: '0.5.0', commit: '664ed636' } as const;
+export const released = { version: '0.6.0', commit: '7906b834' } as const;
+
+/** The last release that knows no RaftClients. */
+export const beforeClients = { version: '0.5.0', commit: '664ed636' } as const;
 
 /** The last release that knows no interim snapshots. */
 export const beforeInterim = { version: '0.4.0', commit: '7e9f996d' } as const;
