@@ -23,7 +23,7 @@ afterAll(async () => {
 async function live(spec: StoreSpec, credentials: Environment): Promise<void> {
   const job = jobsOf(spec, credentials, folder);
   expect((await job('check')).status).toBe(0);
-  const saved = await job('save', `--endpoints=${member.url}`, '--cluster=demo', '--key=ns/demo/a.snap');
+  const saved = await job('save', '--once', `--endpoints=${member.url}`, '--cluster=demo', '--key=ns/demo/a.snap');
   expect(saved).toMatchObject({ status: 0, outcome: { keys: 12, revision: 13 } });
   expect(await job('verify', '--key=ns/demo/a.snap')).toEqual(saved);
   expect(await job('fetch', '--key=ns/demo/a.snap', `--output=${folder}/a.snap`)).toEqual(saved);

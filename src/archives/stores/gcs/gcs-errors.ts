@@ -14,25 +14,31 @@ interface GcsErrorAnswer {
 }
 
 /** Undefined if the answer is not Google's, but that of a login page or another service. */
-function parseErrorAnswer(answer: HttpAnswer): GcsErrorAnswer | undefined {
+function parseErrorAnswer(answer: HttpAnswer, { verb }: Attempt<GcsSpec>): GcsErrorAnswer | undefined {
   const { status, body, headers } = answer;
   const { error } = jsonOf(answer.body);
   if (typeof error === 'object' && error !== null) {
     const { message = '', errors } = error as { message?: string; errors?: readonly { reason?: string }[] };
     return { status, message, reason: errors?.[0]?.reason ?? '' };
   }
-  // A download is refused in plain text.
-  if (!headers['content-type']?.startsWith('text/plain')) return undefined;
-  return { status, message: body.toString('utf8').trim(), reason: '' };
+  const message = body.toString('utf8').trim();
+  // Google refuses a download with a line of text, which it labels as HTML. It never answers a list like that, and the "not found" of
+  // another web server must not count as a bucket that has lost its archives.
+  const refusesObject = status >= 400 && verb !== 'reach' && verb !== 'list' && isBareText(message);
+  if (!refusesObject && !headers['content-type']?.startsWith('text/plain')) return undefined;
+  return { status, message, reason: '' };
 }
 
+/** Neither markup nor JSON. */
+const isBareText = (text: string): boolean => /^[^<{[]/.test(text);
+
 export function translateGcs(answer: HttpAnswer, attempt: Attempt<GcsSpec>): StoreError | undefined {
-  const refusal = parseErrorAnswer(answer);
+  const refusal = parseErrorAnswer(answer, attempt);
   if (refusal === undefined && !isPassing(answer.status)) return undefined;
   const { status, message = '', reason = '' } = refusal ?? { status: answer.status };
   const code = codeOf(status, reason, message, attempt.key);
   const serverMessage = [reason || `status ${status}`, message].filter((part) => part !== '').join(': ');
-  const why = code === 'STORE_ACCESS_DENIED' ? explainDenial(reason, message) : undefined;
+  const why = code === 'STORE_ACCESS_DENIED' ? explainDenial(status, reason, message) : undefined;
   const lacksRight = code === 'STORE_ACCESS_DENIED' && why === undefined;
   const retryAfterMs = isBusy(status) ? parseRetryAfter(answer.headers['retry-after']) : undefined;
   return operationError(
@@ -52,14 +58,14 @@ function codeOf(status: number, reason: string, message: string, key: string): S
 }
 
 /** Undefined if the credentials are valid but lack a right. */
-function explainDenial(reason: string, message: string): string | undefined {
+function explainDenial(status: number, reason: string, message: string): string | undefined {
   if (reason === 'retentionPolicyNotMet' || /retention (policy|period)|hold/i.test(message))
     return 'a retention policy or a hold of the bucket protects the object: try again when that is over';
   if (reason === 'accountDisabled' || /billing/i.test(message))
     return 'the project has no active billing account: link one to it';
   if (/VPC Service Controls|organization.?s policy/i.test(message))
     return 'a perimeter of VPC Service Controls blocks this request: allow the project or network';
-  if (reason === 'authError' || reason === 'required')
+  if (status === 401 || reason === 'authError' || reason === 'required')
     return 'the service does not accept these credentials: check the Secret, or the identity of the pod';
   return undefined;
 }
