@@ -1,5 +1,5 @@
 /** Finds out whether a store still has the archives that RaftSnapshots name, and whether it gives them out. */
-import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+import { isUnanswered, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** `Cold`: it must be thawed before it can be read. `Unknown`: the store refuses to tell. */
 export const presences = ['Stored', 'Missing', 'Cold', 'Unknown'] as const;
@@ -35,7 +35,7 @@ export async function confirmPresence(
     try {
       return readPresence(await store.head(key, options));
     } catch (error) {
-      if (!(error instanceof StoreError) || ['STORE_UNREACHABLE', 'STORE_ABORTED'].includes(error.code)) throw error;
+      if (!(error instanceof StoreError) || isUnanswered(error)) throw error;
       return inList === 'Cold' ? 'Cold' : 'Unknown';
     }
   };

@@ -1,5 +1,5 @@
 /** Finds out what a store's credentials may do, before it is needed and without leaving anything in the store. */
-import { StoreError } from './store.ts';
+import { type StoredObject, StoreError } from './store.ts';
 
 /**
  * Requests for objects that do not exist. Credentials without the right are refused. With the right, the server says that the object is
@@ -10,6 +10,8 @@ export interface Probes {
   list(prefix: string): Promise<unknown>;
   write(key: string): Promise<unknown>;
   read(key: string): Promise<unknown>;
+  /** Only for a server that may refuse a missing object in spite of the right to read. */
+  readonly listObjects?: ((prefix: string) => AsyncIterable<StoredObject>) | undefined;
   /** What the provider calls these rights. */
   readonly rights: {
     readonly list: string;
@@ -28,7 +30,7 @@ export async function checkRights(
   probes: Probes,
   { within = '', thorough = false }: { readonly within?: string; readonly thorough?: boolean },
 ): Promise<readonly string[]> {
-  const { list, write, read, unlessWrites = '' } = probes.rights;
+  const { list, write, unlessWrites = '' } = probes.rights;
   const key = `${within}raftsman-looks-for-its-rights`;
   let refusal = await refusalOf(probes.list(''));
   if (refusal !== undefined && within !== '') refusal = await refusalOf(probes.list(within));
@@ -46,12 +48,29 @@ export async function checkRights(
     ...(writes
       ? []
       : [`its credentials may not write to it (${write}): restores work, snapshots will fail${unlessWrites}`]),
-    ...(reads
-      ? []
-      : [
-          `its credentials may not read from it (${read}): snapshots work, and nothing can be verified or restored with them`,
-        ]),
+    ...(reads ? [] : await explainRefusedRead(probes, within)),
   ];
+}
+
+const OR_ONLY_MISSING = 'or its server refuses only objects that do not exist';
+
+/** Whether this note of `checkRights` is wrong once an object has been read. */
+export const isDoubtAboutReading = (note: string): boolean => note.endsWith(OR_ONLY_MISSING);
+
+/** Some servers refuse a missing object in spite of the right to read. Only an existing one shows the difference. */
+async function explainRefusedRead({ listObjects, read, rights }: Probes, within: string): Promise<readonly string[]> {
+  const lack = `its credentials may not read from it (${rights.read})`;
+  if (listObjects) {
+    const existing = await firstKeyOf(listObjects(within)).catch(() => undefined);
+    if (existing === undefined) return [`either ${lack}, which restores need, ${OR_ONLY_MISSING}`];
+    if (await isAllowed(read(existing))) return [];
+  }
+  return [`${lack}: snapshots work, and nothing can be verified or restored with them`];
+}
+
+async function firstKeyOf(objects: AsyncIterable<StoredObject>): Promise<string | undefined> {
+  for await (const { key } of objects) return key;
+  return undefined;
 }
 
 /** The refusal, if the credentials are valid but may not list. Other errors are thrown. */

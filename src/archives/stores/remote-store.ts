@@ -11,6 +11,7 @@ import { checkRights, type Probes } from './credential-rights.ts';
 import { beginReading, type Read, type Reading, readOn } from './resume-reading.ts';
 import {
   type CheckOptions,
+  isUnanswered,
   type PutOptions,
   type Store,
   type StoreCallOptions,
@@ -111,6 +112,8 @@ export abstract class RemoteStore implements Store {
   protected abstract readonly rights: Probes['rights'];
   /** What users have to turn on if the store locks nothing. */
   protected abstract readonly lockCure: string;
+  /** Whether the server may answer "denied" for a missing object, although the credentials may read and list. */
+  protected readonly hidesMissing: boolean = false;
 
   async put(key: string, source: AsyncIterable<Uint8Array>, options: PutOptions = {}): Promise<StoredObject> {
     checkKey(key);
@@ -155,7 +158,7 @@ export abstract class RemoteStore implements Store {
       const operation: StoreOperation = { verb: 'read', key: reading, signal };
       const again = (from: number) => {
         const headers: Headers = from === 0 && end === undefined ? {} : { range: `bytes=${from}-${end ?? ''}` };
-        return this.attempt(operation, () => this.read(operation, headers));
+        return this.#askForObject(operation, () => this.read(operation, headers));
       };
       const wanted: Reading = { what: `"${reading}" in ${this.location}`, field: this.#field, start, again };
       const first = await again(start);
@@ -168,12 +171,34 @@ export abstract class RemoteStore implements Store {
     try {
       return await readFirst(key, this.readings(key), async (reading) => {
         const operation: StoreOperation = { verb: 'look up', key: reading, signal };
-        const { sizeBytes, etag, isCold } = await this.attempt(operation, () => this.readHead(operation));
+        const { sizeBytes, etag, isCold } = await this.#askForObject(operation, () => this.readHead(operation));
         return { key: reading, sizeBytes, etag, ...(isCold && { isCold }) };
       });
     } catch (error) {
       if (isMissing(error)) return undefined;
       throw error;
+    }
+  }
+
+  async #askForObject<T>(operation: StoreOperation, action: () => Promise<T>): Promise<T> {
+    try {
+      return await this.attempt(operation, action);
+    } catch (error) {
+      const mayBeMissing = this.hidesMissing && error instanceof StoreError && error.lacksRight;
+      if (!mayBeMissing || !(await this.#isUnlisted(operation))) throw error;
+      const message = `cannot ${operation.verb} "${operation.key}" in ${this.location}: there is no such object`;
+      throw new StoreError('STORE_KEY_MISSING', message, { cause: error });
+    }
+  }
+
+  /** False if the server refuses the list too. */
+  async #isUnlisted({ key, signal }: StoreOperation): Promise<boolean> {
+    try {
+      for await (const object of this.list(key, { signal })) if (object.key === key) return false;
+      return true;
+    } catch (error) {
+      if (isUnanswered(error)) throw error;
+      return false;
     }
   }
 
@@ -210,6 +235,7 @@ export abstract class RemoteStore implements Store {
       list: (prefix) => this.lookInto({ verb: 'reach', key: '', ...asked }, prefix),
       write: (key) => this.beginNothing({ verb: 'write', key, ...asked }),
       read: (key) => this.readHead({ verb: 'look up', key, ...asked }),
+      listObjects: this.hidesMissing ? (prefix) => this.list(prefix, asked) : undefined,
       rights: this.rights,
     };
     return checkRights(probes, options);

@@ -172,3 +172,7 @@ export class StoreError extends Error {
 
 export const isColdError = (error: unknown): error is StoreError & { readonly code: 'STORE_KEY_COLD' } =>
   error instanceof StoreError && error.code === 'STORE_KEY_COLD';
+
+/** The server was away, or the caller did not wait. That says nothing about the server's objects or behaviour. */
+export const isUnanswered = (error: unknown): boolean =>
+  error instanceof StoreError && (error.code === 'STORE_UNREACHABLE' || error.code === 'STORE_ABORTED');

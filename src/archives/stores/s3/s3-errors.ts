@@ -68,8 +68,18 @@ export function isLocked(cause: unknown, attempt: Attempt<S3Spec>): boolean {
   return !(cause instanceof StoreError) && meaningOf(cause as S3Failure, attempt) === held;
 }
 
+/**
+ * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost. And an answer to HEAD
+ * has no body, so an expired token is a bare 400 at AWS, and a bare 401 at R2.
+ */
+export function mayHideRefusal(cause: unknown, attempt: Attempt<S3Spec>): boolean {
+  if (attempt.verb === 'write') return isBroken(cause, attempt);
+  const status = (cause as S3Failure).$metadata?.httpStatusCode;
+  return attempt.verb === 'look up' && (status === 400 || status === 401);
+}
+
 /** Whether the connection broke, and not whether there was none. */
-export function isBroken(cause: unknown, { spec }: Attempt<S3Spec>): boolean {
+function isBroken(cause: unknown, { spec }: Attempt<S3Spec>): boolean {
   return connectionMeaning(cause as S3Failure, spec)?.advice.startsWith(broken) === true;
 }
 

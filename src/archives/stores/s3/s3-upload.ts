@@ -25,11 +25,16 @@ export interface S3Object {
   readonly Key: string;
 }
 
+/** The requests that create an object. A server may know a condition for only one of them. */
+export type Creation = 'put' | 'complete';
+
 interface Settings {
   /** Differs for each upload. */
   readonly id: string;
   /** There must be no object under the key. */
   readonly isNew?: boolean | undefined;
+  /** The requests whose condition this server has refused. The store keeps them, so that later objects are sent only once. */
+  readonly unconditional: Set<Creation>;
   /** Headers of the object, for each request that begins one. */
   readonly headers: Omit<PutObjectCommandInput, 'Bucket' | 'Key' | 'Body' | 'Metadata'>;
   readonly partSize: number;
@@ -56,7 +61,7 @@ export async function uploadParts(
   source: AsyncIterable<Uint8Array>,
   settings: Settings,
 ): Promise<{ readonly sizeBytes: number; readonly etag: string | undefined }> {
-  const { id, isNew, partSize, underWay, signal, server } = settings;
+  const { id, partSize, underWay, signal, server } = settings;
   const headers = { ...settings.headers, Metadata: { [mark]: id } };
   const etags: string[] = [];
   let begun: Promise<string> | undefined;
@@ -76,7 +81,7 @@ export async function uploadParts(
       const { ETag } = await ask<{ readonly ETag?: string | undefined }>(
         ({ sdk, client }, options) =>
           UploadId === undefined
-            ? createIfAbsent(isNew, (condition) =>
+            ? createIfAbsent('put', settings, (condition) =>
                 client.send(new sdk.PutObjectCommand({ ...object, ...headers, ...condition, Body }), options),
               )
             : client.send(new sdk.UploadPartCommand({ ...object, UploadId, PartNumber, Body }), options),
@@ -122,16 +127,20 @@ export async function beginAndEnd(ask: Ask, object: S3Object): Promise<void> {
  * without.
  */
 async function createIfAbsent<T>(
-  isNew: boolean | undefined,
+  creation: Creation,
+  { isNew, unconditional }: Settings,
   send: (condition: { readonly IfNoneMatch?: string }) => Promise<T>,
 ): Promise<T> {
-  if (isNew !== true) return send({});
+  if (isNew !== true || unconditional.has(creation)) return send({});
   try {
     return await send({ IfNoneMatch: '*' });
   } catch (error) {
     const { name = '', $metadata } = error as S3Failure;
     if ($metadata?.httpStatusCode !== 501 && !unknowing.has(name)) throw error;
-    return send({});
+    const created = await send({});
+    // Only this success shows that the condition was the reason.
+    unconditional.add(creation);
+    return created;
   }
 }
 
@@ -142,13 +151,14 @@ async function complete(
   ask: Ask,
   object: S3Object,
   { UploadId, etags }: { readonly UploadId: string; readonly etags: readonly string[] },
-  { id, isNew, signal }: Settings,
+  settings: Settings,
 ): Promise<string | undefined> {
+  const { id, signal } = settings;
   const MultipartUpload = { Parts: etags.map((ETag, at) => ({ ETag, PartNumber: at + 1 })) };
   try {
     const { ETag } = await ask(
       ({ sdk, client }, options) =>
-        createIfAbsent(isNew, (condition) =>
+        createIfAbsent('complete', settings, (condition) =>
           client.send(
             new sdk.CompleteMultipartUploadCommand({ ...object, ...condition, UploadId, MultipartUpload }),
             options,

@@ -10,12 +10,13 @@ import { type Attempt, notLockableError, type StoreOperation, stoppedError } fro
 import { readArchive } from '../store-transfer.ts';
 import { isDirectory, listable, openClient, type S3ClientOptions } from './s3-client.ts';
 import { isArchived, mayBeArchived } from './s3-cold.ts';
-import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
+import { isLocked, mayHideRefusal, serverOf, translateS3 } from './s3-errors.ts';
 import { patience, type SilenceLimits } from './s3-exchange.ts';
 import { endOfLock, isLeftOpen, isWithoutLock, lockFor } from './s3-lock.ts';
 import {
   type Ask,
   beginAndEnd,
+  type Creation,
   endUploads,
   expectField,
   findUploaded,
@@ -47,6 +48,9 @@ export interface S3Options {
 export class S3Store extends RemoteStore {
   protected readonly rights: Probes['rights'];
   protected readonly lockCure = 'turn on Object Lock for the bucket, which needs versions, or create one with it';
+  /** Ceph does so if the right to list depends on the prefix, and B2 if the key may not list buckets. */
+  protected override readonly hidesMissing = true;
+  readonly #unconditional = new Set<Creation>();
   readonly #spec: S3Spec;
   readonly #options: S3Options;
   readonly #patience: SilenceLimits;
@@ -95,6 +99,7 @@ export class S3Store extends RemoteStore {
       const sent = await uploadParts(ask, object, source, {
         id,
         isNew,
+        unconditional: this.#unconditional,
         headers: {
           ContentType: type,
           ...this.#encryption,
@@ -279,17 +284,13 @@ export class S3Store extends RemoteStore {
         return await ask(connection, { abortSignal: operation.signal });
       } catch (error) {
         const attempt = this.#attemptAt(operation);
-        const refusal =
-          operation.verb === 'write' && isBroken(error, attempt) ? await this.#refusal(connection, attempt) : undefined;
+        const refusal = mayHideRefusal(error, attempt) ? await this.#refusal(connection, attempt) : undefined;
         throw refusal ?? translateS3(error, attempt);
       }
     });
   }
 
-  /**
-   * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost. A request without a
-   * body gets that answer.
-   */
+  /** Whether the server refuses the credentials themselves. The answer to a list says so. */
   async #refusal(connection: S3Connection, attempt: Attempt<S3Spec>): Promise<StoreError | undefined> {
     try {
       await this.#peek(connection, '', attempt.signal);

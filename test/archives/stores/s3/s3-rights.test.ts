@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { takeInventory } from '../../../../src/archives/stores/namespace-contents.ts';
 import { stream } from '../../format/samples.ts';
-import { closeStandIns, open, refuses, type Seen, serveUploads } from './s3-stand-in.ts';
+import { closeStandIns, open, refuses, type Seen, says, serveUploads } from './s3-stand-in.ts';
 
 afterEach(closeStandIns);
 
@@ -86,5 +87,39 @@ describe('a bucket that can be listed works', () => {
     const { endpoint } = await serveUploads((seen) => (isListing(seen) ? undefined : () => stop.abort()));
     const checked = open(endpoint).check({ thorough: true, signal: stop.signal });
     await expect(checked).rejects.toMatchObject({ code: 'STORE_ABORTED' });
+  });
+});
+
+describe('a server that refuses to read a missing object, as Ceph does under a condition on the prefix', () => {
+  const [kept, deleted] = ['team/c/a-0badcafe.snap', 'team/c/b-0badcafe.snap'];
+
+  async function openWith(keys: readonly string[], mayRead: boolean) {
+    const { endpoint } = await serveUploads(({ method, path, query }) => {
+      const listed = keys.filter((key) => key.startsWith(query.get('prefix') ?? ''));
+      const contents = listed.map((key) => `<Contents><Key>${key}</Key></Contents>`).join('');
+      if (query.has('list-type')) return says(200, `<ListBucketResult>${contents}</ListBucketResult>`);
+      const isAllowed = method === 'PUT' || (mayRead && keys.includes(path.slice('/snaps/'.length)));
+      return isAllowed ? undefined : refuses(403, 'AccessDenied');
+    });
+    return open(endpoint);
+  }
+
+  test('has lost a deleted archive, even if its facts are left', async () => {
+    const store = await openWith([kept, `${deleted}.json`], true);
+    const { presence } = await takeInventory(store, 'team', [{ key: kept }, { key: deleted }], {});
+    expect(presence).toEqual(['Stored', 'Missing']);
+  });
+
+  test('has not lost an archive that the credentials may not read', async () => {
+    await expect((await openWith([kept], false)).head(kept)).rejects.toMatchObject({ code: 'STORE_ACCESS_DENIED' });
+  });
+
+  test.each([
+    [[kept], true, []],
+    [[kept], false, ['nothing can be verified or restored']],
+    [[], true, ['or its server refuses only objects that do not exist']],
+  ])('with the objects %j and the right to read (%s) gets the notes %j', async (keys, mayRead, notes) => {
+    const found = await (await openWith(keys, mayRead)).check({ thorough: true, within: 'team/' });
+    expect(found).toEqual(notes.map((words) => expect.stringContaining(words)));
   });
 });
