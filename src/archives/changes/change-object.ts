@@ -182,7 +182,8 @@ export function describeChangeObject(meta: ArchiveMeta): string {
   return `${changes}${safeUntil > 0 ? `, safe until ${new Date(safeUntil).toISOString()}` : ''}`;
 }
 
-function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { readonly count: number } {
+/** Throws `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written the object. */
+export function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { readonly count: number } {
   if (facts === undefined || !isTaken(facts) || facts.engine !== changesEngine)
     throw new ArchiveError('ARCHIVE_FOREIGN', 'the archive is whole, but it holds a state, and no changes');
   const fields = new JsonFields(facts.changes, 'Raftsman.changes of meta.json', invalidChangesError);

@@ -1,9 +1,8 @@
 /** Carries out the plans for one cluster's changes in one store: lists, merges, verifies and deletes. */
 import { formatChangeKey, toArchivesPrefix } from '../../../archives/changes/change-keys.ts';
-import type { OpenedChanges } from '../../../archives/changes/change-object.ts';
+import { type OpenedChanges, readHead } from '../../../archives/changes/change-object.ts';
 import { listChanges, type StoredChanges } from '../../../archives/changes/list-changes.ts';
 import { openChanges } from '../../../archives/changes/read-range.ts';
-import { readMeta } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { findCold } from '../../../archives/stores/cold-objects.ts';
@@ -25,6 +24,8 @@ import {
   type Replacement,
   type UnreadableReason,
 } from './plan-keeping.ts';
+import { readBeginning } from './read-beginning.ts';
+import { VerifiedObjects } from './verified-objects.ts';
 
 export interface KeeperOptions {
   /** The cluster's `changesPrefix`. */
@@ -58,12 +59,14 @@ export class StoreKeeper {
   readonly #kept: KeptStore;
   readonly #options: KeeperOptions;
   readonly #log: Log;
-  /** Keys of the merged objects of this pod. It has read the objects that they replace. */
+  /** Keys of the merged objects of this pod. It has read the objects that they replace, or the originals of those. */
   readonly #merged = new Set<string>();
+  readonly #verified: VerifiedObjects;
 
   constructor(kept: KeptStore, options: KeeperOptions) {
     this.#kept = kept;
     this.#options = options;
+    this.#verified = new VerifiedObjects(kept);
     this.#log = options.log.with({ store: kept.store.location });
     this.bases = new BaseList(kept.store, toArchivesPrefix(options.prefix), kept.keys);
   }
@@ -73,6 +76,7 @@ export class StoreKeeper {
     const keys = new Set(objects.map(({ key }) => key));
     for (const key of this.#merged) if (!keys.has(key)) this.#merged.delete(key);
     for (const key of this.troubles.keys()) if (!keys.has(key)) this.troubles.delete(key);
+    this.#verified.keepOnly(keys);
     const untroubled = objects.filter(({ key }) => !this.troubles.has(key));
     for (const { key } of await findCold(this.#kept.store, untroubled, { signal })) this.troubles.set(key, 'cold');
     const time = findLastWrite(objects);
@@ -117,6 +121,7 @@ export class StoreKeeper {
       this.troubles.delete(key);
       return opened;
     } catch (error) {
+      this.#verified.forget(key);
       const cause = error instanceof ArchiveError && error.code === 'ARCHIVE_READ_FAILED' ? error.cause : error;
       if (cause instanceof StoreError && cause.code === 'STORE_KEY_MISSING') return undefined;
       if (isColdError(cause)) {
@@ -133,10 +138,9 @@ export class StoreKeeper {
 
   /** Reads only the beginnings of objects, and notes which lack their key. Resolves to whether any does. */
   async findSealed(objects: readonly StoredChanges[], signal: AbortSignal): Promise<boolean> {
-    const { store, keys } = this.#kept;
-    for (const { key } of objects)
+    for (const { key, sizeBytes } of objects)
       try {
-        await readMeta((await store.get(key, { signal })).chunks, keys);
+        await readBeginning(this.#kept, { key, sizeBytes }, signal);
         if (this.troubles.get(key) === 'sealed') this.troubles.delete(key);
       } catch (error) {
         if (isSealed(error)) this.troubles.set(key, 'sealed');
@@ -146,14 +150,19 @@ export class StoreKeeper {
   }
 
   /** Stores an object of another store under the same key. Resolves to undefined if it cannot be read there. */
-  copyFrom(source: StoreKeeper, object: StoredChanges, signal: AbortSignal): Promise<StoredChanges | undefined> {
+  async copyFrom(source: StoreKeeper, object: StoredChanges, signal: AbortSignal): Promise<StoredChanges | undefined> {
     const copy = async () =>
       joinObjects([object], {
         open: () => source.open(object, signal),
         packing: await this.#kept.packing(),
         write: (joined) => this.#put(object, joined, signal),
       });
-    return isMerged(object) ? this.#takeTurn(copy) : copy();
+    if (!isMerged(object)) return copy();
+    const copied = await this.#takeTurn(copy);
+    // A merge passes over objects of a later release, and their copies must stay too.
+    const hasReadAll = source.#merged.has(object.key) && ![...source.troubles.values()].includes('newer');
+    if (copied && hasReadAll) this.#merged.add(object.key);
+    return copied;
   }
 
   /** An encryption key may have been added since, the object was thawed, or the damage was on the way from the store. */
@@ -197,7 +206,7 @@ export class StoreKeeper {
     const refusals: unknown[] = [];
     for (let next = due.shift(); next; next = due.shift()) {
       const { merged, objects: replaced } = next;
-      if (!(await this.#takeTurn(() => this.#isGood(merged, signal)))) continue;
+      if (!(await this.#takeTurn(() => this.#confirm(merged, signal)))) continue;
       for (const object of replaced) {
         const isRead = this.#merged.has(merged.key) && !isMerged(object);
         if (isRead || !(await this.#isNewer(object, signal))) await this.#delete(objects, object, refusals, signal);
@@ -239,7 +248,7 @@ export class StoreKeeper {
     if (merged === undefined) return undefined;
     this.#merged.add(merged.key);
     // Restores prefer the merged object from now on, so a damaged one is replaced at once.
-    if (await this.#isGood(merged, signal)) this.#log.debug('changes were merged', { key: merged.key });
+    if (await this.#confirm(merged, signal)) this.#log.debug('changes were merged', { key: merged.key });
     else if (!this.troubles.has(merged.key))
       throw new StoreError('STORE_FAILED', `"${merged.key}" was written, but the store does not have it`);
     return merged;
@@ -283,7 +292,23 @@ export class StoreKeeper {
     return opened !== undefined;
   }
 
+  #confirm(merged: StoredChanges, signal: AbortSignal): Promise<boolean> {
+    return this.#verified.confirm(merged.key, () => this.#isGood(merged, signal), signal);
+  }
+
+  async #beginsAsOurs(object: StoredChanges, signal: AbortSignal): Promise<boolean> {
+    try {
+      const meta = await readBeginning(this.#kept, object, signal);
+      return meta !== undefined && readHead(meta).last === object.last;
+    } catch (error) {
+      if (signal.aborted || isAway(error)) throw error;
+      return false;
+    }
+  }
+
   async #isNewer(object: StoredChanges, signal: AbortSignal): Promise<boolean> {
+    if ((await this.#verified.has(object.key, signal)) || (await this.#beginsAsOurs(object, signal))) return false;
+    // Only the checksums at its end distinguish a later format from damage.
     await this.#takeTurn(() => this.#isGood(object, signal));
     return this.troubles.get(object.key) === 'newer';
   }

@@ -86,16 +86,17 @@ test('a damaged object is a gap once its hour is merged, also for the next pod',
   expect(report()).toMatchObject({ gaps: [{ afterRevision: 4, nextRevision: 8 }], needsSnapshotAfter: 7 });
 });
 
-test('a cluster at rest takes 29 requests an hour', async () => {
+test('a cluster at rest takes 30 requests an hour', async () => {
   const { home, pod, store } = beginPod();
   await home.snapshot(1);
   await pod();
   for (let markers = 0; markers < 48; markers++) {
-    if (markers === 36) home.calls = [];
+    if (markers === 36) [home.calls, home.heads] = [[], 0];
     await store(2, 1, 5 * MINUTE_MS);
   }
   const counts = Object.entries(Object.groupBy(home.calls, (verb) => verb)).map(([verb, all]) => [verb, all.length]);
-  expect(Object.fromEntries(counts)).toEqual({ list: 2, get: 14, put: 1, delete: 12 });
+  expect(Object.fromEntries(counts)).toEqual({ list: 2, get: 13, put: 1, delete: 12 });
+  expect(home.heads).toBe(2);
 });
 
 test('a copy follows at once, catches up after an outage, and gets again what its store has lost', async () => {
@@ -149,7 +150,7 @@ test.each([true, false])('a copy of encrypted changes is encrypted (its store ha
   await expect(copy.expectWhole(1, 5)).rejects.toMatchObject({ code: 'ARCHIVE_KEY_MISSING' });
 });
 
-test('a busy hour takes 361 writes, 362 reads, 360 deletions and 12 lists', async () => {
+test('a busy hour takes 361 writes, 361 reads, 360 deletions and 12 lists', async () => {
   const { clock, home, pod, store } = beginPod();
   await home.snapshot(1);
   await pod();
@@ -159,7 +160,7 @@ test('a busy hour takes 361 writes, 362 reads, 360 deletions and 12 lists', asyn
   const lists = home.calls.filter((verb) => verb === 'list').length;
   await clock.pass(3 * HOUR_MS);
   const count = (verb: string) => home.calls.filter((one) => one === verb).length;
-  expect([360 + count('put'), count('get'), count('delete')]).toEqual([361, 362, 360]);
+  expect([360 + count('put'), count('get'), count('delete')]).toEqual([361, 361, 360]);
   expect(lists).toBeLessThanOrEqual(12);
 });
 

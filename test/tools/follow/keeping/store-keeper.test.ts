@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { readChanges } from '../../../../src/archives/changes/change-object.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
+import { isMerged } from '../../../../src/tools/follow/keeping/merged-names.ts';
 import { start } from './names.ts';
 import { storeHour } from './stored-hour.ts';
 
@@ -12,7 +13,7 @@ test('an hour becomes one object with all changes, leases and times, which is re
   const { home, pod, twice, lines } = await storeHour();
   await twice(pod());
   expect(await home.describe()).toBe('[2-9]');
-  expect(home.calls.join(' ')).toBe(`list list ${'get '.repeat(5)}put get list list get${' delete'.repeat(5)}`);
+  expect(home.calls.join(' ')).toBe(`list list ${'get '.repeat(5)}put get list list${' delete'.repeat(5)}`);
   await home.expectWhole(1, 9);
   const { key } = (await home.objects())[0]!;
   const { times, safeUntil } = await readChanges((await home.real.get(key)).chunks);
@@ -75,6 +76,45 @@ test('a merged object that is damaged later replaces nothing', async () => {
   await twice(round);
   expect(await home.describe()).toBe('[2-9]');
   await home.expectWhole(1, 9);
+});
+
+test.each(['a store without ETags', 'a new pod'])(
+  'with %s, a merged object is verified again before it replaces any',
+  async (why) => {
+    const { home, pod, clock } = await storeHour();
+    if (why !== 'a new pod') home.store.head = async (key) => ({ key, sizeBytes: 1 });
+    const round = pod();
+    await round();
+    await home.damage((await home.objects()).find(isMerged)!.key);
+    clock.time += HOUR_MS;
+    await (why === 'a new pod' ? pod() : round)();
+    expect(home.calls).not.toContain('delete');
+  },
+);
+
+test('a merged object whose encryption key is lost later replaces nothing', async () => {
+  const { home, pod, clock } = await storeHour();
+  const key = Buffer.alloc(32, 1);
+  const held = new Map([['k', key]]);
+  home.packing = { key: { id: 'k', key } };
+  const round = pod({ keys: { place: 'a Secret', held: async () => held } });
+  await round();
+  held.clear();
+  home.packing = {};
+  clock.time += HOUR_MS;
+  await round();
+  expect(home.calls).not.toContain('delete');
+});
+
+test('a verified object that a later release has written again does not expire', async () => {
+  const { home, pod, twice, clock } = await storeHour();
+  const round = pod();
+  await twice(round);
+  await home.renew((await home.objects())[0]!.key);
+  clock.time += 9 * DAY_MS;
+  await home.write(10, 10);
+  await round();
+  expect(await home.describe()).toBe('[2-9] 10-10');
 });
 
 test('a store that refuses to delete is asked three times in a round, and the log says so', async () => {

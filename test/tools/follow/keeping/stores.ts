@@ -50,8 +50,8 @@ export class TestClock implements Clock {
   }
 }
 
-const changeAt = (revision: number): ChangeEntry => {
-  const fields = { key: Buffer.from(`k${revision}`), value: Buffer.from(`v${revision}`), version: 1, lease: '0' };
+const changeAt = (revision: number, value: Buffer = Buffer.from(`v${revision}`)): ChangeEntry => {
+  const fields = { key: Buffer.from(`k${revision}`), value, version: 1, lease: '0' };
   const record = KeyValue.encode({ ...fields, createRevision: revision, modRevision: revision }).finish();
   return { revision, sub: 0, isDeletion: false, record: Buffer.from(record) };
 };
@@ -62,6 +62,10 @@ let count = 0;
 export class TestStore {
   /** The calls through `store`. */
   calls: Verb[] = [];
+  /** The bytes that `store` was asked for. A server sends them even if the reader stops early. */
+  downloadedBytes = 0;
+  /** How often `store` was asked to describe an object. */
+  heads = 0;
   /** Runs before each call through `store`, and may throw. */
   onCall: (verb: Verb, key: string) => void | Promise<void> = () => {};
   /** Runs after a put through `store`. */
@@ -88,6 +92,7 @@ export class TestStore {
       location: real.location,
       readings: (key) => real.readings(key),
       head: async (key, options) => {
+        this.heads++;
         const found = await real.head(key, options);
         return found && !this.isThawed ? { ...found, ...mark(key) } : found;
       },
@@ -97,7 +102,9 @@ export class TestStore {
       get: async (key, options) => {
         await call('get', key);
         if (this.isCold(key) && !this.isThawed) throw new StoreError('STORE_KEY_COLD', `${key} is cold`);
-        return real.get(key, options);
+        const found = await real.get(key, options);
+        this.downloadedBytes += found.sizeBytes;
+        return found;
       },
       delete: async (key, options) => {
         await call('delete', key);
@@ -122,13 +129,18 @@ export class TestStore {
   async write(
     first: number,
     last: number,
-    { into = folder, lockUntil, notes }: { into?: string; notes?: unknown; lockUntil?: Date } = {},
+    {
+      into = folder,
+      lockUntil,
+      notes,
+      value,
+    }: { into?: string; value?: Buffer; notes?: unknown; lockUntil?: Date } = {},
   ) {
     const safeUntil = this.#clock.now();
     const revisions = Array.from({ length: last - first + 1 }, (_, at) => first + at);
     const batch = {
       ...{ clusterId: into.split(/[/-]/)[2]!, engine: 'Etcd', first, last, safeUntil, notes },
-      changes: revisions.map(changeAt),
+      changes: revisions.map((revision) => changeAt(revision, value)),
       leases: new Map(revisions.map((revision) => [BigInt(revision), 60])),
       times: revisions.map((revision) => ({ time: safeUntil - 1000, revision })),
     };
@@ -204,7 +216,7 @@ export class TestStore {
     const revisions = Array.from({ length: until - after }, (_, at) => after + 1 + at);
     const changes: ChangeEntry[] = [];
     for await (const piece of range) changes.push(...piece);
-    expect(changes).toEqual(revisions.map(changeAt));
+    expect(changes).toEqual(revisions.map((revision) => changeAt(revision)));
     expect(revisions.filter((revision) => !range.leases.has(BigInt(revision)))).toEqual([]);
     expect(revisions.filter((revision) => !range.times.some((one) => one.revision === revision))).toEqual([]);
   }
