@@ -1,15 +1,14 @@
 /**
  * Bundles what the image and the npm package run into dist/ (or the folder given). Splitting keeps each command's libraries in
  * chunks of their own, so that a member's process loads neither Kubernetes nor S3: resident memory and start time are what an
- * operator's users pay for.
+ * operator's users pay for. A second folder gets the source maps.
  */
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
-import { minifySync } from 'oxc-minify';
 
 const { version } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'));
-const outdir = process.argv[2] ?? 'dist';
+const [outdir = 'dist', mapsFolder] = process.argv.slice(2);
 // Chunks are named by their content, so those of an earlier build would stay beside the new ones.
 rmSync(outdir, { recursive: true, force: true });
 
@@ -29,7 +28,7 @@ const stubs = [
   'undici',
   'js-yaml',
   'openid-client',
-  // prom-client: exemplars.
+  // Prometheus' client: exemplars.
   '@opentelemetry/api',
   // grpc-js: the definitions of channelz and of load reports.
   '@grpc/proto-loader',
@@ -41,8 +40,7 @@ const stubs = [
   'jsonwebtoken',
   'open',
 ];
-const modelsIndex = '@kubernetes/client-node/dist/gen/index.js';
-const unmatchedStubs = new Set([...stubs, modelsIndex]);
+const unmatchedStubs = new Set(stubs);
 const stubPackages = {
   name: 'stub-packages',
   setup({ onResolve, onLoad }) {
@@ -68,20 +66,6 @@ const httpAsObject = {
   },
 };
 
-/**
- * client-node's kubeconfig takes two names from the index of all generated models, which esbuild would then keep. This takes them from
- * their own files. The build fails if an update needs a name from elsewhere.
- */
-const withoutModels = {
-  name: 'without-models',
-  setup({ onLoad }) {
-    onLoad({ filter: /client-node.dist.gen.index\.js$/ }, () => {
-      unmatchedStubs.delete(modelsIndex);
-      return { contents: "export * from './configuration.js'; export * from './servers.js';" };
-    });
-  },
-};
-
 const forNode = {
   bundle: true,
   metafile: true,
@@ -92,7 +76,7 @@ const forNode = {
   // ES modules where a package has them: smaller chunks, and names that survive a lazy import.
   mainFields: ['module', 'main'],
   define: { RAFTSMAN_VERSION: JSON.stringify(version) },
-  plugins: [stubPackages, httpAsObject, withoutModels],
+  plugins: [stubPackages, httpAsObject],
   logLevel: 'warning',
 };
 
@@ -104,10 +88,12 @@ const program = build({
     'bcrypt-thread': 'src/member/serve/users/bcrypt-thread.ts',
     'segment-thread': 'src/member/storage/segment-thread.ts',
     'state-thread': 'src/member/state/state-thread.ts',
-    // This entry is not a thread. It keeps the largest library apart from our code, so that its variables can be shortened.
-    grpc: '@grpc/grpc-js',
   },
-  outdir,
+  // The names of chunks depend on the paths in their source maps. With one fixed folder, a release's maps fit every build of its commit.
+  outdir: 'dist',
+  write: false,
+  sourcemap: true,
+  sourcesContent: false,
   outExtension: { '.js': '.mjs' },
   splitting: true,
   target: 'node26',
@@ -163,22 +149,11 @@ if (unmatchedStubs.size > 0)
   throw new Error(`Nothing imports ${[...unmatchedStubs].join(', ')}. Update the list of stubs in esbuild.config.js`);
 chmodSync(pluginFile, 0o755);
 
-/** oxc-minify always renames private methods. Our own keep their names, since a bug report needs them. */
-const hasOwnPrivateMethod = (path) => path.startsWith('src/') && /\.#\w+\(/.test(readFileSync(path, 'utf8'));
-
-// Short variable names save 1 MB. Functions and classes keep their names, for stack traces. esbuild can keep
-// them only with an extra call for each closure that is created.
-for (const [file, output] of Object.entries((await program).metafile.outputs)) {
-  if (Object.keys(output.inputs).some(hasOwnPrivateMethod)) continue;
-  const { code, errors } = minifySync(file, readFileSync(file, 'utf8'), {
-    module: true,
-    compress: false,
-    mangle: { keepNames: true },
-    // One character outside ASCII can double the memory that V8 needs for a file's text.
-    codegen: { asciiOnly: true, legalComments: 'inline' },
-  });
-  if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`);
-  writeFileSync(file, code);
+for (const { path, contents } of (await program).outputFiles) {
+  const folder = path.endsWith('.map') ? mapsFolder : outdir;
+  if (folder === undefined) continue;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, basename(path)), contents);
 }
 
 /** The folders of the packages of which something is in the bundle. */

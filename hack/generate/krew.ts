@@ -1,26 +1,19 @@
 /** `make krew`: packs the plugin of a built folder for Krew, with the manifest that names the archive's address and checksum. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
-import { pack } from 'tar-stream';
 import { stringify } from 'yaml';
 import { version } from '../../src/base/version.ts';
+import { packFiles } from './pack-files.ts';
 
 /** Writes both files into `folder`. Resolves to the archive's name. */
 export async function packForKrew(built: string, address: string, folder: string): Promise<string> {
   const bin = 'kubectl-raftsman';
-  const tar = pack();
-  const files = [
+  const archive = await packFiles([
     [bin, join(built, bin), 0o755],
     ['THIRD-PARTY-LICENSES.txt', join(built, 'THIRD-PARTY-LICENSES.txt'), 0o644],
     ['LICENSE', new URL('../../LICENSE', import.meta.url), 0o644],
-  ] as const;
-  // Without a time, the same sources give the same checksum.
-  for (const [name, path, mode] of files) tar.entry({ name, mode, mtime: new Date(0) }, readFileSync(path));
-  tar.finalize();
-  const archive = gzipSync(await buffer(tar));
+  ]);
   const name = `${bin}-${version}.tar.gz`;
 
   const manifest = {

@@ -9,8 +9,8 @@ import { cachedInside, cacheRoot, inside } from './places.ts';
 export const root = resolve(import.meta.dirname, '../..');
 
 /** The bundle of Raftsman that the image has. */
-export const bundle = (folder: string): Promise<string> =>
-  run(process.execPath, ['esbuild.config.js', folder], { cwd: root });
+export const bundle = (folder: string, mapsFolder?: string): Promise<string> =>
+  run(process.execPath, ['esbuild.config.js', folder, ...(mapsFolder ? [mapsFolder] : [])], { cwd: root });
 
 /** The project's Node, as seen from the cluster's processes. */
 async function nodeInside(): Promise<string> {

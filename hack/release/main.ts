@@ -1,11 +1,12 @@
 /** `make release`: releases the commit of the current folder to a registry, and writes its files to dist/release. */
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { version } from '../../src/base/version.ts';
 import { auditBundle } from '../audit/audit.ts';
 import { packForKrew } from '../generate/krew.ts';
+import { packFiles } from '../generate/pack-files.ts';
 import { lastLines, run } from '../kubernetes/command.ts';
 import { bundle } from '../kubernetes/own-programs.ts';
 import { toStderr } from '../kubernetes/progress.ts';
@@ -55,6 +56,16 @@ async function packDownloads({ files, commit }: Release, app: string, url: strin
   await run('git', ['archive', `--output=${files}/examples.tar.gz`, commit.id, 'examples']);
 }
 
+async function bundleWithMaps({ work, files }: Release, app: string): Promise<void> {
+  const maps = join(work, 'maps');
+  await bundle(app, maps);
+  const names = readdirSync(maps).sort();
+  writeFileSync(
+    join(files, 'source-maps.tar.gz'),
+    await packFiles(names.map((name) => [name, join(maps, name), 0o644])),
+  );
+}
+
 async function main(): Promise<void> {
   const { registry, repositories, key, debian, source, url, audit } = readOptions();
   const commit = await readCleanCommit();
@@ -75,7 +86,7 @@ async function main(): Promise<void> {
   const release = { tools, commit, repositories, key, staging: staging.address, work, files };
   mkdirSync(files);
   writeFileSync(join(files, 'cosign.pub'), `${publicKey}\n`);
-  await bundle(app);
+  await bundleWithMaps(release, app);
   if (audit === 'skip') console.error('make release: NOT SCANNED for vulnerabilities, because of AUDIT=skip');
   else
     await progress

@@ -122,6 +122,18 @@ test.each([...architectures])(
   },
 );
 
+test('the source maps are those of the chunks in the npm package', async () => {
+  const reader = await newReader();
+  try {
+    const chunksIn = async (file: string) => (await reader.type(`tar -tf ${file}`)).match(/[^/\n]+\.mjs/g)?.sort();
+    const mapped = await chunksIn('source-maps.tar.gz');
+    expect(mapped).toContain('main.mjs');
+    expect(await chunksIn(`raftsman-${version}.tgz`)).toEqual(mapped);
+  } finally {
+    reader.leave();
+  }
+});
+
 test('the released image has no shell, and runs what the manual runs in it', () => expectSmallImage(releasedImage()));
 
 test('install.yaml gives an operator that backs up and restores, and deleting it keeps the clusters', async () => {

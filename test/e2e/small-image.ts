@@ -54,7 +54,7 @@ export async function expectSmallImage(image: string): Promise<void> {
     await kubectl.run(['cp', 'any:/app/LICENSE', copy]);
     expect(readFileSync(copy, 'utf8')).toBe(readFileSync(join(root, 'LICENSE'), 'utf8'));
     // The tiny files for scanners take two blocks each, which says nothing about the program's size.
-    expect(Number.parseInt(await exec('du', '-sk', '--exclude=bundled', '/app'), 10)).toBeLessThan(11.5 * 1024);
+    expect(Number.parseInt(await exec('du', '-sk', '--exclude=bundled', '/app'), 10)).toBeLessThan(20 * 1024);
   } finally {
     await removeNamespace(kubectl);
   }

@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
@@ -24,11 +24,12 @@ export async function programAt(commit: string): Promise<string> {
   await mkdir(aside, { recursive: true });
   try {
     const sources = join(aside, 'sources.tar');
-    const archive = ['archive', `--output=${sources}`, commit, 'src', 'package.json', 'esbuild.config.js'];
-    await run('git', archive, { cwd: root });
+    await run('git', ['archive', `--output=${sources}`, commit], { cwd: root });
     await run('tar', ['-xf', sources, '-C', aside]);
-    await symlink(join(root, 'node_modules'), join(aside, 'node_modules'));
-    await run(process.execPath, ['esbuild.config.js'], { cwd: aside, env: { ...process.env, NODE_OPTIONS: '' } });
+    const there = { cwd: aside, env: { ...process.env, NODE_OPTIONS: '' } };
+    // A release needs the libraries of its own time.
+    await run('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--include=dev'], there);
+    await run(process.execPath, ['esbuild.config.js'], there);
     await rename(join(aside, 'dist'), folder).catch((error: unknown) => {
       // Another process has built it meanwhile.
       if (!existsSync(program)) throw error;

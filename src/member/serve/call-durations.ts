@@ -1,5 +1,5 @@
 /** How long clients' calls take. Every call pays for this, so it counts in plain numbers: a Histogram would hash the labels each time. */
-import type { Metric, Registry } from 'prom-client';
+import type { Metric, Registry } from '@prometheus-io/client';
 
 const NAME = 'grpc_server_handling_seconds';
 /** Those of etcd, so that a query can add up both engines. */

@@ -1,5 +1,5 @@
 /** Metrics of clients' calls, under the names that etcd's alerts and dashboards know. */
-import { Counter, type Registry } from 'prom-client';
+import { Counter, type Registry } from '@prometheus-io/client';
 import { type CallCounts, Calls, type Method } from '../../etcd/call-counts.ts';
 import { callDurations } from './call-durations.ts';
 import { countersOf } from './read-metrics.ts';

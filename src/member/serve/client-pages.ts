@@ -1,6 +1,6 @@
 /** The pages that etcd has on its client port, in its shapes: /health, /livez, /readyz, /version and /metrics. */
 import type { RequestListener, ServerResponse } from 'node:http';
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import { notFound, plainText } from '../../etcd/http.ts';
 import type { HealthSource } from './health.ts';
 import { etcdApiVersion } from './maintenance-service.ts';

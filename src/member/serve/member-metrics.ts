@@ -1,5 +1,6 @@
 /** The metrics at /metrics. They have etcd's names where etcd has one, and `raftsman_…` otherwise. */
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
+import { registerDefaultMetrics } from '../../base/default-metrics.ts';
 import { version } from '../../base/version.ts';
 import type { Calls } from '../../etcd/call-counts.ts';
 import type { MemberCertificates } from '../peers/member-certificates.ts';
@@ -38,7 +39,7 @@ export class NodeMetrics {
 
   /** `extensive`: also measure how long clients' streams last. */
   constructor(extensive = false) {
-    collectDefaultMetrics({ register: this.registry });
+    registerDefaultMetrics(this.registry);
     this.calls = callMetrics(this.registry, extensive);
     const registers = [this.registry];
     this.#walSync = new Histogram({

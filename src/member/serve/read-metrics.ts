@@ -1,5 +1,5 @@
 /** Metrics whose values are read at each request for them. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 
 export type ReadMetric = (name: string, help: string, read: () => number) => void;
 

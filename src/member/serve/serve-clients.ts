@@ -1,6 +1,6 @@
 /** Listens for clients, with TLS as the flags say. */
 import { readFile } from 'node:fs/promises';
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import type { Log } from '../../base/log.ts';
 import type { Calls } from '../../etcd/call-counts.ts';
 import type { Route } from '../../etcd/routes.ts';

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Registry } from '@prometheus-io/client';
 import { type FastifyPluginAsync, fastify } from 'fastify';
-import type { Registry } from 'prom-client';
 
 export interface HttpOptions {
   /** `host:port`; `:8080` listens on every address, port 0 takes a free one. */

@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
 
 /** What one process of the operator measures. Each manager has a registry of its own: tests run several side by side. */
 export interface RuntimeMetrics {

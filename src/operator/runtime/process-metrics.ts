@@ -1,13 +1,14 @@
 import { createHistogram } from 'node:perf_hooks';
-import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
+import { NEVER_MS, registerDefaultMetrics } from '../../base/default-metrics.ts';
 
-/** prom-client would measure every ten milliseconds: half of what an operator at rest takes, and half a megabyte for the counts. */
+/** The library would measure every ten milliseconds: half of what an operator at rest takes, and half a megabyte for the counts. */
 const lookMs = 500;
 const MAX_NANOSECONDS = 3600e9;
 
 /** Memory, CPU and event loop of the process. */
 export function measureProcess(registry: Registry): void {
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 2 ** 31 - 1 });
+  registerDefaultMetrics(registry, NEVER_MS);
   const late = createHistogram({ highest: MAX_NANOSECONDS, figures: 2 });
   let due = performance.now() + lookMs;
   const look = (): void => {

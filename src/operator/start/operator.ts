@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { Gauge } from 'prom-client';
+import { Gauge } from '@prometheus-io/client';
 import type { EngineType } from '../../api/cluster.ts';
 import { createLog, type Log } from '../../base/log.ts';
 import { doWithoutLastCompiler, spareMemoryAtRest } from '../../base/release-memory.ts';

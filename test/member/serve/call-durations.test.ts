@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Histogram, Registry } from 'prom-client';
+import { Histogram, Registry } from '@prometheus-io/client';
 import { callDurations } from '../../../src/member/serve/call-durations.ts';
 
 test('writes the same text as a Histogram', async () => {

@@ -7,7 +7,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from '@jest/globals';
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import type { HealthSource } from '../../../src/member/serve/health.ts';
 import type { NodeMetrics } from '../../../src/member/serve/member-metrics.ts';
 import { type HttpServer, serveHttp } from '../../../src/member/serve/metrics-pages.ts';

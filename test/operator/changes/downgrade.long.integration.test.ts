@@ -39,7 +39,7 @@ test.each([
       await on.until(kinds.policy, 'p', (one) => one?.spec.changes === undefined);
     }
 
-    const stopReleased = startReleased(server, on);
+    const stopReleased = await startReleased(server, on);
     try {
       // By retention.last alone, this snapshot would push the base out.
       const order = { clusterName: 'c', storeName: 'archives', deletionPolicy: 'Delete' };

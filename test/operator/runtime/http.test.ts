@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { Gauge, Registry } from 'prom-client';
+import { Gauge, Registry } from '@prometheus-io/client';
 import { type HttpServer, serveHttp } from '../../../src/operator/runtime/http.ts';
 import { measureProcess } from '../../../src/operator/runtime/process-metrics.ts';
 import { countTurns } from './turns.ts';

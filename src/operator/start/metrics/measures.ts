@@ -1,6 +1,6 @@
 /** Metrics of objects, read from the caches whenever Prometheus asks: a deleted object disappears from them at once. */
 
-import type { Metric, Registry } from 'prom-client';
+import type { Metric, Registry } from '@prometheus-io/client';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 
 export interface Measure<T> {
@@ -16,7 +16,7 @@ export type Labels = Readonly<Record<string, string>>;
 export type Subject<T> = readonly [labels: Labels, subject: T];
 
 /**
- * Names that end in `_total` become counters, all others gauges. A Gauge of prom-client would keep each value under a hash of its labels,
+ * Names that end in `_total` become counters, all others gauges. A Gauge of the library would keep each value under a hash of its labels,
  * and write out the labels again for each metric: with fifty clusters that is most of the work.
  */
 export function register<T>(registry: Registry, subjects: () => Iterable<Subject<T>>, measures: readonly Measure<T>[]) {

@@ -3,7 +3,7 @@
  * for a moment, and add up to twice as many.
  */
 
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import { type AnyCluster, engineOf, hibernates } from '../../../api/cluster.ts';
 import { deletesHistory } from '../../../api/compaction.ts';
 import { isTrue } from '../../../api/conditions.ts';

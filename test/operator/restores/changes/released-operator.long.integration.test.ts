@@ -51,7 +51,7 @@ test.each([{ type: 'Embedded' }, { type: 'Etcd', version: versions.etcd }])(
       }
       await ground.create(kinds.cluster, 'created', { ...roomy, engine, bootstrap });
 
-      const stop = startReleased(server, ground);
+      const stop = await startReleased(server, ground);
       try {
         expect((await awaitEnd(ground, 'reading')).reason).toBe('Failed');
         expect((await awaitEnd(ground, 'verified')).reason).toBe('Rejected');

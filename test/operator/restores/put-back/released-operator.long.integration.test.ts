@@ -46,7 +46,7 @@ test(`${beforeChanges.version} writes nothing for a put-back, creates no cluster
     // No operator has added the stand-in to this one. The release fails at it, and goes on with all others.
     await ground.create(kinds.restore, 'bare', { source, target: keys('c', '/shop/pears') });
 
-    const stop = startReleased(server, ground);
+    const stop = await startReleased(server, ground);
     try {
       await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation?.type !== 'PutBack');
       await ground.condition(kinds.restore, 'unseen', 'Complete', waitsFor('Rejected'));

@@ -1,6 +1,6 @@
 /** An operator's caches, filled by hand, and the metrics that it serves. */
 
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { createLog } from '../../../../src/base/log.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';

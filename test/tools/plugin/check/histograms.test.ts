@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
+import { Histogram, Registry } from '@prometheus-io/client';
 import fc from 'fast-check';
-import { Histogram, Registry } from 'prom-client';
 import {
   countSamples,
   estimateQuantileMs,
