@@ -11,6 +11,7 @@ const groups = {
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
     Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unclear Outvoted Heartbeat Healthy`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
+  'faults in the trial of a store': 'Saves',
   'verdicts on members': 'Agreed Differ NoMajority',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled

@@ -192,6 +192,8 @@ export const reasons: Vocabulary['reasons'] = {
     Checking:
       'A Job is testing a volume, or a store without credentials. If its pod cannot start, the message says why.',
     NotChecked: 'The check has no result. Snapshots and restores try the store anyway.',
+    TrialFailed:
+      'The server has failed a request that every snapshot needs. The message quotes the error. Snapshots and restores try the store anyway.',
     CheckFailed: 'The check failed for another cause than those on this page. The message quotes the store.',
     InvalidSpec: 'The spec cannot be used. Correct the field that the message names.',
     BucketNotFound: 'The bucket or container does not exist. Create it, or correct its name and the endpoint.',

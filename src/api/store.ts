@@ -116,11 +116,20 @@ const trial = Type.Object(
       flag('Whether the server sends a part of an object, so that a broken download can continue.'),
     ),
     writeOnce: Type.Optional(flag('Whether the server refuses to replace an object that must be new.')),
-    message: Type.Optional(text('Why the trial has no result, such as a missing right.', 1024)),
+    keepsVersions: Type.Optional(flag('True if a bucket of S3 keeps deleted objects as versions.')),
+    fault: Type.Optional(
+      choice(
+        ['Saves', 'LargeSaves', 'Unfinished'],
+        'Saves: a request that every snapshot needs has failed. LargeSaves: an upload in parts has failed. Unfinished: that upload was too slow, or broke off.',
+      ),
+    ),
+    message: Type.Optional(
+      text('The error behind the fault, or why the trial has no result, such as a missing right.', 1024),
+    ),
   },
   {
     description:
-      'How the server behaved with two small objects, after the last change of the store or its Secrets. Absent for a volume.',
+      'How the server behaved with three test objects, after the last change of the store or its Secrets. Absent for a volume.',
   },
 );
 

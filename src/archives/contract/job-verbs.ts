@@ -308,7 +308,7 @@ const rows = {
              --prefix PREFIX            the prefix of the keys to use and to count
              --earlier-than TIME        also list archives that were taken before this time (RFC 3339)
              --archives KEYS            also tell which of these archives are missing or cold: a JSON list, deflated, in Base64
-             --trial ID                 also try how the server behaves, with two small objects named after ID`,
+             --trial ID                 also try how the server behaves, with three objects named after ID`,
   },
   compare: {
     writesStore: false,

@@ -59,6 +59,8 @@ export interface CheckOptions extends StoreCallOptions {
 export interface Store {
   /** For people: `s3://bucket/prefix`, `/store/folder`. Bears no credentials. */
   readonly location: string;
+  /** True once a deletion has only hidden its object behind a delete marker. Only S3 tells. */
+  readonly keepsVersions?: boolean;
   /** Replaces what is under `key`, unless it is to be new. */
   put(key: string, source: AsyncIterable<Uint8Array>, options?: PutOptions): Promise<StoredObject>;
   /**

@@ -2,11 +2,11 @@
 
 import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import type { Packing, VerifyOptions } from '../../archives/format/types.ts';
+import { expectStored } from '../../archives/stores/expect-stored.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { systemClock } from '../../base/clock.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
 import { toArchiveResult } from './archive-result.ts';
-import { expectStored } from './expect-stored.ts';
 import type { JobFlags } from './job-flags.ts';
 import { type ProductWork, warnOfRetry, withServers } from './product-work.ts';
 

@@ -21,10 +21,11 @@ export interface Said {
 
 export type Mood = (near: IncomingMessage, answer: ServerResponse, far: () => Promise<Said>) => unknown;
 
-/** `mend`: corrects answers of an emulator that the real server would not give. */
+/** `mend`: corrects answers of an emulator that the real server would not give. `address`: where it listens. */
 export async function startMoodyFront(
   port: number,
   mend: (near: IncomingMessage, far: () => Promise<Said>) => Promise<Said> = (_, far) => far(),
+  address = '127.0.0.1',
 ): Promise<MoodyFront> {
   let mood: Parameters<MoodyFront['be']>[0] = () => undefined;
   let asked: string[] = [];
@@ -41,10 +42,10 @@ export async function startMoodyFront(
     asked.push(`${method} ${url}`);
     const act = mood(asked.length, asked.at(-1)!) ?? passesOn;
     await Promise.resolve(act(near, answer, () => mend(near, far))).catch(() => near.socket.destroy());
-  }).listen(0, '127.0.0.1');
+  }).listen(0, address);
   await once(server, 'listening');
   return {
-    endpoint: `http://127.0.0.1:${(server.address() as { port: number }).port}`,
+    endpoint: `http://${address}:${(server.address() as { port: number }).port}`,
     get asked() {
       return asked;
     },

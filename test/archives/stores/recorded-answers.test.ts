@@ -1,5 +1,6 @@
 /** Each store understands the answers of its real services, and takes none of them for that of another server. */
 import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
 import { afterEach, expect, test } from '@jest/globals';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
@@ -44,7 +45,7 @@ const isList = ({ method, url = '' }: IncomingMessage) => method === 'GET' && /l
 const openEmpty = (service: Service, answer: Recorded) =>
   openAt(service, (request) => (isList(request) ? emptyLists[placeOf(service)] : answer));
 const create = (store: Store) => store.put(key, stream(Buffer.from('x')), { isNew: true });
-const list = (store: Store) => Array.fromAsync(store.list('ns/'));
+const list = (store: Store) => Readable.from(store.list('ns/')).toArray();
 
 /** Describes an object in the words of all three protocols. */
 const existing: Recorded = {

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "471"
+    raftsman.dev/extent: "476"
 spec:
   group: raftsman.dev
   names:
@@ -2215,7 +2215,7 @@ spec:
                         type: string
                         maxLength: 32768
                 trial:
-                  description: How the server behaved with two small objects, after the last change of the store or its Secrets. Absent
+                  description: How the server behaved with three test objects, after the last change of the store or its Secrets. Absent
                     for a volume.
                   type: object
                   required:
@@ -2234,8 +2234,19 @@ spec:
                     writeOnce:
                       description: Whether the server refuses to replace an object that must be new.
                       type: boolean
+                    keepsVersions:
+                      description: True if a bucket of S3 keeps deleted objects as versions.
+                      type: boolean
+                    fault:
+                      description: "Saves: a request that every snapshot needs has failed. LargeSaves: an upload in parts has failed.
+                        Unfinished: that upload was too slow, or broke off."
+                      type: string
+                      enum:
+                        - Saves
+                        - LargeSaves
+                        - Unfinished
                     message:
-                      description: Why the trial has no result, such as a missing right.
+                      description: The error behind the fault, or why the trial has no result, such as a missing right.
                       type: string
                       maxLength: 1024
                 archives:

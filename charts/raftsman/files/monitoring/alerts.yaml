@@ -245,7 +245,7 @@ groups:
           severity: warning
         annotations:
           summary: RaftSnapshotStore {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.store }} is not ready
-          description: Snapshots wait until it is ready, unless the reason is NotChecked. The condition Ready says what to do.
+          description: Snapshots wait until it is ready, unless the reason is NotChecked or TrialFailed. The condition Ready says what to do.
           runbook_url: docs/operations/alerts.md#raftstorenotready
       - alert: RaftPolicyNotReady
         expr: |

@@ -46,6 +46,7 @@ export interface S3Options {
  * is in its signature, so that the server refuses a part that was changed on its way.
  */
 export class S3Store extends RemoteStore {
+  keepsVersions = false;
   protected readonly rights: Probes['rights'];
   protected readonly lockCure = 'turn on Object Lock for the bucket, which needs versions, or create one with it';
   /** Ceph does so if the right to list depends on the prefix, and B2 if the key may not list buckets. */
@@ -222,7 +223,9 @@ export class S3Store extends RemoteStore {
     const object = this.#object(operation);
     await this.#ask(operation, async ({ sdk, client }, options) => {
       try {
-        await client.send(new sdk.DeleteObjectCommand(object), options);
+        const { DeleteMarker, VersionId } = await client.send(new sdk.DeleteObjectCommand(object), options);
+        // While versioning is suspended, the marker has the version "null", and replaces the object.
+        this.keepsVersions ||= DeleteMarker === true && VersionId !== 'null';
       } catch (error) {
         const attempt = this.#attemptAt(operation);
         if (!isLocked(error, attempt)) throw error;

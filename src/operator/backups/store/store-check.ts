@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import { packKeys, unpacked, unpackKeys, unpackPresence } from '../../../archives/stores/packed-archives.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
@@ -24,10 +24,13 @@ const KEEP_SECONDS = 3600;
 const NAME_PREFIX = 'store-check-';
 const ARCHIVES_FLAG = '--archives=';
 
+/** Raise it when the trial makes new requests, so that the results of earlier releases do not count. */
+const TRIAL_EDITION = 2;
+
 /** Changes with the spec, and with `versions`, which are those of the objects that the store names. */
 export function hashStore({ metadata, spec }: Live<RaftSnapshotStore>, versions: string): string {
   return createHash('sha256')
-    .update(`${metadata.uid} ${JSON.stringify(spec)}${versions}`)
+    .update(`${TRIAL_EDITION} ${metadata.uid} ${JSON.stringify(spec)}${versions}`)
     .digest('hex')
     .slice(0, 16);
 }
@@ -38,9 +41,13 @@ export const checkName = (store: Live<RaftSnapshotStore>, trust: string): string
 
 const hashIn = (name: string) => name.slice(NAME_PREFIX.length);
 
+/** Whether a recorded trial still counts. A fault may have been fixed at the server, without a change of the store. */
+export const isSettled = (trial: StoreTrial | undefined, id: string): boolean =>
+  trial?.id === id && trial.fault === undefined;
+
 /** Whether the Job of this name must also try how the server behaves. A volume has no server. */
 export const needsTrial = ({ spec, status }: RaftSnapshotStore, name: string): boolean =>
-  spec.volume === undefined && status?.trial?.id !== hashIn(name);
+  spec.volume === undefined && !isSettled(status?.trial, hashIn(name));
 
 /** `snapshots`: those of this store. */
 export function checkJob(

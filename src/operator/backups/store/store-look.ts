@@ -13,6 +13,7 @@ import { CLUSTER } from '../../resources/labels.ts';
 import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { lackingKey } from './encryption-keys.ts';
+import { isSettled } from './store-check.ts';
 import { judgeSecret, labelLine, type StoreSecrets } from './store-credentials.ts';
 import type { StoreFinding } from './store-plan.ts';
 
@@ -67,9 +68,11 @@ export async function addTrial(
   signal: AbortSignal,
   { finding, id }: { readonly finding: StoreFinding; readonly id: string },
 ): Promise<StoreFinding> {
-  if (finding.kind !== 'ready' || finding.trial) return finding;
+  if (finding.kind !== 'ready') return finding;
+  // A routine check brings the last trial along. It repeats only one that has failed before its large upload, which costs traffic.
+  if (finding.trial && finding.trial.fault !== 'Saves') return finding;
   const known = deps.views.stores.get(keyOf(store))?.status?.trial;
-  if (known?.id === id) return { ...finding, trial: known };
+  if (isSettled(known, id)) return { ...finding, trial: known };
   const opened = await openBucket(deps, store, allowed, signal);
   if (!opened) return finding;
   const limit = new AbortController();

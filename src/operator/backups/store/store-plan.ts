@@ -8,11 +8,13 @@ import {
 } from '../../../api/conditions.ts';
 import { placeOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus, type StoreTrial } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import { isDoubtAboutReading } from '../../../archives/stores/credential-rights.ts';
 import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/stores/store-readiness.ts';
+import { SPEC_NOT_KNOWN, TRIAL_FAILED, whyUnprotected } from '../../resources/stores/store-readiness.ts';
+import { describeFault, describeVersions } from '../../resources/stores/trial-words.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Sightings } from './archive-marks.ts';
@@ -94,25 +96,27 @@ export function planStore(
   now: Date,
 ): readonly StoreAction[] {
   const unprotected = finding.kind === 'ready' ? whyUnprotected(store) : undefined;
-  const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, `spec.${placeOf(store.spec)}`);
+  const generation = store.metadata.generation;
+  const { trial: earlier, ...untried } = store.status ?? {};
+  // Another spec may name another server.
+  const kept = store.status?.observedGeneration === generation ? earlier : undefined;
+  const trial = (finding.kind === 'ready' && finding.trial) || kept;
+  const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, `spec.${placeOf(store.spec)}`, trial);
   const { status, reason } = found;
   const message =
     status === 'False' && next.afterMs >= WORTH_TELLING_MS
       ? `${found.message}. The next check is at ${timestamp(next.at)}, or as soon as the store or what it names changes`
       : found.message;
   const before = findCondition(store.status?.conditions, 'Ready');
-  const generation = store.metadata.generation;
   const cause = { reason, message: inShort(message) };
   const ready = { type: 'Ready', status, ...cause, observedGeneration: generation };
   const type = unprotected || isRefused(finding) ? 'Stalled' : 'Reconciling';
   const contents = finding.kind === 'ready' ? finding.contents : undefined;
-  const { trial: _, ...untried } = store.status ?? {};
   const wanted: RaftSnapshotStoreStatus = {
     // A store that was never checked is new here: its archives may be all that is left of a cluster.
     ...(isNew(store.status) ? { earlierArchives: 'Awaited' } : {}),
-    // Another spec may name another server.
-    ...(store.status?.observedGeneration === generation ? store.status : untried),
-    ...(finding.kind === 'ready' && finding.trial ? { trial: finding.trial } : {}),
+    ...untried,
+    ...(trial && { trial }),
     ...(contents ? { archives: archivesOf(contents, store) } : {}),
     observedGeneration: generation,
     conditions: setUnfinished(
@@ -190,15 +194,25 @@ function isRefused(finding: StoreFinding): boolean {
   }
 }
 
+type Verdict = { readonly status: ConditionStatus } & Explanation;
+
+function judgeReached(
+  { location, notes }: Extract<StoreFinding, { readonly kind: 'ready' }>,
+  trial: Partial<StoreTrial> = {},
+): Verdict {
+  const fault = describeFault(trial);
+  if (trial.fault === 'Saves') return no(TRIAL_FAILED, `${location}: ${fault}. Snapshots and restores try it anyway`);
+  const hasRead = trial.ranges !== undefined;
+  const standing = notes.filter((one) => !(hasRead && isDoubtAboutReading(one)));
+  const sentences = [`${location} can be used`, fault, ...standing, describeVersions(trial)];
+  return { status: 'True', reason: 'Reachable', message: sentences.filter(Boolean).join('. ') };
+}
+
 /** `field`: the field of the spec that describes the place of the store. */
-function verdict(finding: StoreFinding, field: string): { status: ConditionStatus } & Explanation {
+function verdict(finding: StoreFinding, field: string, trial: StoreTrial | undefined): Verdict {
   switch (finding.kind) {
     case 'ready':
-      return {
-        status: 'True',
-        reason: 'Reachable',
-        message: [`${finding.location} can be used`, ...finding.notes].join('. '),
-      };
+      return judgeReached(finding, trial);
     case 'checking':
       return { status: 'Unknown', reason: finding.stuck ? 'NotChecked' : 'Checking', message: finding.message };
     case 'unseen':

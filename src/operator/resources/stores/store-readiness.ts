@@ -29,6 +29,9 @@ export function storeFor(
 /** The reason of a store that accepts no archive because of unknown fields in its spec. */
 export const SPEC_NOT_KNOWN = 'SpecNotKnown';
 
+/** The reason of a store whose trial has failed. It is still used: a bucket's rules may treat the trial and a snapshot differently. */
+export const TRIAL_FAILED = 'TrialFailed';
+
 /** Why no archive is written to a store that works: it would not be encrypted, and the unknown fields of the spec may ask for that. */
 export function whyUnprotected({ metadata, spec }: RaftSnapshotStore): string | undefined {
   if (metadata.unknownFields === undefined || spec.encryption !== undefined) return undefined;
@@ -62,7 +65,7 @@ export function isReadable(store: RaftSnapshotStore): boolean {
 
 function works({ status }: RaftSnapshotStore): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
-  return ready?.status === 'True' || ready?.reason === 'NotChecked';
+  return ready?.status === 'True' || ready?.reason === 'NotChecked' || ready?.reason === TRIAL_FAILED;
 }
 
 /**

@@ -5,12 +5,14 @@ import { isExternal, productOf } from '../../../api/cluster.ts';
 import { deletesHistory, fillNearQuota, type RaftCompactionPolicy } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
+import { CHECK } from '../../../operator/resources/labels.ts';
 import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
 import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
+import { describeFault, describeVersions } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import {
   adviseResuming,
@@ -175,7 +177,11 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
     return { result: 'Problem', message: whyNotReady(store), command };
   if (ready?.status !== 'True') return { result: 'Unknown', message: whyNotReady(store) };
   if (store.spec.volume) return { result: 'Good', message: 'a Job has written to its volume' };
-  const { lists, ranges, writeOnce, message } = store.status?.trial ?? {};
+  return checkTrial(store.status?.trial ?? {}, isWritten);
+}
+
+function checkTrial(trial: Partial<StoreTrial>, isWritten: boolean): CheckFinding {
+  const { lists, ranges, writeOnce, message } = trial;
   if (lists === undefined)
     return {
       result: 'Unknown',
@@ -187,8 +193,18 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
   if (!lists) return { result: 'Problem', message: 'lists lack new objects, so a restore may miss backups', advice };
   if (!ranges)
     return { result: 'Problem', message: 'it sends no ranges, so a broken download would not continue', advice };
-  if (!writeOnce)
-    return { result: 'Note', message: 'it ignores write-once, so a second writer could replace an archive' };
+  const fault = describeFault(trial);
+  if (fault)
+    return {
+      result: trial.fault === 'Unfinished' ? 'Unknown' : 'Problem',
+      message: fault,
+      advice: `check the bucket's policy and any proxy, then give the store's annotation ${CHECK} a new value`,
+    };
+  const versions = describeVersions(trial);
+  if (!writeOnce) {
+    const notes = ['it ignores write-once, so a second writer could replace an archive', versions];
+    return { result: 'Note', message: notes.filter(Boolean).join('; ') };
+  }
   // The operator tries a bucket from its own namespace, which has other NetworkPolicies.
   if (!isWritten)
     return {
@@ -196,5 +212,6 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
       message: 'the operator reaches it, but no Job has stored a snapshot there yet',
       advice: 'check again after the first one',
     };
+  if (versions) return { result: 'Note', message: versions };
   return { result: 'Good', message: 'lists, ranges and write-once work' };
 }

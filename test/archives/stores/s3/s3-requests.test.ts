@@ -180,3 +180,14 @@ test('an object of changes takes one request to write and one to delete', async 
   await store.delete(key);
   expect(seen.map(({ method }) => method)).toEqual(['PUT', 'DELETE']);
 });
+
+test.each<[string, Record<string, string>, boolean]>([
+  ['on', { 'x-amz-delete-marker': 'true', 'x-amz-version-id': 'v1' }, true],
+  ['suspended', { 'x-amz-delete-marker': 'true', 'x-amz-version-id': 'null' }, false],
+  ['off', {}, false],
+])('a deletion shows that versioning is %s', async (_, headers, keepsVersions) => {
+  const { endpoint } = await serveUploads(({ method }) => (method === 'DELETE' ? says(204, '', headers) : undefined));
+  const store = open(endpoint);
+  await store.delete('k');
+  expect(store.keepsVersions).toBe(keepsVersions);
+});

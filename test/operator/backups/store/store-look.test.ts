@@ -1,9 +1,11 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { openStore } from '../../../../src/archives/stores/open-store.ts';
 import type { Environment, StoreSpec } from '../../../../src/archives/stores/store.ts';
-import { lookAt } from '../../../../src/operator/backups/store/store-look.ts';
+import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
+import { addTrial, lookAt } from '../../../../src/operator/backups/store/store-look.ts';
 import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
 import { manualClock } from '../../../base/manual-clock.ts';
+import { newFolder } from '../../../setup/folder.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { meta, storeOf } from '../../resources/objects.ts';
 
@@ -37,4 +39,19 @@ test('a bucket that lists in time is ready, however slowly its server answers ab
 
 test('a bucket without an answer in time is unreachable', async () => {
   expect(await findingOf(false)).toMatchObject({ kind: 'refused', code: 'STORE_UNREACHABLE' });
+});
+
+test.each([
+  ['Saves', undefined],
+  ['LargeSaves', 'LargeSaves'],
+  ['Unfinished', 'Unfinished'],
+] as const)('at a server that works again, a routine check turns the fault %s into %s', async (fault, after) => {
+  const deps = {
+    ...fakeDependencies({ client: { find: async () => secret } }),
+    openStore: async () => new VolumeStore(newFolder()),
+  };
+  const store = storeOf('s', null, { s3: { bucket: 'snaps', credentialsSecret: { name: 'cred' } } });
+  const finding = { kind: 'ready', location: 's3://snaps', notes: [], trial: { id: '1', fault } } as const;
+  const found = await addTrial(deps, store, 'Any', new AbortController().signal, { finding, id: '1' });
+  expect(found).toMatchObject({ trial: after ? { fault: after } : { lists: true } });
 });

@@ -1,5 +1,7 @@
+import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
+import { checkName, needsTrial } from '../../../../src/operator/backups/store/store-check.ts';
 import {
   jobPace,
   nextLookMs,
@@ -7,6 +9,7 @@ import {
   planStore,
   type StoreFinding,
 } from '../../../../src/operator/backups/store/store-plan.ts';
+import { isReadable, isUsable } from '../../../../src/operator/resources/stores/store-readiness.ts';
 import { now, storeOf } from '../../resources/objects.ts';
 
 const ready: StoreFinding = { kind: 'ready', location: 's3://snaps', notes: [] };
@@ -86,5 +89,47 @@ describe('a RaftSnapshotStore', () => {
 
   test('without a change sends no request and no event', () => {
     expect(plan(ready, { ...storeOf('s', null), status: statusOf(ready)! })).toEqual([]);
+  });
+});
+
+describe('the trial of a store', () => {
+  const passed = { id: '1', lists: true, ranges: true, writeOnce: true };
+  const failed = { id: '1', fault: 'Saves', message: 'odd answer' } as const;
+  const untried = storeOf('s', null);
+
+  test('makes it not ready until another one passes, and holds up no snapshot or restore', () => {
+    const store = { ...untried, status: statusOf({ ...ready, trial: failed }) };
+    const condition = { status: 'False', reason: 'TrialFailed', message: expect.stringContaining('odd answer') };
+    expect(findCondition(store.status?.conditions, 'Ready')).toMatchObject(condition);
+    expect([isUsable(store), isReadable(store)]).toEqual([true, true]);
+    expect(plan(ready, store)).toEqual([]);
+    expect(conditionOf({ ...ready, trial: passed }, store)).toMatchObject({ status: 'True' });
+  });
+
+  test.each([
+    [{ fault: 'LargeSaves', message: 'no parts' } as const, 'over 8 MiB will fail: no parts'],
+    [{ keepsVersions: true }, 'keeps deleted archives'],
+  ])('warns of %j', (more, words) => {
+    expect(conditionOf({ ...ready, trial: { ...passed, ...more } })?.message).toContain(words);
+  });
+
+  test('ends a doubt about the right to read', () => {
+    const notes = ['either this, or its server refuses only objects that do not exist'];
+    expect(conditionOf({ ...ready, notes })?.message).toContain(notes[0]);
+    expect(conditionOf({ ...ready, notes, trial: passed })?.message).toBe('s3://snaps can be used');
+  });
+
+  test('is made again if it has failed, or if 0.6.0 has made it', () => {
+    const name = checkName(untried, '');
+    const id = name.slice(-16);
+    const released = createHash('sha256')
+      .update(`${untried.metadata.uid} ${JSON.stringify(untried.spec)}`)
+      .digest('hex');
+    const trials = [
+      { ...passed, id },
+      { ...failed, id },
+      { ...passed, id: released.slice(0, 16) },
+    ];
+    expect(trials.map((trial) => needsTrial({ ...untried, status: { trial } }, name))).toEqual([false, true, true]);
   });
 });

@@ -455,6 +455,24 @@ const rows: Row[] = [
     /^Unknown s and far: .*no Job has stored/,
   ],
   ['late lists', { stores: [store('s', {}, { ...works, lists: false }), store('far')] }, 'store', /^Problem s: lists/],
+  [
+    'refused parts',
+    { stores: [store('s', {}, { ...works, fault: 'LargeSaves', message: 'no' }), store('far')] },
+    'store',
+    /^Problem s: .*over 8 MiB will fail: no/,
+  ],
+  [
+    'a slow trial',
+    { stores: [store('s', {}, { ...works, fault: 'Unfinished', message: 'no' }), store('far')] },
+    'store',
+    /^Unknown s: .*did not finish/,
+  ],
+  [
+    'versions and no write-once',
+    { stores: [store('s'), store('far', {}, { ...works, writeOnce: false, keepsVersions: true })] },
+    'store',
+    /^Note far: .*write-once.*keeps deleted/,
+  ],
   ['no write-once', { stores: [store('s'), store('far', {}, { ...works, writeOnce: false })] }, 'store', /^Note far:/],
   [
     'a write-only key',

@@ -1,9 +1,8 @@
-import { type StoredObject, StoreError } from '../../archives/stores/store.ts';
-import type { ArchiveWork } from './job.ts';
+import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** Makes sure that the store has all that was written. */
 export async function expectStored(
-  { store, key, signal }: Pick<ArchiveWork, 'store' | 'key' | 'signal'>,
+  { store, key, signal }: StoreCallOptions & { readonly store: Store; readonly key: string },
   put: StoredObject,
   sizeBytes: number,
 ): Promise<void> {
