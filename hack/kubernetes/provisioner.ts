@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createLog } from '../../src/base/log.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { isAlreadyExists } from '../../src/kube/errors.ts';
-import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
+import { persistentVolumeClaims, storageClasses } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { quantity } from '../../src/kube/quantity.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
@@ -89,6 +89,7 @@ async function provision(claim: Live<Claim>): Promise<void> {
   // Pods without fsGroup can write too. This sets the rights whatever the umask is.
   chmodSync(path, 0o777);
   const { name, namespace, uid, resourceVersion } = claim.metadata;
+  const type = await client.find(storageClasses, { name: claim.spec.storageClassName! });
   const volume: Manifest = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -96,7 +97,7 @@ async function provision(claim: Live<Claim>): Promise<void> {
     spec: {
       capacity: { storage: claim.spec.resources?.requests?.storage },
       accessModes: claim.spec.accessModes,
-      persistentVolumeReclaimPolicy: 'Delete',
+      persistentVolumeReclaimPolicy: type?.reclaimPolicy ?? 'Delete',
       storageClassName: claim.spec.storageClassName,
       volumeMode: 'Filesystem',
       local: { path },

@@ -55,7 +55,10 @@ export const verificationSpec = Type.Object(
             nameOf("The StorageClass of the volume. Default: that of the cluster's members."),
           ),
         },
-        { description: 'The volume of the cluster that a restore test starts. It is deleted with that cluster.' },
+        {
+          description:
+            'The volume of the cluster that a restore test starts. It is deleted with that cluster. If its StorageClass would retain it, the test uses the disk of its node instead.',
+        },
       ),
     ),
     timeoutMinutes: integer(

@@ -4,7 +4,9 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { storageClass } from '../../hack/kubernetes/storage.ts';
 import { apiVersion } from '../../src/api/meta.ts';
+import type { SnapshotProofs } from '../../src/api/verification.ts';
 import { patienceMs } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import { systemNamespace } from './install.ts';
@@ -195,6 +197,56 @@ test('an archive is proven by a cluster that is started from it; when it is dama
     forward.close();
   }
 });
+
+test.each(['Embedded', 'Etcd'])(
+  '%s: restore tests at once and in a row leave no volume of a class that retains them',
+  async (type) => {
+    const name = `retained-${type.toLowerCase()}`;
+    const create = (kind: string, name: string, spec: object) =>
+      kubectl.apply(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
+    await kubectl.apply(JSON.stringify({ ...storageClass, metadata: { name }, reclaimPolicy: 'Retain' }));
+    await create('RaftCluster', name, {
+      replicas: 1,
+      engine: { type },
+      storage: { size: '1Gi', storageClassName: name },
+    });
+    await ready(kubectl, name);
+    const cluster = await LiveCluster.of(kubectl, name);
+    const take = async (snapshot: string) => {
+      await create('RaftSnapshot', snapshot, { clusterName: name, storeName: 'backups' });
+      await kubectl.untilCondition('raftsnapshot', snapshot, { type: 'Complete', status: 'True' }, patienceMs);
+    };
+    try {
+      await take(`${name}-empty`);
+      await writeData({ url: (await cluster.urls())[0]!, ...cluster.connection() }, type, 50);
+      await take(`${name}-full`);
+    } finally {
+      await cluster.close();
+    }
+    await Promise.all([testRestore(`${name}-empty`, 'Restore-1'), testRestore(`${name}-full`, 'Restore-1')]);
+    // A key that an earlier test had left on the disk would make the data differ.
+    expect(await testRestore(`${name}-empty`, 'Restore-2')).toContain('held its 0 keys');
+    const claims = `jsonpath={.items[?(@.spec.storageClassName=="${name}")].spec.claimRef.name}`;
+    expect(await kubectl.run(['get', 'pv', '-o', claims])).toBe(`data-${name}-0`);
+    await kubectl.run(['delete', `raftcluster/${name}`, `storageclass/${name}`]);
+  },
+);
+
+/** Resolves to the message of a restore test that has passed, once all its objects are deleted. */
+async function testRestore(snapshot: string, request: string): Promise<string | undefined> {
+  await kubectl.run(['annotate', '--overwrite', 'raftsnapshot', snapshot, `raftsman.dev/verify=${request}`]);
+  await kubectl.until(`the restore test of ${snapshot} to end`, 240_000, async () => {
+    const proofs = (await kubectl.get('raftsnapshot', snapshot))?.status?.['verification'] as
+      | SnapshotProofs
+      | undefined;
+    if (proofs?.request !== request || proofs.running) return false;
+    const names = await kubectl.run(['get', 'raftrestore,raftcluster,statefulset,pvc', '-o', 'name']);
+    return !names.includes(`proof-${snapshot}`);
+  });
+  const verified = condition((await kubectl.get('raftsnapshot', snapshot))!, 'Verified');
+  expect(verified?.reason).toBe('Restored');
+  return verified?.message;
+}
 
 test.each(['Embedded', 'Etcd'])(
   '%s: a member that loses its disk before the last one has started is replaced',

@@ -46,10 +46,10 @@ metadata:
 rules:
   {{- include "raftsman.rules" . | nindent 2 }}
   # Read before volumes grow, to report in time that their StorageClass does not allow it. A Role in a namespace cannot grant this:
-  # there, the API server reports it.
+  # there, the API server reports it. Listed before a restore test, which gets a claim only if its class deletes volumes.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
-    verbs: [get]
+    verbs: [get, list]
   # With these Leases, several operators agree on which one manages which namespace. The Lease of a removed operator is deleted.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

@@ -20,6 +20,10 @@ export const FLEET = 'raftsman.dev/fleet';
 export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
 /** On all objects that are created to prove the archive of a snapshot: the name of that snapshot. */
 export const PROOF = 'raftsman.dev/proof';
+/** On the RaftRestore of a restore test whose member gets no claim. */
+export const NO_CLAIM = 'raftsman.dev/no-claim';
+/** On the RaftCluster of that restore: how much of its node's disk the member requests instead. */
+export const NODE_DISK = 'raftsman.dev/node-disk';
 /** False for what exists only while an archive is proven. */
 export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?.[PROOF] === undefined;
 /** On Jobs: the RaftSnapshotStore that they work with. */

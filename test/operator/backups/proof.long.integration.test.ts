@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
-import { persistentVolumeClaims, secrets } from '../../../src/kube/kinds.ts';
+import { persistentVolumeClaims, persistentVolumes, secrets, storageClasses } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
 import { POLICY, PROOF, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
@@ -52,6 +52,33 @@ async function fill({ client, namespace }: Ground): Promise<() => Promise<unknow
   return () => client.delete(resourceQuotas, metadata);
 }
 
+async function createClass({ client }: Ground, reclaimPolicy: string): Promise<string> {
+  const metadata = { name: `proof-${reclaimPolicy.toLowerCase()}` };
+  const type = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: 'example.com/disks' };
+  await client.create(storageClasses, { ...type, metadata, reclaimPolicy });
+  return metadata.name;
+}
+
+/** The claims that have ever had a volume: the stand-in node deletes no volume. */
+async function listClaimsOfVolumes({ client, namespace }: Ground) {
+  const claims = (await client.listAll(persistentVolumes)).items.map(({ spec }) => spec.claimRef);
+  return claims.flatMap((claim) => (claim?.namespace === namespace ? [claim.name] : [])).sort();
+}
+
+test('a restore test leaves no volume of a class that retains them', () => {
+  return server.on('proof-retain', async (ground) => {
+    await encryptedStore(ground);
+    const storage = { ...small.storage, storageClassName: await createClass(ground, 'Retain') };
+    await ground.create(kinds.cluster, 'c', { ...small, replicas: 1, storage });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const order = { clusterName: 'c', storeName: 'archives' };
+    await ground.create(kinds.snapshot, 'n', order, { annotations: { [VERIFY]: 'Restore' } });
+    await ground.condition(kinds.snapshot, 'n', 'Verified', { reason: 'Restored' });
+    await ground.until(kinds.cluster, 'proof-n', (one) => one === undefined);
+    expect(await listClaimsOfVolumes(ground)).toEqual(['archives', 'data-c-0']);
+  });
+});
+
 test('a policy proves its archive by a temporary cluster, once there is room for it; an archive that was damaged in the store since is found', () => {
   return server.on('proof', async (ground) => {
     const { client, namespace } = ground;
@@ -66,6 +93,7 @@ test('a policy proves its archive by a temporary cluster, once there is room for
     const verification = {
       mode: 'Restore',
       timeoutMinutes: 1,
+      storage: { storageClassName: await createClass(ground, 'Delete') },
       expect: [{ key: 'first' }, { prefix: 'pods/', atLeast: 2 }],
     };
     await ground.create(kinds.policy, 'p', { ...order, schedule: '@yearly', verification });
@@ -101,6 +129,7 @@ test('a policy proves its archive by a temporary cluster, once there is room for
     await ground.until(kinds.policy, 'p', (one) => one?.status?.verification?.lastTime === time);
     await ground.until(kinds.restore, 'proof-n', (one) => one === undefined);
     await ground.until(kinds.cluster, 'proof-n', (one) => one === undefined);
+    expect(await listClaimsOfVolumes(ground)).toContain('data-proof-n-0');
     await ground.until(persistentVolumeClaims, 'data-proof-n-0', (one) => one === undefined);
 
     const file = join(folder, good.status!.key!);

@@ -148,6 +148,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       const claim = spec.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim?.claimName;
       if (claim !== undefined) return [[mountPath, disk(claim)]];
       if (name === 'job-spool') return [[mountPath, disk(`spool-${pod.metadata.uid}`)]];
+      if (name === 'data') return [[mountPath, disk(`node-${pod.metadata.uid}`)]];
       const secret = certificates.folderOf(pod, name);
       return secret === undefined ? [] : [[mountPath, secret]];
     });

@@ -9,7 +9,7 @@ import type { Ground, Plane } from '../resources/plane.ts';
 export async function startReleased(
   server: Plane,
   { namespace }: Ground,
-  commit = beforeChanges.commit,
+  commit: string = beforeChanges.commit,
 ): Promise<() => Promise<unknown>> {
   const flags = [`--watch-namespace=${namespace}`, '--leader-elect=false', '--http-address=', '--clusters-at-once=0'];
   const child = spawn(process.execPath, [await programAt(commit), 'operator', ...flags], {

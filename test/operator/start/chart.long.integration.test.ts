@@ -17,6 +17,7 @@ import {
   leases,
   networkPolicies,
   statefulSets,
+  storageClasses,
 } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Manifest, ResourceType } from '../../../src/kube/objects.ts';
 import { copyName } from '../../../src/operator/backups/policy/copies-plan.ts';
@@ -277,6 +278,8 @@ describe('what the chart grants', () => {
       const parts = { namespace, labelSelector: 'raftsman.dev/fleet=all' };
       await until(async () => (await server.client.listAll(kinds.policy, parts)).items.length === 1);
       expect(await server.client.find(leases, metadata)).toBeUndefined();
+      // Without this right, restore tests would silently use the disks of nodes.
+      await expect(client.listAll(storageClasses)).resolves.toBeDefined();
       expect((await server.client.get(leases, EVERYWHERE_LEASE)).spec?.holderIdentity).toBe(`${home}/raftsman`);
     } finally {
       stop.abort();

@@ -448,7 +448,8 @@ spec:
                                 message: spec.verification.resources.limits must be an amount such as 10Gi, 500M or (for CPU) 250m, without a space and
                                   without B
                     storage:
-                      description: The volume of the cluster that a restore test starts. It is deleted with that cluster.
+                      description: The volume of the cluster that a restore test starts. It is deleted with that cluster. If its StorageClass
+                        would retain it, the test uses the disk of its node instead.
                       type: object
                       properties:
                         size:

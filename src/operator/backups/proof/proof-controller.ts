@@ -25,6 +25,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading, writeStatus } from '../../runtime/writes.ts';
+import { chooseDisk } from './proof-disk.ts';
 import { wantedKeys } from './proof-outcome.ts';
 import { planProof } from './proof-plan.ts';
 import type { Counts, ProofObserved } from './proof-types.ts';
@@ -128,13 +129,16 @@ export function proofController(deps: Dependencies): ProofController {
       places.isFree(key, undefined, []);
       return {};
     }
-    return own.carryOut(snapshot, planProof(observe(snapshot), new Date(now)), context, async (action, current) => {
+    const observed = observe(snapshot);
+    return own.carryOut(snapshot, planProof(observed, new Date(now)), context, async (action, current) => {
       switch (action.kind) {
         case 'status':
           return writeStatus(client, raftSnapshot, views.snapshots, current, action.status);
-        case 'createRestore':
-          await createOnce(client, raftRestore, views.restores, current, action.restore);
+        case 'createRestore': {
+          const restore = await chooseDisk(client, observed, action.restore, signal);
+          await createOnce(client, raftRestore, views.restores, current, restore);
           return current;
+        }
         case 'deleteRestore': {
           // Kubernetes deletes the restore's cluster with it.
           const { namespace } = refOf(key);

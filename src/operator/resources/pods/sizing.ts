@@ -62,6 +62,13 @@ export function sizeMember(spec: NewClusterSpec, load: Load = {}): Sizing {
   };
 }
 
+/** Without clients, a member writes no log and no further snapshot: it holds the archive and the data. */
+export const COPIES_IN_RESTORE_TEST = 2;
+
+/** The disk that the member of a restore test requests, as a quantity. */
+export const sizeRestoreTest = (dataBytes: number): string =>
+  suggestSize(COPIES_IN_RESTORE_TEST * dataBytes + LOG_FILES_BYTES);
+
 const isWithin = (bytes: number, size: string | number | undefined): boolean =>
   size === undefined || bytes <= (quantity(size) ?? bytes);
 

@@ -12,8 +12,9 @@ import type { Live } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
-import { PROOF, RESTORE, RESTORE_REVISION, RESTORE_UID } from '../../resources/labels.ts';
+import { NO_CLAIM, NODE_DISK, PROOF, RESTORE, RESTORE_REVISION, RESTORE_UID } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
+import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
 import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
@@ -303,6 +304,7 @@ function restoredCluster(
   const { revision } = archive;
   const { archive: stored, ...until } = toOrigin(restore, archive) ?? {};
   const proof = restore.metadata.labels?.[PROOF];
+  const hasNoClaim = proof !== undefined && restore.metadata.annotations?.[NO_CLAIM] !== undefined;
   return {
     apiVersion,
     kind: 'RaftCluster',
@@ -314,6 +316,7 @@ function restoredCluster(
         [RESTORE]: restore.metadata.name,
         [RESTORE_UID]: restore.metadata.uid,
         ...(revision === undefined ? {} : { [RESTORE_REVISION]: String(revision) }),
+        ...(hasNoClaim && { [NODE_DISK]: sizeRestoreTest(archive.stateBytes ?? 0) }),
       },
     },
     spec: {

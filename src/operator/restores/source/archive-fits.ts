@@ -14,7 +14,7 @@ import { orderedVersion } from '../../../engines/versions.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { rootSecretName } from '../../resources/certificates.ts';
-import { sizeMember } from '../../resources/pods/sizing.ts';
+import { COPIES_IN_RESTORE_TEST, sizeMember } from '../../resources/pods/sizing.ts';
 import { inUnits } from '../../resources/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
@@ -110,8 +110,8 @@ function diskDoubt(
   isRestoreTest: boolean,
 ): string | undefined {
   const { fits, suggested } = sizeMember(spec, { dataBytes: stateBytes }).disk;
-  // Without clients, a member writes no log and no further snapshot: it holds the archive and the data.
-  if (fits || (isRestoreTest && 2 * stateBytes <= (quantity(spec.storage.size) ?? 0))) return undefined;
+  if (fits || (isRestoreTest && COPIES_IN_RESTORE_TEST * stateBytes <= (quantity(spec.storage.size) ?? 0)))
+    return undefined;
   return `the data take ${inUnits(stateBytes)} and members should have ${suggested} with snapshots and log, while ${phrases.specField}.storage.size is ${spec.storage.size}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
 }
 

@@ -48,6 +48,7 @@ import { buildVersionRecord } from '../updates/first-version.ts';
 import type { Born } from './disks.ts';
 import { countAllPods, ignoreLeavingPods } from './leaving-pods.ts';
 import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
+import { findNodeDisk, withNodeDisk } from './node-disk.ts';
 
 export interface ClusterInput extends TemplateInput {
   readonly owner: OwnerReference;
@@ -88,7 +89,7 @@ export interface ClusterObjects {
 export function clusterObjects(input: ClusterInput): ClusterObjects {
   const { keptTemplate, size } = input;
   const { metadata, spec } = input.cluster;
-  const template = memberTemplate(input);
+  const template = withNodeDisk(memberTemplate(input), input);
   const inForce = keptTemplate ? withLineageOf(template, countAllPods(withoutRestart(keptTemplate))) : template;
   const leaving = spec.replicas === 0 ? [] : memberNames(metadata.name, size).slice(spec.replicas);
   return {
@@ -216,6 +217,20 @@ function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf
     size: String(storage.size),
     storageClassName: storage.storageClassName,
   };
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: {
+      name: DISK,
+      labels: born.labels,
+      annotations: born.annotations,
+    },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: born.storageClassName,
+      resources: { requests: { storage: born.size } },
+    },
+  };
   const hibernated = spec.replicas === 0;
   return {
     ...head(input, 'apps/v1', 'StatefulSet', clusterNames(metadata.name).statefulSet),
@@ -235,22 +250,7 @@ function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf
       revisionHistoryLimit: 3,
       selector: { matchLabels: born.selector },
       template,
-      volumeClaimTemplates: [
-        {
-          apiVersion: 'v1',
-          kind: 'PersistentVolumeClaim',
-          metadata: {
-            name: DISK,
-            labels: born.labels,
-            annotations: born.annotations,
-          },
-          spec: {
-            accessModes: ['ReadWriteOnce'],
-            storageClassName: born.storageClassName,
-            resources: { requests: { storage: born.size } },
-          },
-        },
-      ],
+      ...(findNodeDisk(input) === undefined && { volumeClaimTemplates: [claim] }),
     },
   };
 }
