@@ -34,11 +34,13 @@ const stubs = [
   '@grpc/proto-loader',
   // The AWS SDK: the name of a browser.
   'bowser',
-  // Google's logins: requests, which `src/tools/archive/logins` sends itself.
+  // Google's libraries: requests, which `src/archives/stores` sends itself.
   'node-fetch',
   // Azure's logins: with a certificate, and in a browser.
   'jsonwebtoken',
   'open',
+  // Azure's blobs: lists in another format than XML.
+  'apache-arrow',
 ];
 const unmatchedStubs = new Set(stubs);
 const stubPackages = {
@@ -112,6 +114,7 @@ const plugin = build({
   outfile: pluginFile,
   // It opens a store only with the store's Secret, and never with an identity of its machine.
   external: [
+    '@azure/identity',
     '@aws-sdk/nested-clients',
     ...['ini', 'process', 'sso', 'web-identity'].map((one) => `@aws-sdk/credential-provider-${one}`),
   ],
@@ -179,6 +182,7 @@ const suppliedLicences = {
   '@aws-sdk/nested-clients': awsLicence,
   // The notices at the top of its sources, and the Apache License, which is ours too.
   '@bufbuild/protobuf': ['src/licences/bufbuild-protobuf.txt', 'LICENSE'],
+  '@nodable/entities': ['src/licences/nodable-entities.txt'],
   'abstract-logging': ['src/licences/abstract-logging.txt'],
 };
 

@@ -143,11 +143,24 @@ describe('rooms and their imports', () => {
     expect(wayTo('member/start/process.ts', (target) => /^@(grpc|kubernetes)\//.test(target), targets)).toBeUndefined();
   });
 
-  test('only `raftsman archive` can load the libraries for cloud logins', () => {
+  test('only `raftsman archive` can load a person’s cloud logins', () => {
     const targets = targetsOf(imports.filter(({ typesOnly }) => !typesOnly));
-    const isLibrary = (target: string) => /^(@azure\/|google-auth-library)/.test(target);
+    const isLogin = (target: string) => isBelow(target, 'tools/archive/logins');
     const commands = [...targets.get('main.ts')!, 'tools/plugin/one-file.ts'];
-    expect(commands.filter((file) => wayTo(file, isLibrary, targets))).toEqual(['tools/archive/archive.ts']);
+    expect(commands.filter((file) => wayTo(file, isLogin, targets))).toEqual(['tools/archive/archive.ts']);
+  });
+
+  test('the libraries of Azure and Google load only through six files, which are imported lazily', () => {
+    const targets = targetsOf(imports.filter(({ typesOnly, isLazy }) => !typesOnly && !isLazy));
+    const isLibrary = (target: string) => /^(@azure\/|@google-cloud\/|google-auth-library)/.test(target);
+    expect([...texts.keys()].filter((file) => wayTo(file, isLibrary, targets)).sort()).toEqual([
+      'archives/stores/azure/azure-client.ts',
+      'archives/stores/azure/azure-tokens.ts',
+      'archives/stores/gcs/gcs-client.ts',
+      'archives/stores/gcs/google-tokens.ts',
+      'tools/archive/logins/azure-login.ts',
+      'tools/archive/logins/google-login.ts',
+    ]);
   });
 
   test('no file is called utils, helpers or common', () => {

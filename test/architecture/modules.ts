@@ -9,6 +9,8 @@ export interface Import {
   readonly isPackage: boolean;
   /** `import type`: nothing is loaded at run time. */
   readonly typesOnly: boolean;
+  /** `import()`: it is loaded only when that line runs. */
+  readonly isLazy: boolean;
 }
 
 const imported =
@@ -21,7 +23,13 @@ export const importsIn = (folder: string, file: string, text: string): Import[] 
     const name = (groups['from'] ?? groups['dynamic'] ?? groups['bare'])!;
     const isPackage = !name.startsWith('.');
     const target = isPackage ? name : fromFolder(folder, resolve(folder, file, '..', name));
-    return { file, target, isPackage, typesOnly: groups['type'] !== undefined };
+    return {
+      file,
+      target,
+      isPackage,
+      typesOnly: groups['type'] !== undefined,
+      isLazy: groups['dynamic'] !== undefined,
+    };
   });
 
 /** The files below a folder, with their text and their imports. All paths are relative to the folder, with slashes. */

@@ -49,6 +49,10 @@ export class KeptToken {
     return this.#kept.value;
   }
 
+  async authorize(request: StoreRequest, options?: StoreCallOptions): Promise<StoreRequest> {
+    return { ...request, headers: { ...request.headers, authorization: `Bearer ${await this.value(options)}` } };
+  }
+
   async #renewed(kept: Kept | undefined, options: StoreCallOptions | undefined): Promise<Kept> {
     try {
       const { value, lifetime } = await this.#source(options);
@@ -71,7 +75,7 @@ export class KeptToken {
 const notNow: ReadonlySet<unknown> = new Set(['temporarily_unavailable', 'server_error', 'internal_failure']);
 
 /** A server that gives tokens. `kind`: what messages call it; present if all its answers are JSON. */
-interface TokenServer extends Server {
+export interface TokenServer extends Server {
   readonly kind?: string;
 }
 
@@ -119,15 +123,6 @@ export function refusalError({ status, body }: HttpAnswer, why: string): StoreEr
   const reason = described ?? (error as { message?: unknown } | undefined)?.message ?? error ?? text ?? '';
   const firstLine = String(reason).trim().split('\n')[0]?.slice(0, 300);
   return deniedError(`${why}: ${firstLine || `status ${status}`}`);
-}
-
-export function encodeForm(url: string, fields: Readonly<Record<string, string>>): StoreRequest {
-  return {
-    method: 'POST',
-    url: new URL(url),
-    headers: { 'content-type': 'application/x-www-form-urlencoded' },
-    body: [Buffer.from(new URLSearchParams(fields).toString())],
-  };
 }
 
 /** A file with credentials; `what` names it for people, with where it should come from. */

@@ -1,4 +1,4 @@
-/** HTTP requests for stores without an SDK. Each is tried several times, and none waits forever. */
+/** Sends the HTTP requests for Azure, Google and their logins. Each is tried several times, and none waits forever. */
 import { Agent as HttpAgent, type IncomingHttpHeaders, type IncomingMessage, request as overHttp } from 'node:http';
 import { Agent as HttpsAgent, request as overHttps } from 'node:https';
 import { Readable } from 'node:stream';
@@ -53,6 +53,8 @@ export interface ExchangeOptions extends RetryLimits {
 export class Exchange {
   /** Called when the server refuses the credentials, before one more try. It discards them, so that the next try can use newer ones. */
   onRefused: (() => void) | undefined;
+  /** Whether the answer is such a refusal. */
+  isRefusal = ({ status }: HttpAnswer): boolean => status === 401;
   readonly #server: Server;
   readonly #idleMs: number;
   readonly #pauseMs: number;
@@ -68,7 +70,7 @@ export class Exchange {
     this.#pauseMs = pauseMs;
   }
 
-  /** Returns the whole answer. `make` is called before each try, since signatures expire. */
+  /** Returns the whole answer. `make` is called before each try, since tokens expire. */
   send(make: () => StoreRequest | Promise<StoreRequest>, signal?: AbortSignal, tries = attempts): Promise<HttpAnswer> {
     return this.#try(make, signal, (answer) => this.#read(answer), tries);
   }
@@ -121,7 +123,14 @@ export class Exchange {
     );
   }
 
-  async #try<T extends { readonly status: number }>(
+  /** The error if a library fails by itself: it cannot read the answer, or cannot even make the request. */
+  libraryError(kind: string, message: string, answer?: HttpAnswer): StoreError {
+    if (answer) return this.stranger(kind, answer);
+    const { name, field } = this.#server;
+    return new StoreError('STORE_FAILED', `cannot make a request for ${name}; check ${field}: ${message}`);
+  }
+
+  async #try<T extends HttpAnswer>(
     make: () => StoreRequest | Promise<StoreRequest>,
     signal: AbortSignal | undefined,
     take: (answer: IncomingMessage) => Promise<T>,
@@ -132,7 +141,7 @@ export class Exchange {
       const outgoing = await make();
       try {
         const taken = await take(await this.#exchange(outgoing, this.#idleMs * 2 ** (attempt - 1), signal));
-        if (taken.status === 401 && renews) {
+        if (renews && this.isRefusal(taken)) {
           renews = false;
           this.onRefused?.();
           continue;

@@ -1,23 +1,17 @@
 /** Finds endpoint and credentials of a store in Azure: in its spec, a Secret, or the pod's workload identity. */
-import { createHmac } from 'node:crypto';
 import type { AzureSpec } from '../../../api/store-azure.ts';
-import {
-  askForToken,
-  deniedError,
-  encodeForm,
-  KeptToken,
-  readCredentials,
-  type TokenSource,
-  tokenIn,
-} from '../access-token.ts';
+import { deniedError, KeptToken, readCredentials, type TokenSource } from '../access-token.ts';
 import type { StoreRequest } from '../http-exchange.ts';
+import { askLibrary } from '../library-token.ts';
 import { type Environment, type StoreCallOptions, StoreError } from '../store.ts';
 import { azureKeys, bareText, credentialsIn } from '../store-secret.ts';
 
 export interface AzureAccess {
   /** Of the Blob service, without a slash at its end. */
   readonly endpoint: string;
-  /** Adds the credentials to a request. */
+  /** The library signs each request with it. */
+  readonly sharedKey?: { readonly account: string; readonly key: string };
+  /** Adds a token of either kind to a request of the library. */
   authorize(outgoing: StoreRequest, options?: StoreCallOptions): Promise<StoreRequest>;
   /** Forgets credentials that the server refused. Present if there may be newer ones. */
   readonly renew?: () => void;
@@ -36,17 +30,15 @@ export function azureAccess(spec: AzureSpec, env: Environment, tokens?: TokenSou
   );
   const key = given.AZURE_STORAGE_KEY ?? connection.get('accountkey');
   const sas = given.AZURE_STORAGE_SAS_TOKEN ?? connection.get('sharedaccesssignature');
-  if (key) return { endpoint, authorize: signWith(account ?? accountIn(endpoint), key) };
+  if (key)
+    return {
+      endpoint,
+      sharedKey: checkSharedKey(account ?? accountIn(endpoint), key),
+      authorize: async (signed) => signed,
+    };
   if (sas) return { endpoint, authorize: addSignature(sas) };
   const token = new KeptToken(tokens ?? workloadIdentity(env));
-  return {
-    endpoint,
-    renew: token.forget,
-    authorize: async (outgoing, options) => ({
-      ...outgoing,
-      headers: { ...outgoing.headers, authorization: `Bearer ${await token.value(options)}` },
-    }),
-  };
+  return { endpoint, renew: token.forget, authorize: (outgoing, options) => token.authorize(outgoing, options) };
 }
 
 function parseConnection(text: string): ReadonlyMap<string, string> {
@@ -85,41 +77,14 @@ function accountIn(endpoint: string | undefined): string | undefined {
   return first ?? /^([a-z0-9]+)\.blob\./.exec(url?.hostname ?? '')?.[1];
 }
 
-/** Azure's "Shared Key": a signature of the method, the headers and the path. */
-function signWith(account: string | undefined, key: string): AzureAccess['authorize'] {
+function checkSharedKey(account: string | undefined, key: string): AzureAccess['sharedKey'] {
   if (account === undefined)
     throw new StoreError('STORE_SPEC_INVALID', 'spec.azure.account is missing: name the storage account of the key');
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(key))
     throw deniedError(
       'AZURE_STORAGE_KEY is not the key of a storage account, which is Base64: copy it from "Access keys"',
     );
-  const secret = Buffer.from(key, 'base64');
-  return async ({ url, method, headers = {}, body = [] }) => {
-    const dated: Record<string, string> = { ...headers, 'x-ms-date': new Date().toUTCString() };
-    const length = body.reduce((sum, one) => sum + one.length, 0);
-    const ours = Object.keys(dated)
-      .filter((name) => name.startsWith('x-ms-'))
-      .sort()
-      .map((name) => `${name}:${dated[name]}`);
-    const query = [...url.searchParams].map(([name, value]) => `${name}:${value}`).sort();
-    const text = [
-      method,
-      '', // Content-Encoding
-      '', // Content-Language
-      length === 0 ? '' : length,
-      dated['content-md5'] ?? '',
-      dated['content-type'] ?? '',
-      ...['', '', ''], // Date, If-Modified-Since, If-Match
-      dated['if-none-match'] ?? '',
-      '', // If-Unmodified-Since
-      dated['range'] ?? '',
-      ...ours,
-      `/${account}${url.pathname}`,
-      ...query,
-    ].join('\n');
-    const signature = createHmac('sha256', secret).update(text).digest('base64');
-    return { url, method, body, headers: { ...dated, authorization: `SharedKey ${account}:${signature}` } };
-  };
+  return { account, key };
 }
 
 /** A shared access signature is made of parameters of the URL. People also copy the URL that it comes with. */
@@ -138,24 +103,21 @@ function addSignature(sas: string): AzureAccess['authorize'] {
 
 /** Uses the variables and the file that the webhook of Azure's workload identity adds to a pod. */
 function workloadIdentity(env: Environment): TokenSource {
-  return async (options) => {
+  return async (options = {}) => {
     const { AZURE_CLIENT_ID: client, AZURE_TENANT_ID: tenant, AZURE_FEDERATED_TOKEN_FILE: file } = env;
     if (!client || !tenant || !file)
       throw deniedError(
         'there are no credentials: name a Secret in spec.azure.credentialsSecret, or give the pods a workload identity, by the label azure.workload.identity/use and a ServiceAccount with azure.workload.identity/client-id',
       );
     const host = (env['AZURE_AUTHORITY_HOST'] || 'https://login.microsoftonline.com').replace(/\/+$/, '');
-    const answer = await askForToken(
-      { name: host, field: 'AZURE_AUTHORITY_HOST', kind: 'server of Microsoft Entra' },
-      encodeForm(`${host}/${tenant}/oauth2/v2.0/token`, {
-        grant_type: 'client_credentials',
-        client_id: client,
-        scope: 'https://storage.azure.com/.default',
-        client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-        client_assertion: await readCredentials(file, 'the token that AZURE_FEDERATED_TOKEN_FILE names'),
-      }),
-      options,
-    );
-    return tokenIn(answer, `the identity ${client} gets no token for this pod; check its federated credential`);
+    const assertion = await readCredentials(file, 'the token that AZURE_FEDERATED_TOKEN_FILE names');
+    const words = {
+      name: host,
+      field: 'AZURE_AUTHORITY_HOST',
+      kind: 'server of Microsoft Entra',
+      refusal: `the identity ${client} gets no token for this pod; check its federated credential`,
+    };
+    const { workloadToken } = await import('./azure-tokens.ts');
+    return askLibrary(words, options, (send) => workloadToken({ host, tenant, client, assertion }, send));
   };
 }

@@ -126,7 +126,7 @@ function codeOf(status: number, key: string): StoreErrorCode {
 }
 
 /** The text of the first element of that name, in XML as Azure writes it: flat, without CDATA. */
-export function elementOf(name: string, xml: string): string | undefined {
+function elementOf(name: string, xml: string): string | undefined {
   const found = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1];
   return found?.replace(/&(#x?[0-9a-fA-F]+|[a-z]+);/g, (entity, word: string) => {
     if (word.startsWith('#'))

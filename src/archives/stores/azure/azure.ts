@@ -1,30 +1,39 @@
 import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import type {
+  BlobItem,
+  BlockBlobClient,
+  BlockBlobUploadOptions,
+  ContainerClient,
+  ContainerListBlobHierarchySegmentResponse as Page,
+} from '@azure/storage-blob';
 import { type AsWritten, fillDefaults } from '../../../api/schema.ts';
 import { places } from '../../../api/store.ts';
 import type { AzureSpec } from '../../../api/store-azure.ts';
 import type { TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { Exchange, type ExchangeOptions, type HttpAnswer, isPassing, type StoreRequest } from '../http-exchange.ts';
+import { Exchange, type ExchangeOptions, type HttpAnswer, isPassing } from '../http-exchange.ts';
+import { callLibrary, type LibraryCall, requestOf, type Send } from '../library-call.ts';
 import { timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
 import { notLockableError, type StoreOperation } from '../store-operation.ts';
-import { sendInParts } from '../upload-parts.ts';
+import { type Part, sendInParts } from '../upload-parts.ts';
 import { type AzureAccess, azureAccess } from './azure-credentials.ts';
-import { azureCode, elementOf, translateAzure } from './azure-errors.ts';
+import { azureCode, translateAzure } from './azure-errors.ts';
 
 /** Bytes of one block, and how many are sent at once. With the block that is being filled, this is the memory that an upload takes. */
 const blockSize = 8 * 1024 * 1024;
 const blocksUnderWay = 2;
 /** Azure's own limit of blocks, with some room for a size estimate that was too low. */
 const blockLimit = 45_000;
-/** Known to every server since 2019, Azure Stack Hub and emulators included. */
-const version = '2019-07-07';
+/** Known to every server since 2019, Azure Stack Hub and emulators included. These refuse the library's own, which is the newest. */
+const version = { 'x-ms-version': '2019-07-07' };
 /** The first version that can lock single blobs. */
-const lockingVersion = '2020-06-12';
+const lockingVersion = { 'x-ms-version': '2020-06-12' };
 const kind = 'Azure Blob Storage';
 /** Marks a blob with the id of its upload. It identifies the blob if the answer to the last request was lost. */
-const mark = 'x-ms-meta-raftsman_upload';
+const mark = 'raftsman_upload';
 
 /** Whether the error means that the container has no locks. */
 function isWithoutLock(error: unknown): boolean {
@@ -35,10 +44,15 @@ function isWithoutLock(error: unknown): boolean {
   );
 }
 
-interface Call extends Omit<StoreRequest, 'url'> {
-  /** Absent for the container. */
-  readonly blob?: string;
-  readonly query?: Readonly<Record<string, string>>;
+type Use<T> = (container: ContainerClient) => Promise<T>;
+
+/** The request that makes a blob visible. */
+type Create = (blob: BlockBlobClient, lock?: BlockBlobUploadOptions) => Promise<{ readonly etag?: string }>;
+
+interface PageOptions {
+  readonly marker?: string;
+  readonly isShallow?: boolean;
+  readonly size?: number;
 }
 
 interface Connection {
@@ -83,6 +97,8 @@ export class AzureStore extends RemoteStore {
       const access = azureAccess(whole, environment, options.tokens);
       const exchange = new Exchange({ name: access.endpoint, field: 'spec.azure.endpoint' }, options);
       exchange.onRefused = access.renew;
+      // An expired token gets either answer.
+      exchange.isRefusal = (answer) => answer.status === 401 || azureCode(answer) === 'AuthenticationFailed';
       return { access, exchange };
     };
   }
@@ -96,63 +112,57 @@ export class AzureStore extends RemoteStore {
     source: AsyncIterable<Uint8Array>,
     { type, id: upload, signal, sizeHint = 0, lockUntil, isNew }: UploadOptions,
   ): Promise<StoredObject> {
-    const blob = this.nameOf(key);
     const operation: StoreOperation = { verb: 'write', key, locks: lockUntil !== undefined };
     const size = Math.max(blockSize, Math.ceil(sizeHint / blockLimit));
     // The server wants ids of equal length. They contain the upload's id, so that no other upload has the same.
     const ids: string[] = [];
-    let whole: Call | undefined;
+    const about = {
+      blobHTTPHeaders: { blobContentType: type },
+      metadata: { [mark]: upload },
+      conditions: isNew === true ? { ifNoneMatch: '*' } : {},
+    };
+    let create: Create = (blob, lock) => blob.commitBlockList(ids, { ...about, ...lock });
+    let checksum: Headers = {};
     const sizeBytes = await sendInParts(source, { size, underWay: blocksUnderWay, signal }, async (part, stop) => {
-      const digest = createHash('md5');
-      for (const chunk of part.chunks) digest.update(chunk);
-      const put = {
-        method: 'PUT',
-        blob,
-        headers: { 'content-md5': digest.digest('base64') },
-        body: part.chunks,
-      } as const;
+      const body = () => Readable.from(part.chunks);
+      const md5 = md5Of(part);
       if (part.last && part.start === 0) {
-        whole = withHeaders(put, { 'x-ms-blob-type': 'BlockBlob' });
+        create = (blob, lock) => blob.upload(body, part.sizeBytes, { ...about, ...lock });
+        // The library's `upload` has no option for this header.
+        checksum = { 'content-md5': md5.toString('base64') };
         return;
       }
       const id = Buffer.from(`${upload}${String(ids.length).padStart(6, '0')}`).toString('base64');
       ids.push(id);
-      await this.#call({ ...operation, signal: stop }, { ...put, query: { comp: 'block', blockid: id } });
+      await this.#ofBlob({ ...operation, signal: stop }, (blob) =>
+        blob.stageBlock(id, body, part.sizeBytes, { transactionalContentMD5: md5 }),
+      );
     });
-    const about = {
-      'x-ms-blob-content-type': type,
-      [mark]: upload,
-      ...(isNew === true ? { 'if-none-match': '*' } : {}),
-    };
-    const create = withHeaders(whole ?? commitBlocks(blob, ids), about);
-    const { headers } = await (lockUntil === undefined
-      ? this.#call({ ...operation, signal }, create)
-      : this.#createLocked({ ...operation, signal }, create, lockUntil));
-    return { key, sizeBytes, etag: headers.etag };
+    const { etag } = await (lockUntil === undefined
+      ? this.#ofBlob({ ...operation, signal }, create, checksum)
+      : this.#createLocked({ ...operation, signal }, create, checksum, lockUntil));
+    return { key, sizeBytes, etag };
   }
 
   /** In the version of the API that we speak, a list cannot begin after a key. */
   async *list(prefix: string, { signal, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
-    let marker = '';
+    let marker: string | undefined;
     do {
-      const xml = await this.#page(
-        { verb: 'list', key: prefix, signal },
-        { prefix: `${this.root}${prefix}`, marker, delimiter: isShallow ? '/' : '' },
-      );
-      for (const [blob] of xml.matchAll(/<Blob>.*?<\/Blob>/gs)) {
-        const name = elementOf('Name', blob);
-        // An account with a hierarchical namespace lists its folders as well.
-        if (name === undefined || name.endsWith('/') || elementOf('hdi_isfolder', blob) === 'true') continue;
-        const sizeBytes = Number(elementOf('Content-Length', blob) ?? 0);
-        const modifiedAt = timeOf(elementOf('Last-Modified', blob));
-        const tier = describeTier(elementOf('AccessTier', blob));
-        yield { key: name.slice(this.root.length), sizeBytes, etag: elementOf('Etag', blob), modifiedAt, ...tier };
+      const page = await this.#page({ verb: 'list', key: prefix, signal }, prefix, { marker, isShallow });
+      for (const { name, properties } of page.segment.blobItems.filter((blob) => !isFolder(blob))) {
+        const { contentLength: sizeBytes = 0, etag, lastModified, accessTier } = properties;
+        yield {
+          key: name.slice(this.root.length),
+          sizeBytes,
+          etag,
+          modifiedAt: timeOf(lastModified?.toUTCString()),
+          ...describeTier(accessTier),
+        };
       }
-      for (const [folder] of xml.matchAll(/<BlobPrefix>.*?<\/BlobPrefix>/gs))
-        yield { key: (elementOf('Name', folder) ?? '').slice(this.root.length), sizeBytes: 0 };
-      marker = elementOf('NextMarker', xml) ?? '';
-    } while (marker !== '');
+      for (const { name } of page.segment.blobPrefixes ?? []) yield { key: name.slice(this.root.length), sizeBytes: 0 };
+      marker = page.continuationToken;
+    } while (marker);
   }
 
   close(): void {
@@ -161,82 +171,93 @@ export class AzureStore extends RemoteStore {
   }
 
   protected async read(operation: StoreOperation, headers: Headers) {
-    const { exchange } = this.#connected();
-    const call = { method: 'GET', blob: this.nameOf(operation.key), headers } as const;
-    const answer = await exchange.open(() => this.#request(call, operation.signal), operation.signal);
+    const { key, signal } = operation;
+    const { access, exchange } = this.#connected();
+    const download = await this.#withLibrary(
+      (container) => container.getBlobClient(this.nameOf(key)).download(),
+      headers,
+    );
+    const request = await requestOf(download, this.#libraryError);
+    const answer = await exchange.open(() => access.authorize(request, { signal }), signal);
     if (answer.status >= 300) throw this.#refusal(operation, answer);
-    return exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
+    return exchange.readObject(answer, `"${key}" in ${this.location}`);
   }
 
   protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
-    const { headers } = await this.#call(operation, { method: 'HEAD', blob: this.nameOf(operation.key) });
-    const upload = headers[mark]?.toString();
-    const tier = describeTier(headers['x-ms-access-tier']);
-    return { sizeBytes: Number(headers['content-length'] ?? 0), etag: headers.etag, upload, ...tier };
+    const {
+      contentLength = 0,
+      etag,
+      metadata,
+      accessTier,
+    } = await this.#ofBlob(operation, (blob) => blob.getProperties());
+    return { sizeBytes: contentLength, etag, upload: metadata?.[mark], ...describeTier(accessTier) };
   }
 
   protected async remove(operation: StoreOperation): Promise<void> {
-    await this.#call(operation, { method: 'DELETE', blob: this.nameOf(operation.key) });
+    await this.#ofBlob(operation, (blob) => blob.delete());
   }
 
   protected async isHeld(operation: StoreOperation): Promise<boolean> {
-    const blob = this.nameOf(operation.key);
-    const look = { method: 'HEAD', blob, headers: { 'x-ms-version': lockingVersion } } as const;
-    const { headers } = await this.#call(operation, look);
-    return headers['x-ms-immutability-policy-until-date'] !== undefined;
+    const properties = await this.#ofBlob(operation, (blob) => blob.getProperties(), lockingVersion);
+    return properties.immutabilityPolicyExpiresOn !== undefined;
   }
 
   protected async lookInto(operation: StoreOperation, prefix: string): Promise<void> {
-    await this.#page(operation, { prefix: `${this.root}${prefix}`, maxresults: '1' });
+    await this.#page(operation, prefix, { size: 1 });
   }
 
   /** Commits a block that does not exist. The server refuses that, so an existing blob stays as it is. */
   protected async beginNothing(operation: StoreOperation): Promise<void> {
-    await this.#call(operation, commitBlocks(this.nameOf(operation.key), [Buffer.from('none').toString('base64')]));
+    await this.#ofBlob(operation, (blob) => blob.commitBlockList([Buffer.from('none').toString('base64')]));
   }
 
-  /** Uses the mode "locked". In the mode "unlocked", clients with write access could shorten the time. */
-  async #createLocked(operation: StoreOperation, create: Call, until: Date): Promise<HttpAnswer> {
-    const lock = {
-      'x-ms-version': lockingVersion,
-      'x-ms-immutability-policy-until-date': until.toUTCString(),
-      'x-ms-immutability-policy-mode': 'locked',
-    };
-    const answer = await this.#call(operation, withHeaders(create, lock)).catch((error: unknown) => {
+  /** Uses the mode "Locked". In the mode "Unlocked", clients with write access could shorten the time. */
+  async #createLocked(operation: StoreOperation, create: Create, headers: Headers, until: Date): ReturnType<Create> {
+    const lock = { immutabilityPolicy: { expiriesOn: until, policyMode: 'Locked' } } as const;
+    const created = await this.#ofBlob(operation, (blob) => create(blob, lock), {
+      ...headers,
+      ...lockingVersion,
+    }).catch((error: unknown) => {
       throw isWithoutLock(error) ? notLockableError(this.location, this.lockCure, { cause: error }) : error;
     });
     await this.confirmLock(operation.key, operation);
-    return answer;
+    return created;
   }
 
-  async #page(operation: StoreOperation, query: Readonly<Record<string, string>>): Promise<string> {
-    const asked = { restype: 'container', comp: 'list', include: 'metadata', maxresults: '1000', ...query };
-    const answer = await this.#call(operation, { method: 'GET', query: asked });
-    const xml = answer.body.toString('utf8');
-    if (!xml.includes('<EnumerationResults')) throw this.#connected().exchange.stranger(kind, answer);
-    return xml;
-  }
-
-  #call(operation: StoreOperation, call: Call): Promise<HttpAnswer> {
-    return this.attempt(operation, async () => {
-      const answer = await this.#connected().exchange.send(
-        () => this.#request(call, operation.signal),
-        operation.signal,
-      );
-      if (answer.status >= 300) throw this.#refusal(operation, answer);
-      // Every answer of the service has this header. A proxy's login page answers any request with status 200.
-      if (answer.headers['x-ms-request-id'] === undefined) throw this.#connected().exchange.stranger(kind, answer);
-      return answer;
+  #page(operation: StoreOperation, prefix: string, { marker, isShallow, size = 1000 }: PageOptions): Promise<Page> {
+    const options = { prefix: `${this.root}${prefix}`, includeMetadata: true };
+    return this.#call(operation, async (container) => {
+      const blobs = isShallow ? container.listBlobsByHierarchy('/', options) : container.listBlobsFlat(options);
+      return (await blobs.byPage({ continuationToken: marker, maxPageSize: size }).next()).value;
     });
   }
 
-  #request({ blob, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<StoreRequest> {
-    const { access } = this.#connected();
-    const path = [this.#spec.container, ...(blob?.split('/') ?? [])].map(encodeURIComponent).join('/');
-    const url = new URL(`${access.endpoint}/${path}`);
-    for (const [name, value] of Object.entries(query)) if (value !== '') url.searchParams.set(name, value);
-    return access.authorize({ ...call, url, headers: { 'x-ms-version': version, ...headers } }, { signal });
+  #ofBlob<T>(operation: StoreOperation, use: (blob: BlockBlobClient) => Promise<T>, headers?: Headers): Promise<T> {
+    return this.#call(operation, (container) => use(container.getBlockBlobClient(this.nameOf(operation.key))), headers);
   }
+
+  async #call<T>(operation: StoreOperation, use: Use<T>, headers?: Headers): Promise<T> {
+    const { signal } = operation;
+    const call = await this.#withLibrary(use, headers);
+    const send: Send = async (request) => {
+      const { access, exchange } = this.#connected();
+      const answer = await exchange.send(() => access.authorize(request, { signal }), signal);
+      if (answer.status >= 300) throw this.#refusal(operation, answer);
+      // Every answer of the service has this header. A proxy's login page answers any request with status 200.
+      if (answer.headers['x-ms-request-id'] === undefined) throw exchange.stranger(kind, answer);
+      return answer;
+    };
+    return this.attempt(operation, () => callLibrary(call, send, this.#libraryError));
+  }
+
+  async #withLibrary<T>(use: Use<T>, headers: Headers = {}): Promise<LibraryCall<T>> {
+    const { access } = this.#connected();
+    const { openContainer } = await import('./azure-client.ts');
+    return (send) => use(openContainer(access, this.#spec.container, { ...version, ...headers }, send));
+  }
+
+  readonly #libraryError = (message: string, answer?: HttpAnswer) =>
+    this.#connected().exchange.libraryError(kind, message, answer);
 
   #refusal(operation: StoreOperation, answer: HttpAnswer): StoreError {
     if (azureCode(answer) === undefined && !isPassing(answer.status))
@@ -253,16 +274,11 @@ export class AzureStore extends RemoteStore {
 /** A blob keeps the tier Archive until its rehydration has ended. Azure's tier "Cold" can be read at once. */
 const describeTier = (tier: unknown) => (tier === 'Archive' ? { isCold: true } : {});
 
-const withHeaders = (call: Call, more: Headers): Call => ({ ...call, headers: { ...call.headers, ...more } });
+/** An account with a hierarchical namespace lists its folders as blobs. */
+const isFolder = ({ name, metadata }: BlobItem) => name.endsWith('/') || metadata?.['hdi_isfolder'] === 'true';
 
-/** The request that makes a blob of these blocks. */
-function commitBlocks(blob: string, ids: readonly string[]): Call {
-  const list = ids.map((id) => `<Latest>${id}</Latest>`).join('');
-  return {
-    method: 'PUT',
-    blob,
-    query: { comp: 'blocklist' },
-    headers: { 'content-type': 'application/xml' },
-    body: [Buffer.from(`<?xml version="1.0" encoding="utf-8"?><BlockList>${list}</BlockList>`)],
-  };
+function md5Of({ chunks }: Part): Buffer {
+  const digest = createHash('md5');
+  for (const chunk of chunks) digest.update(chunk);
+  return digest.digest();
 }

@@ -1,11 +1,12 @@
 /** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
-import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
-import { askForToken, deniedError, encodeForm, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
+import { createPrivateKey } from 'node:crypto';
+import { askForToken, deniedError, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
+import { askLibrary } from '../library-token.ts';
 import { type Environment, StoreError } from '../store.ts';
 import { bareText, credentialsIn } from '../store-secret.ts';
 import { type ExternalAccount, federated } from './gcs-federation.ts';
+import type { AccountKey } from './google-tokens.ts';
 
-const scope = 'https://www.googleapis.com/auth/devstorage.read_write';
 const advice = 'give the whole JSON key file of a service account';
 
 /**
@@ -27,8 +28,7 @@ export function googleTokens(env: Environment): TokenSource {
   if (path)
     return async (options) => {
       const file = parse(await readCredentials(path, 'the file that GOOGLE_APPLICATION_CREDENTIALS names'));
-      const source =
-        file['type'] === 'external_account' ? federated(file as ExternalAccount, scope) : serviceAccount(file);
+      const source = file['type'] === 'external_account' ? federated(file as ExternalAccount) : serviceAccount(file);
       return source(options);
     };
   return metadataServer(env['GCE_METADATA_HOST'] || 'metadata.google.internal');
@@ -42,28 +42,24 @@ function parse(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Signs a request with the key of the service account, for which Google returns a token. */
 function serviceAccount(file: Readonly<Record<string, unknown>>): TokenSource {
-  return async (options) => {
-    const { account, key, keyId, server } = keyIn(file);
-    const now = Math.floor(Date.now() / 1000);
-    const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
-    const claims = { iss: account, scope, aud: server, iat: now, exp: now + 3600 };
-    const text = `${encode({ alg: 'RS256', typ: 'JWT', kid: keyId })}.${encode(claims)}`;
-    const assertion = `${text}.${sign('sha256', Buffer.from(text), key).toString('base64url')}`;
-    const answer = await askForToken(
-      { name: server, field: 'token_uri of the key file', kind: 'token server of Google' },
-      encodeForm(server, { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion }),
-      options,
-    );
-    return tokenIn(
-      answer,
-      `Google gives ${account} no token; check that the account and its key still exist, and the clock of this machine`,
-    );
+  return async (options = {}) => {
+    const key = keyIn(file);
+    const words = {
+      name: key.server,
+      field: 'token_uri of the key file',
+      kind: 'token server of Google',
+      refusal: `Google gives ${key.account} no token; check that the account and its key still exist, and the clock of this machine`,
+    };
+    const { accountToken } = await import('./google-tokens.ts');
+    return askLibrary(words, options, (send) => accountToken(key, send));
   };
 }
 
-/** The metadata server of GKE, Compute Engine or a replacement. That of GKE may not answer in the first seconds of a pod. */
+/**
+ * The metadata server of GKE, Compute Engine or a replacement. That of GKE may not answer in the first seconds of a pod.
+ * Google's library cannot send this request through our exchange.
+ */
 export function metadataServer(host: string): TokenSource {
   return async (options) => {
     const url = new URL(`http://${host}/computeMetadata/v1/instance/service-accounts/default/token`);
@@ -86,26 +82,14 @@ export function metadataServer(host: string): TokenSource {
 const nameless =
   'there are no credentials: name a Secret in spec.gcs.credentialsSecret, or give the pods a workload identity';
 
-interface Key {
-  readonly account: string;
-  readonly key: KeyObject;
-  readonly keyId: string | undefined;
-  /** Where tokens come from. */
-  readonly server: string;
-}
-
-function keyIn(file: Readonly<Record<string, unknown>>): Key {
-  const { type, client_email: account, private_key: key, private_key_id: keyId, token_uri: server } = file;
+function keyIn(file: Readonly<Record<string, unknown>>): AccountKey {
+  const { type, client_email: account, private_key: key, token_uri: server } = file;
   if (type !== 'service_account') throw deniedError(`the credentials are of type ${String(type)}: ${advice}`);
   if (typeof account !== 'string' || typeof key !== 'string')
     throw deniedError(`the credentials lack client_email or private_key: ${advice}`);
   try {
-    return {
-      account,
-      key: createPrivateKey(key),
-      keyId: typeof keyId === 'string' ? keyId : undefined,
-      server: typeof server === 'string' ? server : 'https://oauth2.googleapis.com/token',
-    };
+    createPrivateKey(key);
+    return { account, key, server: typeof server === 'string' ? server : 'https://oauth2.googleapis.com/token' };
   } catch (cause) {
     throw deniedError(`the private_key of the credentials cannot be read: ${advice}`, cause);
   }

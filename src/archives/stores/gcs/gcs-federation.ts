@@ -3,25 +3,12 @@
  * Google's. A file that gcloud makes ("external_account") says where that token is and which server exchanges it. The file holds no secret.
  */
 
-import {
-  askForToken,
-  deniedError,
-  encodeForm,
-  readCredentials,
-  refusalError,
-  type Token,
-  type TokenSource,
-  tokenIn,
-} from '../access-token.ts';
+import { askForToken, deniedError, readCredentials, refusalError, type TokenSource } from '../access-token.ts';
+import { askLibrary, type TokenWords } from '../library-token.ts';
 import { jsonOf } from '../parse-answers.ts';
+import type { Federation } from './google-tokens.ts';
 
-export interface ExternalAccount {
-  readonly audience?: string;
-  readonly subject_token_type?: string;
-  readonly token_url?: string;
-  readonly workforce_pool_user_project?: string;
-  readonly service_account_impersonation_url?: string;
-  readonly service_account_impersonation?: { readonly token_lifetime_seconds?: number };
+export interface ExternalAccount extends Federation {
   readonly credential_source?: {
     readonly file?: string;
     readonly url?: string;
@@ -30,32 +17,18 @@ export interface ExternalAccount {
   };
 }
 
-const everything = 'https://www.googleapis.com/auth/cloud-platform';
-
-/** `scope`: what the token allows. */
-export function federated(account: ExternalAccount, scope: string): TokenSource {
-  const { service_account_impersonation_url: impersonated, workforce_pool_user_project: userProject } = account;
-  const server = account.token_url ?? 'https://sts.googleapis.com/v1/token';
-  return async (options) => {
-    const asked = {
-      grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
-      requested_token_type: 'urn:ietf:params:oauth:token-type:access_token',
-      audience: account.audience ?? '',
-      subject_token_type: account.subject_token_type ?? '',
-      subject_token: await givenToken(account, options),
-      scope: impersonated ? everything : scope,
-      ...(userProject ? { options: JSON.stringify({ userProject }) } : {}),
-    };
-    const answer = await askForToken(
-      { name: server, field: 'token_url of the credentials', kind: 'token server of Google' },
-      encodeForm(server, asked),
-      options,
-    );
-    const token = tokenIn(
-      answer,
-      `Google accepts no token of this pod for ${account.audience}; check the issuer and the audiences of that provider`,
-    );
-    return impersonated ? impersonate(account, token, scope, options) : token;
+export function federated(account: ExternalAccount): TokenSource {
+  const words = {
+    name: account.token_url ?? 'https://sts.googleapis.com/v1/token',
+    field: 'token_url of the credentials',
+    kind: 'token server of Google',
+    refusal: `Google accepts no token of this pod for ${account.audience}; check the issuer and the audiences of that provider`,
+    next: describeImpersonation(account),
+  };
+  return async (options = {}) => {
+    const given = await givenToken(account, options);
+    const { federatedToken } = await import('./google-tokens.ts');
+    return askLibrary(words, options, (send) => federatedToken(account, given, send));
   };
 }
 
@@ -95,33 +68,12 @@ async function tokenAt(
   return answer.body.toString('utf8').trim();
 }
 
-/** Returns a token with the rights of a service account instead of the pod's own. */
-async function impersonate(
-  { service_account_impersonation_url: url = '', service_account_impersonation: settings }: ExternalAccount,
-  { value }: Token,
-  scope: string,
-  options: Parameters<TokenSource>[0],
-): Promise<Token> {
-  const lifetime = settings?.token_lifetime_seconds ?? 3600;
-  const answer = await askForToken(
-    {
-      name: new URL(url).origin,
-      field: 'service_account_impersonation_url of the credentials',
-      kind: 'server of Google',
-    },
-    {
-      method: 'POST',
-      url: new URL(url),
-      headers: { 'content-type': 'application/json', authorization: `Bearer ${value}` },
-      body: [Buffer.from(JSON.stringify({ lifetime: `${lifetime}s`, scope: [scope] }))],
-    },
-    options,
-  );
-  const { accessToken } = jsonOf(answer.body);
-  if (answer.status === 200 && typeof accessToken === 'string') return { value: accessToken, lifetime };
+/** For the second request, which asks for the rights of a service account instead of the pod's own. */
+function describeImpersonation({ service_account_impersonation_url: url = '' }: ExternalAccount): TokenWords {
   const account = /serviceAccounts\/([^/:]+)/.exec(url)?.[1] ?? url;
-  throw refusalError(
-    answer,
-    `this pod may not act as ${account}; give it the role Workload Identity User on that service account`,
-  );
+  return {
+    field: 'service_account_impersonation_url of the credentials',
+    kind: 'server of Google',
+    refusal: `this pod may not act as ${account}; give it the role Workload Identity User on that service account`,
+  };
 }

@@ -1,4 +1,7 @@
-/** Sends one part of an upload to Google Cloud Storage. After an interruption, it continues where the server's data ends. */
+/**
+ * Sends one part of an upload to Google Cloud Storage. After an interruption, it continues where the server's data ends.
+ * ADR 13 says why Google's library does not do this.
+ */
 import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import { StoreError } from '../store.ts';
 import type { Part } from '../upload-parts.ts';

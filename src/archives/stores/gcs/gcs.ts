@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
+import { finished } from 'node:stream/promises';
+import type { Bucket, File, GetFilesOptions } from '@google-cloud/storage';
 import { type AsWritten, fillDefaults } from '../../../api/schema.ts';
 import { places } from '../../../api/store.ts';
 import type { GcsSpec } from '../../../api/store-gcs.ts';
 import { KeptToken, type TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
 import { Exchange, type ExchangeOptions, type HttpAnswer, type StoreRequest } from '../http-exchange.ts';
+import { callLibrary, type LibraryCall, requestOf, type Send } from '../library-call.ts';
 import { jsonOf, timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
@@ -19,13 +22,7 @@ const partSize = 8 * 1024 * 1024;
 const listedFields = 'kind,nextPageToken,items(name,size,etag,updated)';
 const kind = 'Google Cloud Storage';
 
-interface Call extends Omit<StoreRequest, 'url'> {
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
-}
-
-/** Path and query that identify an upload in its requests. */
-type Session = Required<Pick<Call, 'path' | 'query'>>;
+type Use<T> = (bucket: Bucket) => Promise<T>;
 
 /** The fields of an object's description that are used here. */
 interface Description {
@@ -35,6 +32,13 @@ interface Description {
   readonly md5Hash?: string;
   readonly updated?: string;
   readonly retention?: { readonly retainUntilTime?: string };
+}
+
+interface Page {
+  readonly kind?: string;
+  readonly prefixes?: readonly string[];
+  readonly nextPageToken?: string;
+  readonly items?: readonly Description[];
 }
 
 /** Whether the error means that the bucket has no locks. */
@@ -102,11 +106,7 @@ export class GcsStore extends RemoteStore {
       const sizeBytes = await sendInParts(source, { size: partSize, underWay: 1, signal }, async (part, stop) => {
         for (const chunk of part.chunks) digest.update(chunk);
         const session = async (range: string, body: readonly Uint8Array[], tries?: number) =>
-          this.#exchange.send(
-            () => this.#request({ method: 'PUT', ...upload, headers: { 'content-range': range }, body }, stop),
-            stop,
-            tries,
-          );
+          this.#send({ method: 'PUT', url: upload, headers: { 'content-range': range }, body }, stop, tries);
         let isBegun = false;
         const answer = await this.attempt({ ...operation, signal: stop }, () => {
           const asksFirst = isBegun;
@@ -139,13 +139,13 @@ export class GcsStore extends RemoteStore {
 
   async *list(prefix: string, { signal, after, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
-    let pageToken = '';
+    let pageToken: string | undefined;
     do {
       const query = {
         prefix: `${this.root}${prefix}`,
         pageToken,
-        maxResults: '1000',
-        startOffset: after === undefined ? '' : `${this.root}${after}`,
+        maxResults: 1000,
+        startOffset: after === undefined ? undefined : `${this.root}${after}`,
         ...(isShallow && { delimiter: '/', fields: `${listedFields},prefixes` }),
       };
       const page = await this.#page({ verb: 'list', key: prefix, signal }, query);
@@ -153,8 +153,8 @@ export class GcsStore extends RemoteStore {
         if (!name.endsWith('/'))
           yield { key: name.slice(this.root.length), sizeBytes: Number(size), etag, modifiedAt: timeOf(updated) };
       for (const folder of page.prefixes ?? []) yield { key: folder.slice(this.root.length), sizeBytes: 0 };
-      pageToken = page.nextPageToken ?? '';
-    } while (pageToken !== '');
+      pageToken = page.nextPageToken;
+    } while (pageToken);
   }
 
   close(): void {
@@ -162,35 +162,36 @@ export class GcsStore extends RemoteStore {
   }
 
   protected async read(operation: StoreOperation, headers: Headers) {
-    // Asks for the bytes as they were stored. The service would otherwise unpack objects that are marked as compressed.
-    const asked = { ...headers, 'accept-encoding': 'gzip' };
-    const call = { method: 'GET', path: this.#pathOf(operation), query: { alt: 'media' }, headers: asked } as const;
-    const answer = await this.#exchange.open(() => this.#request(call, operation.signal), operation.signal);
+    const { key, signal } = operation;
+    const download = await this.#withLibrary((bucket) =>
+      finished(bucket.file(this.nameOf(key)).createReadStream().resume()),
+    );
+    const request = await requestOf(download, this.#libraryError);
+    const ranged = { ...request, headers: { ...request.headers, ...headers } };
+    const answer = await this.#exchange.open(() => this.#token.authorize(ranged, { signal }), signal);
     if (answer.status >= 300) throw await this.objectOrBucket(operation, this.#refusal(operation, answer));
     return this.#exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
   }
 
-  protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
-    const answer = await this.#ofObject(operation, 'GET');
-    const { size, etag }: Description = jsonOf(answer.body);
-    if (size === undefined) throw this.#exchange.stranger(kind, answer);
-    return { sizeBytes: Number(size), etag };
+  protected readHead(operation: StoreOperation): Promise<ObjectHead> {
+    return this.#ofObject(operation, async (file) => {
+      const [{ size, etag }] = await file.getMetadata();
+      if (size === undefined) throw new Error('the answer describes no object');
+      return { sizeBytes: Number(size), etag };
+    });
   }
 
   protected async remove(operation: StoreOperation): Promise<void> {
-    const answer = await this.#ofObject(operation, 'DELETE');
-    // A proxy's login page answers any request with status 200.
-    if (answer.status !== 204 && answer.body.toString().trimStart().startsWith('<'))
-      throw this.#exchange.stranger(kind, answer);
+    await this.#ofObject(operation, (file) => file.delete());
   }
 
   protected async isHeld(operation: StoreOperation): Promise<boolean> {
-    const { retention }: Description = jsonOf((await this.#ofObject(operation, 'GET')).body);
+    const [{ retention }] = await this.#ofObject(operation, (file) => file.getMetadata());
     return retention?.retainUntilTime !== undefined;
   }
 
   protected async lookInto(operation: StoreOperation, prefix: string): Promise<void> {
-    await this.#page(operation, { prefix: `${this.root}${prefix}`, maxResults: '1' });
+    await this.#page(operation, { prefix: `${this.root}${prefix}`, maxResults: 1 });
   }
 
   protected async beginNothing(operation: StoreOperation): Promise<void> {
@@ -201,68 +202,73 @@ export class GcsStore extends RemoteStore {
     operation: StoreOperation,
     contentType: string,
     { lockUntil, isNew }: Pick<UploadOptions, 'lockUntil' | 'isNew'> = {},
-  ): Promise<Session> {
+  ): Promise<URL> {
     const name = this.nameOf(operation.key);
     // Under the other mode, clients with the right to do so could shorten the time.
-    const retention = lockUntil && { mode: 'Locked', retainUntilTime: lockUntil.toISOString() };
-    const path = `/upload/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o`;
-    const begun = await this.#call(operation, {
-      method: 'POST',
-      path,
-      // The session keeps this condition, and the server checks it when it creates the object.
-      query: { uploadType: 'resumable', name, ifGenerationMatch: isNew === true ? '0' : '' },
-      headers: { 'content-type': 'application/json' },
-      body: [Buffer.from(JSON.stringify({ contentType, retention }))],
+    const retention = lockUntil && { mode: 'Locked' as const, retainUntilTime: lockUntil.toISOString() };
+    // The session keeps this condition, and the server checks it when it creates the object.
+    const preconditionOpts = isNew === true ? { ifGenerationMatch: 0 } : {};
+    return this.#call(operation, async (bucket) => {
+      const [location] = await bucket
+        .file(name)
+        .createResumableUpload({ metadata: { contentType, retention }, preconditionOpts });
+      const { search, searchParams } = new URL(location, this.#endpoint);
+      if (!searchParams.get('upload_id')) throw new Error('the answer names no session');
+      // Only the query is taken from the server. The address stays that of the store's spec.
+      return new URL(`${this.#endpoint}/upload/storage/v1/b/${bucket.name}/o${search}`);
     });
-    const id = URL.parse(String(begun.headers.location), this.#endpoint)?.searchParams.get('upload_id');
-    if (!id) throw this.#exchange.stranger(kind, begun);
-    // Only the session's id is taken from the server. The address stays that of the store's spec.
-    return { path, query: { uploadType: 'resumable', name, upload_id: id } };
   }
 
   /** Ends a session. A failure does not matter: an unfinished upload is invisible, and the server deletes it later. */
-  async #drop(upload: Session, signal?: AbortSignal): Promise<void> {
-    await this.#exchange.send(() => this.#request({ method: 'DELETE', ...upload }), signal, 1).catch(() => {});
+  async #drop(upload: URL, signal?: AbortSignal): Promise<void> {
+    await this.#send({ method: 'DELETE', url: upload }, signal, 1).catch(() => {});
   }
 
-  async #ofObject(operation: StoreOperation, method: 'GET' | 'DELETE'): Promise<HttpAnswer> {
+  async #ofObject<T>(operation: StoreOperation, use: (file: File) => Promise<T>): Promise<T> {
     try {
-      return await this.#call(operation, { method, path: this.#pathOf(operation) });
+      return await this.#call(operation, (bucket) => use(bucket.file(this.nameOf(operation.key))));
     } catch (error) {
       throw await this.objectOrBucket(operation, error);
     }
   }
 
-  async #page(operation: StoreOperation, query: Readonly<Record<string, string>>) {
-    const path = `/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o`;
-    const answer = await this.#call(operation, { method: 'GET', path, query: { fields: listedFields, ...query } });
-    const page: {
-      kind?: string;
-      prefixes?: readonly string[];
-      nextPageToken?: string;
-      items?: readonly Description[];
-    } = jsonOf(answer.body);
-    if (page.kind !== 'storage#objects') throw this.#exchange.stranger(kind, answer);
-    return page;
-  }
-
-  #call(operation: StoreOperation, call: Call): Promise<HttpAnswer> {
-    return this.attempt(operation, async () => {
-      const answer = await this.#exchange.send(() => this.#request(call, operation.signal), operation.signal);
-      if (answer.status >= 300) throw this.#refusal(operation, answer);
-      return answer;
+  #page(operation: StoreOperation, { prefix, ...query }: GetFilesOptions): Promise<Page> {
+    return this.#call(operation, async (bucket) => {
+      const [, , answer] = await bucket.getFiles({
+        fields: listedFields,
+        prefix: prefix || undefined,
+        ...query,
+        autoPaginate: false,
+      });
+      const page = (answer as { data: Page }).data;
+      if (page.kind !== 'storage#objects') throw new Error('the answer is no list');
+      return page;
     });
   }
 
-  async #request({ path, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<StoreRequest> {
-    const url = new URL(`${this.#endpoint}${path}`);
-    for (const [name, value] of Object.entries(query)) if (value !== '') url.searchParams.set(name, value);
-    return { ...call, url, headers: { ...headers, authorization: `Bearer ${await this.#token.value({ signal })}` } };
+  /** If `use` throws because of an answer, that answer counts as another service's. */
+  async #call<T>(operation: StoreOperation, use: Use<T>): Promise<T> {
+    const call = await this.#withLibrary(use);
+    const send: Send = async (request) => {
+      const answer = await this.#send(request, operation.signal);
+      if (answer.status >= 300) throw this.#refusal(operation, answer);
+      // A proxy's login page answers any request with status 200.
+      if (/^\s*</.test(answer.body.toString('utf8', 0, 1024))) throw this.#exchange.stranger(kind, answer);
+      return answer;
+    };
+    return this.attempt(operation, () => callLibrary(call, send, this.#libraryError));
   }
 
-  #pathOf({ key }: StoreOperation): string {
-    return `/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o/${encodeURIComponent(this.nameOf(key))}`;
+  async #withLibrary<T>(use: Use<T>): Promise<LibraryCall<T>> {
+    const { openBucket } = await import('./gcs-client.ts');
+    return (send) => use(openBucket(this.#endpoint, this.#spec.bucket, send));
   }
+
+  #send(request: StoreRequest, signal: AbortSignal | undefined, tries?: number): Promise<HttpAnswer> {
+    return this.#exchange.send(() => this.#token.authorize(request, { signal }), signal, tries);
+  }
+
+  readonly #libraryError = (message: string, answer?: HttpAnswer) => this.#exchange.libraryError(kind, message, answer);
 
   #refusal(operation: StoreOperation, answer: HttpAnswer): StoreError {
     return (

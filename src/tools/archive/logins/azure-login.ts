@@ -1,16 +1,12 @@
 /** Tokens for a client secret, for `az login`, or for the machine's managed identity. */
-import {
-  AzureCliCredential,
-  ClientSecretCredential,
-  ManagedIdentityCredential,
-  type TokenCredential,
-  type TokenCredentialOptions,
-} from '@azure/identity';
+import { AzureCliCredential, ClientSecretCredential, ManagedIdentityCredential } from '@azure/identity';
 import { deniedError, type TokenSource } from '../../../archives/stores/access-token.ts';
+import { tokenOf } from '../../../archives/stores/azure/azure-tokens.ts';
+import { azureTransport } from '../../../archives/stores/azure/azure-transport.ts';
+import { askLibrary } from '../../../archives/stores/library-token.ts';
 import type { Environment } from '../../../archives/stores/store.ts';
 import { bareText } from '../../../archives/stores/store-secret.ts';
 import { firstThatWorks } from './first-that-works.ts';
-import { askLibrary, type Send } from './library-token.ts';
 
 /** The library also reads the variables of this process, for the addresses of its servers. */
 export function azureLogin(env: Environment, note: (text: string) => void): TokenSource {
@@ -36,7 +32,10 @@ function clientSecret(tenantId?: string, clientId?: string, secret?: string): To
     askLibrary({ field: 'AZURE_AUTHORITY_HOST', refusal }, options, (send) =>
       // Discovery would ask Microsoft's public cloud about the server that the user has named.
       tokenOf(
-        new ClientSecretCredential(tenantId, clientId, secret, { ...through(send), disableInstanceDiscovery: true }),
+        new ClientSecretCredential(tenantId, clientId, secret, {
+          ...azureTransport(send),
+          disableInstanceDiscovery: true,
+        }),
       ),
     );
 }
@@ -53,28 +52,6 @@ function managedIdentity(clientId: string | undefined): TokenSource {
   const words = { field: 'that this machine runs in Azure', refusal: 'this machine gets no token' };
   return () =>
     askLibrary(words, { direct: true, idleMs: 1_000 }, (send) =>
-      tokenOf(new ManagedIdentityCredential({ ...through(send), clientId })),
+      tokenOf(new ManagedIdentityCredential({ ...azureTransport(send), clientId })),
     );
-}
-
-async function tokenOf(credential: TokenCredential) {
-  const token = await credential.getToken('https://storage.azure.com/.default');
-  return { value: token?.token, expiresAt: token?.expiresOnTimestamp };
-}
-
-function through(send: Send): TokenCredentialOptions {
-  return {
-    retryOptions: { maxRetries: 0 },
-    httpClient: {
-      async sendRequest(request) {
-        const { url, method, headers, body } = request;
-        const answer = await send(
-          new Request(url, { method, headers: headers.toJSON(), body: body ? String(body) : null }),
-        );
-        // The package does not export its class for headers.
-        const received = new (headers.constructor as new (raw: object) => typeof headers)(answer.headers);
-        return { request, status: answer.status, headers: received, bodyAsText: answer.body.toString() };
-      },
-    },
-  };
 }

@@ -1,9 +1,21 @@
 /** Tokens for the login of `gcloud auth application-default login`. */
-import { type AuthClient, GoogleAuth, Impersonated, type OAuth2ClientOptions } from 'google-auth-library';
+import {
+  type AuthClient,
+  ExternalAccountAuthorizedUserClient,
+  type ExternalAccountAuthorizedUserClientOptions,
+  ExternalAccountClient,
+  type ExternalAccountClientOptions,
+  Impersonated,
+  JWT,
+  type OAuth2ClientOptions,
+  UserRefreshClient,
+} from 'google-auth-library';
 import type { Token } from '../../../archives/stores/access-token.ts';
+import { googleTransport } from '../../../archives/stores/gcs/google-transport.ts';
+import type { Send } from '../../../archives/stores/library-call.ts';
+import { askLibrary } from '../../../archives/stores/library-token.ts';
 import type { StoreCallOptions } from '../../../archives/stores/store.ts';
 import { isObject } from '../../../base/is-object.ts';
-import { askLibrary, type Send } from './library-token.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -20,21 +32,27 @@ export function askGoogle(file: Json, path: string, options: StoreCallOptions = 
   });
 }
 
+/** For a login that acts as itself. */
+function directClient(file: Json, options: OAuth2ClientOptions): AuthClient {
+  if (file['type'] === 'external_account_authorized_user')
+    return new ExternalAccountAuthorizedUserClient({
+      ...file,
+      ...options,
+    } as ExternalAccountAuthorizedUserClientOptions);
+  const external = ExternalAccountClient.fromJSON({ ...file, ...options, scopes } as ExternalAccountClientOptions);
+  if (external) return external;
+  const client = file['type'] === 'authorized_user' ? new UserRefreshClient(options) : new JWT({ ...options, scopes });
+  client.fromJSON(file);
+  return client;
+}
+
 function clientFor(file: Json, send: Send): AuthClient {
   const { type, token_uri: server, source_credentials: source, service_account_impersonation_url: url } = file;
   const options: OAuth2ClientOptions = {
     ...(typeof server === 'string' && { endpoints: { oauth2TokenUrl: server } }),
-    transporterOptions: {
-      // `send` has already tried again.
-      retryConfig: { retry: 0 },
-      fetchImplementation: async (to, init) => {
-        const { status, body } = await send(new Request(to, init));
-        return new Response(body.toString(), { status, headers: { 'content-type': 'application/json' } });
-      },
-    },
+    transporterOptions: googleTransport(send),
   };
-  if (type !== 'impersonated_service_account') return new GoogleAuth({ scopes }).fromJSON(file, options);
-  // For this type, `fromJSON` drops the options.
+  if (type !== 'impersonated_service_account') return directClient(file, options);
   const [, endpoint, targetPrincipal] = /^(.+?)\/v1\/.*\/([^/]+):generateAccessToken$/.exec(String(url)) ?? [];
   if (!isObject(source) || endpoint === undefined)
     throw new Error('it lacks source_credentials or service_account_impersonation_url');

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
+import { openContainer } from '../../../../src/archives/stores/azure/azure-client.ts';
 import { azureAccess } from '../../../../src/archives/stores/azure/azure-credentials.ts';
-import { Exchange } from '../../../../src/archives/stores/http-exchange.ts';
+import { Exchange, type StoreRequest } from '../../../../src/archives/stores/http-exchange.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePort } from '../../../setup/ports.ts';
 import { azuriteProgram } from './azurite-build.ts';
@@ -62,9 +63,8 @@ export async function startAzurite(): Promise<Azurite> {
 async function createContainer(spec: { endpoint: string; container: string }, env: Azurite['credentials']) {
   const access = azureAccess(spec, env);
   const exchange = new Exchange({ name: 'azurite', field: 'endpoint' });
-  const url = new URL(`${spec.endpoint}/${spec.container}?restype=container`);
-  const headers = { 'x-ms-version': '2019-07-07' };
-  const { status, body } = await exchange.send(() => access.authorize({ method: 'PUT', url, headers }));
-  exchange.close();
-  if (status !== 201) throw new Error(`azurite makes no container: ${body.toString()}`);
+  const send = (request: StoreRequest) => exchange.send(() => request);
+  await openContainer(access, spec.container, { 'x-ms-version': '2019-07-07' }, send)
+    .create()
+    .finally(() => exchange.close());
 }

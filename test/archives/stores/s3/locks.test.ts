@@ -74,7 +74,7 @@ test.each([
     store = openAzure(endpoint);
     await store.put('ns/a.snap', stream(Buffer.alloc(length)), { lockUntil });
     const commit = asked.find(({ request }) => request.url?.endsWith(ending));
-    expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'locked' });
+    expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'Locked' });
     expect(deletions(asked)).toBe(0);
   },
 );
@@ -136,7 +136,8 @@ test('Google gets the lock at the beginning of the upload, and confirms it', asy
   );
   store = openGcs(endpoint);
   await put(store);
-  expect(JSON.parse(asked[0]!.text)).toEqual({ contentType: 'application/octet-stream', retention });
+  expect(JSON.parse(asked[0]!.text)).toEqual({ retention });
+  expect(asked[0]!.request.headers['x-upload-content-type']).toBe('application/octet-stream');
   expect(deletions(asked)).toBe(0);
 });
 
