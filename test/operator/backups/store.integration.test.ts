@@ -36,7 +36,13 @@ async function serve(answer: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(bucket.address() as { port: number }).port}`;
 }
 
-const listing: RequestListener = (_, response) => response.end('<ListBucketResult></ListBucketResult>');
+const onlyLists: RequestListener = (_, response) => response.end('<ListBucketResult></ListBucketResult>');
+
+/** An empty bucket. It allows no deletion, so that a trial writes nothing. */
+const listing: RequestListener = (request, response) => {
+  if (request.url?.includes('list-type=')) onlyLists(request, response);
+  else response.writeHead(request.method === 'DELETE' ? 403 : 404).end();
+};
 
 async function createSecret({ client, namespace }: Ground, name: string, data: Readonly<Record<string, string>>) {
   await client.create(secrets, {
@@ -155,6 +161,19 @@ describe('a store', () => {
       },
       { operator: { clock: patient } },
     ));
+
+  test('that can be listed, but would fail every snapshot, is not ready until its server works', () =>
+    server.on('trial', async (ground) => {
+      const { client, namespace } = ground;
+      await createSecret(ground, 'keys', aws);
+      let answer = onlyLists;
+      await ground.create(kinds.store, 'bucket', bucketAt(await serve((...call) => answer(...call))));
+      const { status } = await ground.condition(kinds.store, 'bucket', 'Ready', { reason: 'TrialFailed' });
+      expect(status?.trial).toMatchObject({ fault: 'Saves' });
+      answer = listing;
+      await client.patch(kinds.store, { namespace, name: 'bucket' }, { metadata: { annotations: { [CHECK]: 'now' } } });
+      await ground.condition(kinds.store, 'bucket', 'Ready', { status: 'True' });
+    }));
 
   test('whose bucket is missing names it', () =>
     server.on('no-bucket', async (ground) => {
