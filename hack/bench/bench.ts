@@ -10,6 +10,7 @@ import { benchArchiveGet } from './archive-get.ts';
 import type { EngineName } from './bare.ts';
 import { benchCachedLists } from './cached-lists.ts';
 import { benchCloudDisk } from './cloud-disk.ts';
+import { benchCloudJobs } from './cloud-jobs.ts';
 import { benchConvert } from './convert.ts';
 import { benchFollow, benchFollowAtRest } from './follow.ts';
 import { benchForeign } from './foreign.ts';
@@ -42,7 +43,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
-                [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart]
+                [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
                 [--keys N]                                 (of cloud-disk, recover and restart: 200000)
@@ -69,6 +70,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   archive   archives written and verified, beside HashiCorp's raft-snapshot: 512 MB that shrink, and 512 that hardly do;
             etcdctl snapshot save of a member of ours beside that of an etcd
   convert   a snapshot of etcdctl of 200 MB and one of 2 GB become archives, beside etcdutl snapshot restore and sha256sum
+  cloud-jobs  memory and time of Jobs that save and verify 250 MB and 1 GB in the emulators of Azure and Google, beside the last
+            release; 3 rounds at most
   vault     a Job saves 1 GB of a real Vault, beside vault operator raft snapshot save
   undo      how long clients cannot write while a cluster gets earlier data, and while that is undone: 1, 50 and 512 MB,
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
@@ -176,6 +179,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   convert: (rounds) => benchConvert(join(root, 'bin/raftsman'), rounds),
   archive: (rounds) => benchArchive(join(root, 'bin/raftsman'), rounds),
   vault: (rounds) => benchVault(join(root, 'bin/raftsman'), rounds),
+  'cloud-jobs': (rounds) => benchCloudJobs(Math.min(rounds, 3)),
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
   keys: benchPutKeys,

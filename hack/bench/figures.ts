@@ -60,6 +60,8 @@ export const sizes = {
 
 export const restart = aim('a large member: from kill -9 to the first write, compared with etcd', 1);
 
+export const cloudJobs = (job: string) => aim(`${job}: peak MiB more than with the last release`, 40);
+
 export const promises = {
   narrowElections: promise(
     'elections under puts of 1 MB, at 10 Mbit/s',

@@ -21,6 +21,8 @@ export interface Pods {
   readonly engine: EngineName;
   /** The variables that name the store. */
   readonly store: NodeJS.ProcessEnv;
+  /** The main.mjs that Jobs run, if it is that of another release. */
+  readonly program?: string;
   /** Gives a command the limits of its pod. */
   readonly wrap?: (pod: 'job' | 'member', command: readonly string[]) => readonly string[];
 }
@@ -57,7 +59,7 @@ function bundle() {
 
 /** `peak` is in MiB. */
 export const runJob = (
-  { store, wrap }: Pods,
+  { store, wrap, program }: Pods,
   args: readonly string[],
   more: NodeJS.ProcessEnv = {},
   onLook?: (pid: number) => void,
@@ -74,7 +76,7 @@ export const runJob = (
       RAFTSMAN_PROGRESS_PORT: '0',
       ...more,
     };
-    const plain = [process.execPath, image.main, 'job', ...args];
+    const plain = [process.execPath, program ?? image.main, 'job', ...args];
     const [command, ...words] = wrap?.('job', plain) ?? plain;
     const [seconds, peak] = await watched(command!, words, { env, isQuiet: true, onLook });
     return {
