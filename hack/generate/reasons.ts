@@ -95,15 +95,16 @@ export const reasons: Vocabulary['reasons'] = {
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd), and keep theirs. Correct `spec.engine.version`.',
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
-    LookingForBackup: 'A Job looks for backups in the store of [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
+    LookingForBackup: 'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
     StoreNotListed:
-      'The store of `spec.autoRestore` has not told whether it has a backup, so no member starts. The message says why.',
+      'A store of the cluster has not told whether it has a backup, so no member starts. The message says why.',
     StoreNotQuiet:
       'The cluster that wrote the backup [may still run](../recover/auto-restore.md#if-the-old-cluster-may-still-run). Wait, or type the command in the message.',
     StoreInUse: 'Another cluster with this name writes to the store. Stop it, then type the command in the message.',
     BackupFound: '`spec.autoRestore.mode` is `Confirm`, and the store has a backup. Type the command in the message.',
     BackupUnclear:
-      'The store has several histories, or its newest data cannot be read. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
+      'The stores have rival histories, or the newest data cannot be read. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
+    NoBackupFound: '`spec.autoRestore.whenEmpty` is `Wait`, and no store has a backup. Check the name, the bucket and the prefix.',
     AutoRestoring: 'A RaftRestore verifies the data that the members will start with. Wait.',
     RestoreEnded:
       'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
@@ -124,7 +125,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftCluster: `BackedUp`': {
     BackupLost:
-      'The newest archive is [missing or cold](../back-up/missing-archives.md), and has no copy. The policy takes another snapshot.',
+      'The newest archive is [missing or cold](../back-up/missing-archives.md), and has no copy. Or it is damaged or outvoted. The policy takes another snapshot.',
     SnapshotsGood: "The last snapshot of each of the cluster's policies was good.",
   },
   'RaftCluster: `BackedUp`; RaftSnapshotPolicy: `Copied`': {

@@ -139,6 +139,11 @@ export const snapshotStatus = Type.Object(
         'Whether the store has a note that the archive comes from a member whose data differ. Restores then skip it, unless they name it.',
       ),
     ),
+    damaged: Type.Optional(
+      flag(
+        'Whether the store has a note that a verification could not restore the archive. No offered moment then builds on it.',
+      ),
+    ),
     lockedUntil: Type.Optional(
       time('The time until which the archive is locked: it cannot be deleted or replaced before.'),
     ),

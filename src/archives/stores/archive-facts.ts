@@ -31,6 +31,7 @@ const schema = Type.Object({
   givenUpBy: Type.Optional(text('The RaftRestore that gave up the state in it.', 253)),
   memberId: Type.Optional(text('The embedded member that has sent it.', 64)),
   outvoted: Type.Optional(flag('Whether it comes from a member whose data differ from those of the majority.')),
+  damaged: Type.Optional(flag('Whether its last verification could not restore it.')),
   descent: Type.Optional(descent),
   verification: Type.Optional(
     Type.Object({ mode: text('How it was last proven.', 63), time: time('When it was last proven.') }),
@@ -88,10 +89,18 @@ export async function readFacts(
   { key, sizeBytes }: Pick<StoredObject, 'key' | 'sizeBytes'>,
   options: NoteOptions = {},
 ): Promise<ArchiveFacts | undefined> {
-  const name = keyOfFacts(key);
-  if (name === undefined) return undefined;
-  const facts = parseFacts((await readNote(store, name, options)) ?? '');
+  const facts = await readFactsOfKey(store, key, options);
   return facts?.sizeBytes === sizeBytes ? facts : undefined;
+}
+
+/** The facts of the archive that was written under this key. Damage may have changed its size since. */
+export async function readFactsOfKey(
+  store: Store,
+  key: string,
+  options: NoteOptions,
+): Promise<ArchiveFacts | undefined> {
+  const name = keyOfFacts(key);
+  return name === undefined ? undefined : parseFacts((await readNote(store, name, options)) ?? '');
 }
 
 /** The text of a small file. Undefined if it is missing, cold or too large, or if the credentials may not read it. */

@@ -15,7 +15,7 @@ import { anyCluster, byLabel, type Dependencies, selections } from '../resources
 import { runningPods } from '../resources/jobs/job-state.ts';
 import { CHANGES, isMember } from '../resources/labels.ts';
 import { PodRefusals, withoutPods } from '../resources/refused-pods.ts';
-import { isAbsent, isSound } from '../resources/restorable.ts';
+import { usesOf } from '../resources/restorable.ts';
 import { carryOut } from '../runtime/carry-out.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
@@ -220,12 +220,14 @@ function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {
 /** Changes when a snapshot of the cluster begins or ends, or its archive goes or returns. The pod then looks at the store at once. */
 function stampSnapshots(deps: Dependencies, store: Key, cluster: string): string {
   const own = listSnapshots(deps, store, cluster);
-  const stamp = hashOf(own.map((one) => `${one.metadata.uid} ${one.status?.completionTime} ${isAbsent(one)}`).sort());
-  // Of all stores, since the pod also keeps the copies.
-  const outvoted = deps.views.snapshots.cache
+  const stamp = hashOf(
+    own.map((one) => `${one.metadata.uid} ${one.status?.completionTime} ${usesOf(one).isBase}`).sort(),
+  );
+  // The pod reads the notes beside archives again when this part changes. It covers all stores, since the pod also keeps the copies.
+  const noted = deps.views.snapshots.cache
     .byIndex('cluster', keyOf({ ...refOf(store), name: cluster }))
-    .flatMap(({ metadata, status }) => (status?.outvoted ? [metadata.uid] : []));
-  return outvoted.length === 0 ? stamp : `${stamp}.${hashOf(outvoted.sort())}`;
+    .flatMap(({ metadata, status }) => (status?.outvoted || status?.damaged ? [metadata.uid] : []));
+  return noted.length === 0 ? stamp : `${stamp}.${hashOf(noted.sort())}`;
 }
 
 /** Whether the policy has `spec.changes`, or its status still tells of them. */
@@ -278,7 +280,7 @@ function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
       selector: own,
       keys: (snapshot) =>
         views.policies.cache.byIndex('cluster', keyBeside(snapshot, snapshot.spec.clusterName)).flatMap(ofPolicy),
-      changed: (before, after) => isSound(before) !== isSound(after),
+      changed: (before, after) => usesOf(before).isBase !== usesOf(after).isBase,
     }),
     watch({
       kind: raftRestore,

@@ -7,7 +7,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { givenUpBy, restoresOf } from '../../base/given-up.ts';
 import type { Live } from '../../kube/objects.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../schedule/index.ts';
-import { findRestorable, isAbsent, isOutvoted, judgeArchive, newestFirst } from './restorable.ts';
+import { findRestorable, judgeArchive, newestFirst, usesOf } from './restorable.ts';
 
 interface Observed {
   readonly cluster: Live<AnyCluster>;
@@ -94,7 +94,7 @@ export function backedUp(observed: Observed, clusterId: string | undefined, now:
 
 export const BACKUP_LOST = 'BackupLost';
 
-/** A snapshot that has succeeded protects the cluster only while its store gives out the archive. */
+/** A snapshot that has succeeded protects the cluster only while its archive restores. */
 function findLoss(
   { spec }: RaftSnapshotPolicy,
   snapshots: readonly RaftSnapshot[],
@@ -102,7 +102,7 @@ function findLoss(
 ): Omit<Observation, 'type'> | undefined {
   const [lost] = snapshots
     .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
-    .filter((one) => (isAbsent(one) || isOutvoted(one)) && one.spec.copyOf === undefined)
+    .filter((one) => usesOf(one).isReplaced && one.spec.copyOf === undefined)
     .sort(newestFirst);
   if (lost === undefined || (lost.status?.completionTime ?? '') <= (last?.time ?? '')) return undefined;
   const message = `the archive of the newest snapshot, ${lost.metadata.name}, is ${judgeArchive(lost)!.toLowerCase()}. The policy takes another while the cluster runs`;

@@ -7,10 +7,41 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 
 /**
- * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: it has failed verification.
- * `Outvoted`: it comes from a member whose data differ.
+ * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: a verification could not restore it.
+ * `Unfit`: it is intact, but lacks expected keys or stays sealed. `Outvoted`: it comes from a member whose data differ.
  */
-export type ArchiveState = 'Good' | 'Unconfirmed' | 'Missing' | 'Cold' | 'Bad' | 'Outvoted';
+export type ArchiveState = 'Good' | 'Unconfirmed' | 'Missing' | 'Cold' | 'Bad' | 'Unfit' | 'Outvoted';
+
+interface ArchiveUses {
+  /** It counts as a backup, and a restore that names no archive may choose it. */
+  readonly restores: boolean;
+  /** Archived changes can build on it. */
+  readonly isBase: boolean;
+  /** If it is the newest, the policy takes another snapshot at once. */
+  readonly isReplaced: boolean;
+  /** It counts when a policy decides which verification is due. */
+  readonly isVerified: boolean;
+  /** The store does not give it out. Its copies stand in for it, whereas those of a bad archive may have the same fault. */
+  readonly isAbsent: boolean;
+}
+
+const uses: Readonly<Record<ArchiveState | 'None', ArchiveUses>> = {
+  Good: { restores: true, isBase: true, isReplaced: false, isVerified: true, isAbsent: false },
+  Unconfirmed: { restores: true, isBase: true, isReplaced: false, isVerified: true, isAbsent: false },
+  Missing: { restores: false, isBase: false, isReplaced: true, isVerified: false, isAbsent: true },
+  Cold: { restores: false, isBase: false, isReplaced: true, isVerified: false, isAbsent: true },
+  Bad: { restores: false, isBase: false, isReplaced: true, isVerified: true, isAbsent: false },
+  // The next snapshot would fail in the same way.
+  Unfit: { restores: false, isBase: true, isReplaced: false, isVerified: true, isAbsent: false },
+  Outvoted: { restores: false, isBase: false, isReplaced: true, isVerified: false, isAbsent: false },
+  None: { restores: false, isBase: false, isReplaced: false, isVerified: false, isAbsent: false },
+};
+
+/** What the snapshot's own archive is good for. */
+export const usesOf = (snapshot: RaftSnapshot): ArchiveUses => uses[judgeArchive(snapshot) ?? 'None'];
+
+/** The reasons with which an intact archive fails its verification. */
+const UNFIT_REASONS = ['KeysMissing', 'StaysSealed'];
 
 /** The state of a snapshot's own archive. Undefined if the snapshot is not complete, or is being deleted. */
 export function judgeArchive(snapshot: RaftSnapshot): ArchiveState | undefined {
@@ -18,9 +49,18 @@ export function judgeArchive(snapshot: RaftSnapshot): ArchiveState | undefined {
   if (!isTrue(status?.conditions, 'Complete') || metadata.deletionTimestamp !== undefined) return undefined;
   const stored = findCondition(status?.conditions, STORED);
   if (stored?.status === 'False') return stored.reason === 'ArchiveCold' ? 'Cold' : 'Missing';
-  if (findCondition(status?.conditions, 'Verified')?.status === 'False') return 'Bad';
+  if (isDamaged(snapshot)) return 'Bad';
   if (isOutvoted(snapshot)) return 'Outvoted';
+  const verified = findCondition(status?.conditions, 'Verified');
+  if (verified?.status === 'False') return UNFIT_REASONS.includes(verified.reason) ? 'Unfit' : 'Bad';
   return stored?.status === 'Unknown' ? 'Unconfirmed' : 'Good';
+}
+
+/** The store's note counts until a verification has read the archive again. */
+export function isDamaged({ status }: RaftSnapshot): boolean {
+  const { status: verdict = 'Unknown', reason = '' } = findCondition(status?.conditions, 'Verified') ?? {};
+  if (verdict === 'Unknown' || reason === 'ArchiveMissing') return status?.damaged === true;
+  return verdict === 'False' && !UNFIT_REASONS.includes(reason);
 }
 
 /** A snapshot that was found in a store has only that store's note. */
@@ -32,11 +72,10 @@ export const isMarkedMissing = ({ status }: RaftSnapshot): boolean =>
   findCondition(status?.conditions, STORED)?.reason === 'ArchiveMissing';
 
 /** Whether the snapshot's own archive restores. */
-export const isSound = (snapshot: RaftSnapshot): boolean =>
-  ['Good', 'Unconfirmed'].includes(judgeArchive(snapshot) ?? '');
+export const isSound = (snapshot: RaftSnapshot): boolean => usesOf(snapshot).restores;
 
 /** Whether the store does not give out the snapshot's own archive. */
-export const isAbsent = (snapshot: RaftSnapshot): boolean => ['Missing', 'Cold'].includes(judgeArchive(snapshot) ?? '');
+export const isAbsent = (snapshot: RaftSnapshot): boolean => usesOf(snapshot).isAbsent;
 
 /**
  * The snapshots that can be restored, each with those whose archives give its data: itself, and its copies. `snapshots`: of one namespace,
@@ -51,7 +90,6 @@ export function findRestorable<T extends RaftSnapshot>(snapshots: readonly T[]):
   const restorable = new Map<T, readonly T[]>();
   for (const one of snapshots) {
     const others = copies.get(one.metadata.name) ?? [];
-    // The copies of a bad archive may have the same fault.
     const sources = isSound(one) ? [one, ...others] : isAbsent(one) ? others : [];
     if (sources.length > 0) restorable.set(one, sources);
   }
@@ -74,7 +112,7 @@ export function limitMoments<T extends Moments>(moments: T, snapshots: readonly 
   const { clusterId, anyMomentSince, safeUntil = '', archivedRevision = 0, lastGaps } = moments;
   if (anyMomentSince === undefined) return moments;
   const bases = snapshots
-    .filter((one) => isSound(one) && one.status?.clusterId === clusterId)
+    .filter((one) => usesOf(one).isBase && one.status?.clusterId === clusterId)
     .sort((a, b) => newestFirst(b, a))
     .map(({ status: { startTime = '', completionTime = '', revision = 0 } = {} }) => ({
       startTime,

@@ -5,10 +5,8 @@ import { inHex } from '../../archives/format/checksum.ts';
 import {
   type ArchiveFacts,
   type Descent,
-  keyOfFacts,
-  parseFacts,
   readFacts,
-  readNote,
+  readFactsOfKey,
   writeFacts,
 } from '../../archives/stores/archive-facts.ts';
 import type { Log } from '../../base/log.ts';
@@ -53,6 +51,5 @@ export async function withNoted<R extends ArchiveResult | DeleteResult>(
 
 /** For the copy of an archive. */
 export async function readDescent({ store, signal }: ArchiveWork, key: string): Promise<Descent | undefined> {
-  const name = keyOfFacts(key);
-  return name === undefined ? undefined : parseFacts((await readNote(store, name, { signal })) ?? '')?.descent;
+  return (await readFactsOfKey(store, key, { signal }))?.descent;
 }

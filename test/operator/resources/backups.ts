@@ -3,6 +3,7 @@ import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Presence } from '../../../src/archives/stores/archive-presence.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { provenBad } from '../../../src/operator/backups/proof/proof-status.ts';
 import { planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
 import { condition, formedStatus, now, snapshotOf, storeOf } from './objects.ts';
 
@@ -35,4 +36,9 @@ export const copyOf = ({ metadata: { name } }: RaftSnapshot, hours: number) =>
 export function marked(snapshot: Live<RaftSnapshot>, presence: Presence): Live<RaftSnapshot> {
   const [mark] = planMarks(storeOf(), [snapshot], { keys: [snapshot.status!.key!], presence: [presence] }, now);
   return mark ? { ...snapshot, status: mark.status } : snapshot;
+}
+
+/** After a verification that has failed for this reason. */
+export function refuted(snapshot: Live<RaftSnapshot>, reason = 'ArchiveDamaged'): Live<RaftSnapshot> {
+  return { ...snapshot, status: provenBad(snapshot, reason, reason, now) };
 }

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "66"
+    raftsman.dev/extent: "67"
 spec:
   group: raftsman.dev
   names:
@@ -392,6 +392,10 @@ spec:
                 outvoted:
                   description: Whether the store has a note that the archive comes from a member whose data differ. Restores then skip it,
                     unless they name it.
+                  type: boolean
+                damaged:
+                  description: Whether the store has a note that a verification could not restore the archive. No offered moment then
+                    builds on it.
                   type: boolean
                 lockedUntil:
                   description: "The time until which the archive is locked: it cannot be deleted or replaced before."

@@ -6,7 +6,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { INTERIM } from '../../resources/labels.ts';
-import { isAbsent, isOutvoted, newestFirst } from '../../resources/restorable.ts';
+import { newestFirst, usesOf } from '../../resources/restorable.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
 import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
@@ -62,7 +62,7 @@ function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
 /** A busy cluster gets hundreds of interim snapshots a day, so these are verified only at the times of a schedule. */
 export function isProvable({ spec }: RaftSnapshotPolicy, snapshot: Live<RaftSnapshot>): boolean {
   const isLeftOut = spec.verification?.schedule === undefined && snapshot.metadata.annotations?.[INTERIM] !== undefined;
-  return hasArchive(snapshot) && !isAbsent(snapshot) && !isOutvoted(snapshot) && !isLeftOut;
+  return hasArchive(snapshot) && usesOf(snapshot).isVerified && !isLeftOut;
 }
 
 function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapshot>[]): Live<RaftSnapshot> | undefined {

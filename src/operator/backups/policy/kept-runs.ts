@@ -43,7 +43,11 @@ export function keptRun(run: Live<ScheduledRun>): Kept {
   };
 }
 
-const absences: Partial<Record<ArchiveState, Kept['absence']>> = {
+const absences: Record<ArchiveState, Kept['absence']> = {
+  Good: undefined,
+  Unconfirmed: undefined,
+  Bad: undefined,
+  Unfit: undefined,
   Missing: 'missing',
   Cold: 'cold',
   Outvoted: 'outvoted',

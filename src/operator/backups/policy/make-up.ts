@@ -1,11 +1,11 @@
-/** Decides when a policy makes up for a snapshot that has failed, or whose archive is absent or outvoted. Pure. */
+/** Decides when a policy makes up for a snapshot that has failed, or whose archive no longer restores. Pure. */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { BASE, INTERIM, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
-import { isAbsent, isOutvoted, isSound, judgeArchive, newestFirst } from '../../resources/restorable.ts';
+import { isSound, judgeArchive, newestFirst, usesOf } from '../../resources/restorable.ts';
 import { MAX_RETRY_MS } from '../../runtime/retry.ts';
 import { isAhead, latestDue, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';
@@ -15,7 +15,7 @@ import type { ExtraRun, PolicyObserved } from './policy-types.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
 
-/** On a snapshot that was taken because the newest archive was absent or outvoted: how many were taken for that reason in a row. */
+/** On a snapshot that was taken because the newest archive no longer restored: how many were taken for that reason in a row. */
 const REPLACEMENT = 'raftsman.dev/replacement';
 const FIRST_PAUSE_MS = 2 * MINUTE_MS;
 /** Only another spec helps with these. A full store and a refused key can be fixed without one. */
@@ -67,8 +67,8 @@ export function planMakeUp(observed: Observed, now: Date, failures: Failures<Raf
 function planReplacement(observed: Observed, now: Date): ExtraRun | undefined {
   const taken = listTaken(observed).filter(({ status }) => !isAhead(new Date(status?.completionTime ?? 0), now));
   const [newest] = taken;
-  if (newest === undefined || !(isAbsent(newest) || isOutvoted(newest))) return undefined;
-  // A bucket may lose or freeze every new archive at once.
+  if (newest === undefined || !usesOf(newest).isReplaced) return undefined;
+  // A bucket may lose, damage or freeze every new archive at once.
   const inARow = Number(newest.metadata.annotations?.[REPLACEMENT]) || 0;
   const regular = taken.find((one) => !isInterim(one));
   return {

@@ -16,7 +16,7 @@ import { allClusters, anyCluster, byLabel, type Dependencies, selections } from 
 import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { findDifference } from '../../resources/odd-members.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
-import { findRestorable, isSound, judgeArchive, newestFirst } from '../../resources/restorable.ts';
+import { findRestorable, isSound, judgeArchive, newestFirst, usesOf } from '../../resources/restorable.ts';
 import { isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
@@ -153,7 +153,8 @@ export function listBasesOfOthers(
     if (changes === undefined || metadata.name === policy.metadata.name) return [];
     const start = timestamp(new Date(now - fillChangesDefaults(changes).keepDays * DAY_MS));
     return ofCluster
-      .filter((one) => one.spec.storeName === storeName && isSound(one) && (one.status?.completionTime ?? '') <= start)
+      .filter((one) => one.spec.storeName === storeName && usesOf(one).isBase)
+      .filter((one) => (one.status?.completionTime ?? '') <= start)
       .sort(newestFirst)
       .slice(0, 1);
   });

@@ -16,7 +16,7 @@ import { SNAPSHOT } from '../../resources/labels.ts';
 import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
 import { pastRestores } from '../../resources/replacement/kept-aside.ts';
-import { isOutvoted } from '../../resources/restorable.ts';
+import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
 import { keyOfArchive } from '../store/archive-ownership.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
@@ -114,7 +114,7 @@ export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
 }
 
-/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted. */
+/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted or damaged. */
 export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
   const facts = factsText({
@@ -122,15 +122,16 @@ export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     sizeBytes,
     givenUpBy,
     outvoted: isOutvoted(observed.snapshot) || undefined,
+    damaged: isDamaged(observed.snapshot) || (known.damaged ? false : undefined),
   }).trimEnd();
   return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
 }
 
 /** What a Job of `noteJob` writes. */
-export function readNotes(noting: Live<Job>): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted'> {
+export function readNotes(noting: Live<Job>): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged'> {
   const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
-  const { givenUpBy, outvoted } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
-  return { givenUpBy: givenUpBy || undefined, outvoted };
+  const { givenUpBy, outvoted, damaged } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
+  return { givenUpBy: givenUpBy || undefined, outvoted, damaged: damaged || undefined };
 }
 
 /** `owner`: the snapshot, unless that is deleted. */

@@ -12,7 +12,7 @@ import { cureOf, currentJob, expiries, remedy } from '../../resources/jobs/job-s
 import { TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { pastOf, type RunPast } from '../../resources/outcome.ts';
-import { isOutvoted } from '../../resources/restorable.ts';
+import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -24,6 +24,8 @@ import { copyJob, noteJob, readAgainJob, readNotes, saveJob } from './snapshot-j
 import { copySource, findSnapshotObstacle, type Missing, storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
+
+type Notes = ReturnType<typeof readNotes>;
 
 const RECHECK_MS = 1_000;
 
@@ -120,16 +122,17 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
 }
 
 /**
- * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted. A Job writes that beside the
+ * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted or damaged. A Job writes that beside the
  * archive, since the store may be all that is left one day. The status follows, and so says what the store has.
  */
 function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, cluster } = observed;
   const { metadata, status = {} } = snapshot;
-  const noted = { givenUpBy: status.givenUpBy, outvoted: status.outvoted };
+  const noted = { givenUpBy: status.givenUpBy, outvoted: status.outvoted, damaged: status.damaged };
   const wanted = {
     givenUpBy: givenUpBy(restoresOf(cluster), { ...status, createdAt: takenAt(observed) }),
     outvoted: isOutvoted(snapshot) || undefined,
+    damaged: isDamaged(snapshot) || undefined,
   };
   const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
   if (!job && (same(wanted, noted) || !isTrue(status.conditions, 'Complete'))) return { actions: [] };
@@ -148,8 +151,13 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const since = cluster?.status?.pastRestores?.at(-1)?.time ?? metadata.creationTimestamp;
   const waitMs = nextTry(since, job, readySince(observed.store), now).getTime() - now.getTime();
   if (waitMs > 0 && same(written, wanted)) return { actions: [], requeueAfterMs: waitMs };
-  const text = `the store cannot record ${wanted.outvoted ? 'that this archive is outvoted' : 'whether a restore gave up this archive'}, and the operator tries again: ${state.message} (${state.code})`;
+  const text = `the store cannot record ${describeNote(wanted, noted)}, and the operator tries again: ${state.message} (${state.code})`;
   return { actions: [removal, { kind: 'event', event: warning('FactsNotWritten', 'NoteArchive', text) }] };
+}
+
+function describeNote(wanted: Notes, noted: Notes): string {
+  if (wanted.damaged !== noted.damaged) return 'whether this archive is damaged';
+  return wanted.outvoted ? 'that this archive is outvoted' : 'whether a restore gave up this archive';
 }
 
 /** The status of a copy has the time of copying, and its data are older. */

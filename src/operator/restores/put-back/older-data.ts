@@ -1,11 +1,10 @@
 /** Where a restore of keys or objects looks next, after a source has lacked what it asks for. Pure. */
-import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { type MomentSpec, otherNamespaceOf } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { isLasting, TAKEN_AT } from '../../resources/labels.ts';
-import { isOutvoted } from '../../resources/restorable.ts';
+import { isSound } from '../../resources/restorable.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { nextSource } from '../source/named-archive.ts';
 import type { PutBackContext } from './put-back-types.ts';
@@ -70,14 +69,10 @@ const newestFirst = (a: Dated, b: Dated) => Date.parse(b.time) - Date.parse(a.ti
 /** The newest first. A copy counts only in place of its original. */
 function listGood(all: readonly RaftSnapshot[], { storeName, clusterId }: MomentSpec) {
   const good = all
-    .filter((one) => isLasting(one) && !isOutvoted(one))
+    .filter((one) => isLasting(one) && isSound(one))
     .filter(
-      ({ metadata, spec, status }) =>
-        metadata.deletionTimestamp === undefined &&
-        isTrue(status?.conditions, 'Complete') &&
-        findCondition(status?.conditions, 'Verified')?.status !== 'False' &&
-        spec.storeName === (storeName ?? spec.storeName) &&
-        status?.clusterId === (clusterId ?? status?.clusterId),
+      ({ spec, status }) =>
+        spec.storeName === (storeName ?? spec.storeName) && status?.clusterId === (clusterId ?? status?.clusterId),
     );
   const names = new Set(good.map(({ metadata }) => metadata.name));
   return good

@@ -3,7 +3,7 @@ import { isTaken } from '../../../archives/format/check.ts';
 import { readMeta } from '../../../archives/format/file.ts';
 import type { Keys } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
-import { readFacts } from '../../../archives/stores/archive-facts.ts';
+import { readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
 import { confirmCold } from '../../../archives/stores/cold-objects.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
@@ -47,7 +47,7 @@ export class BaseList {
     this.#keys = keys;
   }
 
-  /** For when the keys have changed, or an archive was outvoted. */
+  /** For when the keys have changed, or an archive was outvoted, damaged or repaired. */
   forget(): void {
     this.#known = new Map();
   }
@@ -80,8 +80,9 @@ export class BaseList {
   }
 
   async #read(held: HeldArchive, signal: AbortSignal): Promise<Base | undefined> {
-    const noted = await readFacts(this.#store, held, { signal });
-    if (noted?.outvoted) return undefined;
+    const written = await readFactsOfKey(this.#store, held.key, { signal });
+    const noted = written?.sizeBytes === held.sizeBytes ? written : undefined;
+    if (written?.damaged || noted?.outvoted) return undefined;
     const facts = noted?.revision === undefined ? await this.#readOwnFacts(held.key, signal) : noted;
     const { clusterId, revision, compactedRevision, createdAt } = facts ?? {};
     if (clusterId === undefined || revision === undefined) return undefined;

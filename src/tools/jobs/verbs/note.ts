@@ -19,7 +19,7 @@ async function noteOrigin({ store, signal }: ArchiveWork, prefix: string, json: 
   return { key: '' };
 }
 
-/** An empty `givenUpBy` takes that fact back. The key is empty if the archive no longer exists. */
+/** An empty or false note takes that fact back. The key is empty if the archive no longer exists. */
 async function note({ store, key, signal, tracker }: ArchiveWork, json: string): Promise<DeleteResult> {
   const facts = parseFacts(json);
   if (facts === undefined)
@@ -33,9 +33,16 @@ async function note({ store, key, signal, tracker }: ArchiveWork, json: string):
     if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return { key, sizeBytes: facts.sizeBytes };
     throw error;
   });
-  if (found?.sizeBytes !== facts.sizeBytes) return { key: '' };
-  const before: Partial<ArchiveFacts> = (await readFacts(store, found, { signal })) ?? {};
+  const { sizeBytes, damaged } = facts;
+  // Damage may have changed the size.
+  if (found === undefined || (found.sizeBytes !== sizeBytes && !damaged)) return { key: '' };
+  const before: Partial<ArchiveFacts> = (await readFacts(store, { key, sizeBytes }, { signal })) ?? {};
   const all = { ...before, ...facts };
-  await writeFacts(store, key, { ...all, givenUpBy: all.givenUpBy || undefined }, { signal });
+  await writeFacts(
+    store,
+    key,
+    { ...all, givenUpBy: all.givenUpBy || undefined, damaged: all.damaged || undefined },
+    { signal },
+  );
   return { key };
 }

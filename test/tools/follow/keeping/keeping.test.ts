@@ -218,7 +218,11 @@ test.each([true, false])('changes without their key are missing until it is back
   expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
 });
 
-test('a snapshot that is outvoted later is no base any more', async () => {
+test.each([
+  ['outvoted', { outvoted: true }],
+  ['found damaged', { damaged: true }],
+  ['found cut short', { damaged: true, sizeBytes: 1_000_000 }],
+])('a snapshot that is %s later is no base any more', async (_, noted) => {
   const { clock, home, pod, store, report, keeping } = beginPod();
   await home.snapshot(1);
   await pod();
@@ -226,7 +230,7 @@ test('a snapshot that is outvoted later is no base any more', async () => {
   expect(report().anyMomentSince).toBe(minute(0));
   for await (const object of home.real.list('')) {
     const facts = await readFacts(home.real, object);
-    if (facts) await writeFacts(home.real, object.key, { ...facts, outvoted: true });
+    if (facts) await writeFacts(home.real, object.key, { ...facts, ...noted });
   }
   keeping().forgetFacts();
   keeping().noteSnapshotsChanged();
