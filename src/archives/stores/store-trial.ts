@@ -22,6 +22,8 @@ const CONTENT = 'Raftsman tests how this server behaves. You may delete this obj
 const RANGE = { start: 9, end: 13 } as const;
 /** One byte more than a part of any store. A whole part also finds a proxy that limits the size of requests. */
 const LARGE_BYTES = 8 * 1024 * 1024 + 1;
+/** For removing objects after the trial's own time is over. */
+const LATE_TIDY_MS = 2_000;
 
 /**
  * Writes below `namespace`, since rights can be limited to it. The same `id` gives the same keys, so a trial removes
@@ -48,7 +50,7 @@ async function runTrial(trial: Trial): Promise<TrialResult> {
   let small: TrialResult;
   let isRemoved: boolean;
   try {
-    small = (await saveSmall(trial).catch(failSaves)) ?? (await observe(trial));
+    small = (await saveSmall(trial).catch(failSaves)) ?? (await observe(trial).catch(describeAnswered));
   } finally {
     isRemoved = await tidy(trial, 'a', 'b');
   }
@@ -111,7 +113,7 @@ async function tryLargeInTurn(trial: Trial): Promise<TrialResult> {
   const { promise, resolve } = Promise.withResolvers<void>();
   largeUnderWay = promise;
   try {
-    const saved = save(trial, 'large', LARGE_BYTES, true).finally(() => tidy(trial, 'large'));
+    const saved = save(trial, 'large', LARGE_BYTES, true);
     // An aborted upload still asks the server to drop its parts, and a silent server would hold up the whole check.
     await untilAborted(saved, trial.signal);
     return {};
@@ -123,6 +125,7 @@ async function tryLargeInTurn(trial: Trial): Promise<TrialResult> {
   } finally {
     largeUnderWay = undefined;
     resolve();
+    await tidy(trial, 'large');
   }
 }
 
@@ -138,14 +141,16 @@ const remove = ({ store, prefix, signal }: Trial, ...names: string[]) =>
 
 /** False if objects stay: a bucket may lock every object by a rule of its own. */
 const tidy = (trial: Trial, ...names: string[]): Promise<boolean> =>
-  remove(trial, ...names).then(
+  remove(trial.signal.aborted ? { ...trial, signal: AbortSignal.timeout(LATE_TIDY_MS) } : trial, ...names).then(
     () => true,
     () => false,
   );
 
-function failSaves(error: unknown): TrialResult {
+const failSaves = (error: unknown): TrialResult => ({ fault: 'Saves', ...describeAnswered(error) });
+
+function describeAnswered(error: unknown): TrialResult {
   if (isUnanswered(error)) throw error;
-  return { fault: 'Saves', ...describe(error) };
+  return describe(error);
 }
 
 function describe(error: unknown): TrialResult {

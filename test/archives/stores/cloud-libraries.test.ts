@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { AuthClient } from 'google-auth-library';
 import { type OpenOptions, openStore } from '../../../src/archives/stores/open-store.ts';
 import type { Environment, Store } from '../../../src/archives/stores/store.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { stream } from '../format/samples.ts';
 import { type Answer, closeStandIns, says, serve } from './s3/s3-stand-in.ts';
 
 const folder = newFolder();
@@ -23,7 +25,7 @@ const keyFile = (server: string, more = {}) =>
   JSON.stringify({ type: 'service_account', client_email: 'a@b', private_key: pem, token_uri: server, ...more });
 const ofEntra = (server: string) => ({
   AZURE_CLIENT_ID: 'client',
-  AZURE_TENANT_ID: 'tenant',
+  AZURE_TENANT_ID: 'tenant\n',
   AZURE_FEDERATED_TOKEN_FILE: podToken,
   AZURE_AUTHORITY_HOST: server,
 });
@@ -166,6 +168,32 @@ test('a token that Azure refuses with status 403 is renewed', async () => {
   const endpoint = await serve((request, response) => (given < 2 ? expired : lists.azure)(request, response));
   await open('azure', endpoint, { tokens: async () => ({ value: `${++given}`, lifetime: 3600 }) }).check();
   expect(given).toBe(2);
+});
+
+test.each(logins.filter(([, cloud]) => cloud === 'gcs'))(
+  '%s writes no token to the log of Google’s library',
+  async (_, cloud, login) => {
+    const logs = (['debug', 'info'] as const).map((level) => jest.spyOn(AuthClient.log, level));
+    await open(cloud, await serve(lists.gcs), { environment: await login(await serve(token)) }).check();
+    expect(
+      inspect(
+        logs.map(({ mock }) => mock.calls),
+        { depth: 9 },
+      ),
+    ).not.toMatch(/of-the-(store|pod)/);
+  },
+);
+
+test.each([404, 410])('an upload whose session Google has lost, with status %i, can be tried again', async (status) => {
+  const endpoint = await serve((request, response) =>
+    (request.method === 'POST'
+      ? says(200, '', { location: `${request.url}&upload_id=1` })
+      : says(status, '{"error":{"message":"Not Found"}}'))(request, response),
+  );
+  await expect(open('gcs', endpoint, { tokens }).put('k', stream(Buffer.from('x')))).rejects.toMatchObject({
+    code: 'STORE_UNREACHABLE',
+    message: expect.stringContaining('has lost the upload'),
+  });
 });
 
 test('a deletion at Google has no query', async () => {

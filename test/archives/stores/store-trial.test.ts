@@ -48,11 +48,29 @@ test.each<[string, (real: Store) => Partial<Store>, object | undefined]>([
   ['ignores conditions', (real) => ({ put: (key, source) => real.put(key, source) }), { ...good, writeOnce: false }],
   ['allows no deletion', () => ({ delete: refuse('STORE_ACCESS_DENIED') }), { message: 'no' }],
   ['allows no reading', () => ({ get: refuse('STORE_ACCESS_DENIED') }), { message: 'no' }],
+  [
+    'allows no reading, and refuses parts',
+    (real) => ({ ...withLarge(refuse('STORE_FAILED'))(real), get: refuse('STORE_ACCESS_DENIED') }),
+    { fault: 'LargeSaves', message: 'no' },
+  ],
   ['goes away', () => ({ get: refuse('STORE_UNREACHABLE') }), undefined],
 ])('a server that %s', async (_, change, expected) => {
   const folder = newFolder();
   const store = openChanged(change, folder);
   expect(await tryStore(store, 'ns', '1', new AbortController().signal)).toEqual(expected);
+  expect(readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())).toEqual([]);
+});
+
+test('a large object that arrives just as the time is over is removed', async () => {
+  const [folder, time] = [newFolder(), new AbortController()];
+  const store = openChanged(
+    (real) => ({
+      ...withLarge((...given) => real.put(...given).finally(() => time.abort()))(real),
+      delete: (key, options) => (options?.signal?.aborted ? refuse('STORE_ABORTED')() : real.delete(key)),
+    }),
+    folder,
+  );
+  expect(await tryStore(store, 'ns', '1', time.signal)).toMatchObject({ fault: 'Unfinished' });
   expect(readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())).toEqual([]);
 });
 

@@ -21,5 +21,5 @@ interface Workload {
 export function workloadToken({ host, tenant, client, assertion }: Workload, send: Send): Promise<LibraryToken> {
   // The library knows the paths of the public cloud, so it sends a single request, and only `host` gets it.
   const options = { ...azureTransport(sendTo(host, send)), authorityHost: AzureAuthorityHosts.AzurePublicCloud };
-  return tokenOf(new ClientAssertionCredential(tenant, client, async () => assertion, options));
+  return tokenOf(new ClientAssertionCredential(tenant.trim(), client.trim(), async () => assertion, options));
 }

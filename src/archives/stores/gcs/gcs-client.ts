@@ -19,7 +19,7 @@ class ExchangeClient extends PassThroughClient {
 
 export function openBucket(endpoint: string, name: string, send: Send): Bucket {
   const options = {
-    authClient: new ExchangeClient({ transporterOptions: googleTransport(sendTo(endpoint, send)) }),
+    authClient: new ExchangeClient(googleTransport(sendTo(endpoint, send))),
     // No request names the project. Without one, the library would run gcloud and ask the metadata server.
     projectId: 'unused',
     // With both, STORAGE_EMULATOR_HOST has no effect.

@@ -116,6 +116,8 @@ export class GcsStore extends RemoteStore {
         if (answer === undefined) return;
         if (answer.status >= 300) {
           const refusal = this.#refusal(operation, answer);
+          if (refusal.code === 'STORE_KEY_MISSING' || answer.status === 410)
+            throw new StoreError('STORE_UNREACHABLE', `${this.location} has lost the upload of "${key}": try again`);
           throw lockUntil && isWithoutLock(refusal)
             ? notLockableError(this.location, this.lockCure, { cause: refusal })
             : refusal;

@@ -19,8 +19,8 @@ export interface AccountKey {
 
 export async function accountToken({ account, key, server }: AccountKey, send: Send): Promise<LibraryToken> {
   // The library ignores the server that a key file names, such as one of Private Service Connect.
-  const transporterOptions = googleTransport((request) => send({ ...request, url: new URL(server) }));
-  const client = new JWT({ email: account, key, scopes, additionalClaims: { aud: server }, transporterOptions });
+  const transport = googleTransport((request) => send({ ...request, url: new URL(server) }));
+  const client = new JWT({ email: account, key, scopes, additionalClaims: { aud: server }, ...transport });
   const { token } = await client.getAccessToken();
   return { value: token, expiresAt: client.credentials.expiry_date };
 }
@@ -55,7 +55,7 @@ export async function federatedToken(file: Federation, given: string, send: Send
     service_account_impersonation: { token_lifetime_seconds: seconds },
     subject_token_supplier: { getSubjectToken: async () => given },
     scopes,
-    transporterOptions: googleTransport(send),
+    ...googleTransport(send),
   });
   const { token } = await client.getAccessToken();
   // A service account's token ends at a time of Google's clock, and this machine's may be wrong.

@@ -1,11 +1,17 @@
 /** Makes Google's libraries send their requests through our exchange. */
-import type { gaxios } from 'google-auth-library';
+import type { AuthClientOptions, gaxios } from 'google-auth-library';
 import type { StoreRequest } from '../http-exchange.ts';
 import type { Send } from '../library-call.ts';
 import { jsonOf } from '../parse-answers.ts';
 
-/** Options for the libraries' HTTP client. */
-export function googleTransport(send: Send): gaxios.GaxiosOptions {
+/** Options for a client of `google-auth-library`. */
+export const googleTransport = (send: Send): AuthClientOptions => ({
+  transporterOptions: sendThrough(send),
+  // Otherwise GOOGLE_SDK_NODE_LOGGING would print tokens.
+  useAuthRequestParameters: false,
+});
+
+function sendThrough(send: Send): gaxios.GaxiosOptions {
   return {
     // The exchange tries again, and finds the proxy.
     retryConfig: { retry: 0, shouldRetry: () => false },

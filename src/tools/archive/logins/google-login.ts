@@ -50,7 +50,7 @@ function clientFor(file: Json, send: Send): AuthClient {
   const { type, token_uri: server, source_credentials: source, service_account_impersonation_url: url } = file;
   const options: OAuth2ClientOptions = {
     ...(typeof server === 'string' && { endpoints: { oauth2TokenUrl: server } }),
-    transporterOptions: googleTransport(send),
+    ...googleTransport(send),
   };
   if (type !== 'impersonated_service_account') return directClient(file, options);
   const [, endpoint, targetPrincipal] = /^(.+?)\/v1\/.*\/([^/]+):generateAccessToken$/.exec(String(url)) ?? [];

@@ -182,7 +182,7 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
 
 function checkTrial(trial: Partial<StoreTrial>, isWritten: boolean): CheckFinding {
   const { lists, ranges, writeOnce, message } = trial;
-  if (lists === undefined)
+  if (lists === undefined && trial.fault === undefined)
     return {
       result: 'Unknown',
       message: message
@@ -190,8 +190,9 @@ function checkTrial(trial: Partial<StoreTrial>, isWritten: boolean): CheckFindin
         : 'ready, but no operator of 0.5 or newer has tried its server',
     };
   const advice = 'use another server, or remove the cache or proxy in front of it';
-  if (!lists) return { result: 'Problem', message: 'lists lack new objects, so a restore may miss backups', advice };
-  if (!ranges)
+  if (lists === false)
+    return { result: 'Problem', message: 'lists lack new objects, so a restore may miss backups', advice };
+  if (ranges === false)
     return { result: 'Problem', message: 'it sends no ranges, so a broken download would not continue', advice };
   const fault = describeFault(trial);
   if (fault)
