@@ -2,7 +2,7 @@
 
 const groups = {
   'types and values of conditions': `Available BackedUp CertificatesReady Copied Degraded Deleting Progressing Ready Reconciling Stalled
-    Stored Undersized UsersReady Verified True False Unknown`,
+    KeysDropped Stored Undersized UsersReady Verified True False Unknown`,
   'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
     Awaited Candidate CannotStart CertManager Checksum Confirm Consul Dead Defragmented Delete DiskSpace Done Embedded Etcd Follower Hung Ignored Leader
     Learner Learning Lost Managed Memory Missing OwnNamespace Owned Password PodRefused Proven PutBack Read ReadWrite Retain Returned Secrets Serving Skipped Slow
@@ -12,6 +12,7 @@ const groups = {
     Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unfit Unclear Outvoted Heartbeat Healthy`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'faults in the trial of a store': 'Saves',
+  'answers of stores, and choices of autoRestore': 'Denied Empty One Silent Wait',
   'verdicts on members': 'Agreed Differ NoMajority',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled

@@ -95,7 +95,8 @@ export const reasons: Vocabulary['reasons'] = {
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd), and keep theirs. Correct `spec.engine.version`.',
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
-    LookingForBackup: 'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
+    LookingForBackup:
+      'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
     StoreNotListed:
       'A store of the cluster has not told whether it has a backup, so no member starts. The message says why.',
     StoreNotQuiet:
@@ -104,7 +105,12 @@ export const reasons: Vocabulary['reasons'] = {
     BackupFound: '`spec.autoRestore.mode` is `Confirm`, and the store has a backup. Type the command in the message.',
     BackupUnclear:
       'The stores have rival histories, or the newest data cannot be read. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
-    NoBackupFound: '`spec.autoRestore.whenEmpty` is `Wait`, and no store has a backup. Check the name, the bucket and the prefix.',
+    StartedEmpty:
+      'No store had a backup with this name, so `spec.autoRestore` has started the cluster empty. The message says where it looked.',
+    BackupChosen:
+      '`spec.autoRestore` has chosen the data. The message names their store, and any copy that gave no answer.',
+    NoBackupFound:
+      '`spec.autoRestore.whenEmpty` is `Wait`, and no store has a backup. Check the name, the bucket and the prefix.',
     AutoRestoring: 'A RaftRestore verifies the data that the members will start with. Wait.',
     RestoreEnded:
       'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/auto-restore.md#choosing-the-data).',

@@ -4,6 +4,7 @@ import { archiveKey, checksum } from './archive.ts';
 import { clientList } from './client.ts';
 import { comparison } from './comparison.ts';
 import { conditions } from './conditions.ts';
+import { firstStart } from './first-start.ts';
 import { choice, count, flag, integer, listOf, memberName, nameOf, text, time } from './schema.ts';
 
 const memberStatus = Type.Object(
@@ -332,6 +333,7 @@ export const clusterStatus = Type.Object(
       ),
     ),
     autoRestore: Type.Optional(autoRestore),
+    firstStart: Type.Optional(firstStart),
     restoredFrom: Type.Optional(
       Type.Object(
         {

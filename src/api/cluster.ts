@@ -147,11 +147,19 @@ const bootstrap = Type.Object(
 
 const autoRestore = Type.Object(
   {
-    storeName: nameOf('The RaftSnapshotStore in which the operator looks for backups with the name of this cluster.'),
+    storeName: nameOf(
+      'The RaftSnapshotStore in which the operator looks for backups with the name of this cluster. It also looks in the stores of its policies and their copies.',
+    ),
     mode: choice(
       ['Automatic', 'Confirm'],
-      'What happens if the store has a backup. Automatic restores its last moment. Confirm waits until you create a RaftRestore.',
+      'What happens if a store has a backup. Automatic restores its last moment. Confirm waits until you create a RaftRestore.',
       { default: 'Automatic' },
+    ),
+    whenEmpty: Type.Optional(
+      choice(
+        ['Start', 'Wait'],
+        'What happens if no store has a backup. Start starts the cluster empty. With Wait, no member starts: set it once the cluster has a backup. Default: Start.',
+      ),
     ),
   },
   {

@@ -345,6 +345,7 @@ export const examples: readonly Example[] = [
       compression: 'Zstd',
       encryption: { secretName: 'archive-keys', keyId: '2026-12' },
       earlierArchives: 'Owned',
+      readOnly: false,
     }),
   },
   { title: 'a folder of a volume', manifest: store({ volume: { claimName: 'archives', path: 'raft/prod.1' } }) },
@@ -503,7 +504,7 @@ export const examples: readonly Example[] = [
   {
     title: 'a cluster that restores itself, and allows clients',
     manifest: cluster({
-      autoRestore: { storeName: 'archives', mode: 'Confirm' },
+      autoRestore: { storeName: 'archives', mode: 'Confirm', whenEmpty: 'Wait' },
       allowedClients: [{ namespace: 'shop', ...shop }],
     }),
   },

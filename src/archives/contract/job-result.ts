@@ -4,6 +4,7 @@ import { type HeldFacts, heldIn } from '../format/held.ts';
 import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 import type { TrialResult } from '../stores/store-trial.ts';
+import type { FoundBackups } from './found-backups.ts';
 
 /**
  * What a job tells the operator: `JobProgress` over HTTP while it runs (`GET /progress`), a `JobOutcome` as JSON in the
@@ -234,21 +235,6 @@ export interface WrittenCounts {
   readonly goneAgain: number;
   readonly changedByOthers: number;
 }
-
-/** What a store has under one cluster's name. */
-export type FoundBackups =
-  | { readonly kind: 'None' }
-  | {
-      readonly kind: 'One';
-      /** Of the cluster that has written last. */
-      readonly clusterId: string;
-      /** In milliseconds since 1970. */
-      readonly writtenAt: number;
-      /** The latest time that the backup's own dates have. Earlier than `writtenAt` in a bucket that was copied. */
-      readonly datedAt: number;
-    }
-  /** Only a person can tell which data are the right ones. `histories`: the newest that can be restored. */
-  | { readonly kind: 'Unclear'; readonly why: string; readonly histories: readonly string[] };
 
 export interface DeleteResult {
   readonly key: string;

@@ -1,38 +1,108 @@
 /** Tells whether a store has backups of a cluster, and whether its last moment can be chosen without a person. */
-import { MINUTE_MS } from '../../base/time-units.ts';
+import { upTo } from '../../api/conditions.ts';
+import { MAX_OTHER_NAMES } from '../../api/first-start.ts';
+import { parseRestores } from '../../base/given-up.ts';
 import { eachChangeObject } from '../changes/list-changes.ts';
-import type { FoundBackups } from '../contract/job-result.ts';
+import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../contract/found-backups.ts';
 import { ArchiveError } from '../format/types.ts';
-import type { Store } from '../stores/store.ts';
+import { type Store, StoreError } from '../stores/store.ts';
 import { type HeldArchive, survey } from '../stores/survey-archives.ts';
 import { chooseHistory, describeHistories, isBlank } from './choose-history.ts';
 import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
-import { clusterIdIn } from './histories.ts';
+import { type ClusterHistory, clusterIdIn } from './histories.ts';
 
 const MAX_OFFERED = 3;
-/** The last objects of a history may be dated a little after the restore that has ended it. */
-const OVERLAP_MS = MINUTE_MS;
+/** The result of a Job has little room. */
+const MAX_SPANS = 8;
+const MAX_WHY = 1500;
+
+/** Like `findBackups`, but a missing right is an answer, and a store without backups says which other names it has. */
+export async function askForBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
+  try {
+    const found = await findBackups(store, prefix, options);
+    const otherNames = found.kind === 'None' ? await listOtherNames(store, prefix, options) : [];
+    return otherNames.length > 0 ? { kind: 'None', otherNames } : found;
+  } catch (error) {
+    if (error instanceof StoreError && error.lacksRight) return { kind: 'Denied', why: upTo(MAX_WHY, error.message) };
+    throw error;
+  }
+}
+
+async function listOtherNames(store: Store, prefix: string, { signal }: PastOptions): Promise<string[]> {
+  const [namespace, own] = prefix.split('/');
+  const names = new Set<string>();
+  try {
+    for await (const { key } of store.list(`${namespace}/`, { signal, isShallow: true })) {
+      const name = /^[^/]+\/([a-z0-9-]{1,63})\//.exec(key)?.[1];
+      if (name !== undefined && name !== own) names.add(name);
+      if (names.size === MAX_OTHER_NAMES) break;
+    }
+  } catch (error) {
+    // The credentials may be limited to the cluster's own prefix.
+    if (!(error instanceof StoreError)) throw error;
+  }
+  return [...names];
+}
 
 /** `prefix`: `namespace/cluster/`. Throws if the archives cannot be listed. */
 export async function findBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
   const { signal } = options;
   const [archive] = (await survey(store, { prefix, max: 1, signal })).newest;
   const past = await readPast(store, prefix, options);
-  const { histories } = past;
+  const { histories, lacksChanges } = past;
   if (archive === undefined && !past.cold?.length && !(await hasChanges(past))) return { kind: 'None' };
+  const [newest] = histories;
+  const { writtenAt, ...end } = await readEnd(store, newest, signal);
+  const spans = histories
+    .filter((one) => one === newest || !isBlank(one))
+    .slice(0, MAX_SPANS)
+    .map((one) => ({ ...toSpan(one), ...(one === newest && end) }));
   const why = findDoubt(past, archive);
-  if (why !== undefined) {
-    const offered = histories.filter(({ snapshots }) => snapshots.length > 0).slice(0, MAX_OFFERED);
-    return { kind: 'Unclear', why, histories: offered.map(({ id }) => id) };
+  if (why === undefined) {
+    const times = {
+      datedAt: end.until,
+      writtenAt: Math.max(writtenAt, end.until, archive?.modifiedAt?.getTime() ?? 0),
+    };
+    return { kind: 'One', clusterId: clusterIdIn(newest!), ...times, spans };
   }
-  const newest = histories[0]!;
-  let [datedAt, writtenAt] = [newest.last.time, archive?.modifiedAt?.getTime() ?? 0];
-  const reaching = newest.snapshots[0]?.revision;
-  for await (const object of newest.folder ? eachChangeObject(store, newest.folder.folder, { reaching, signal }) : []) {
-    datedAt = Math.max(datedAt, object.safeUntil);
-    writtenAt = Math.max(writtenAt, object.modifiedAt?.getTime() ?? 0);
+  const offered = histories.filter(({ snapshots }) => snapshots.length > 0).slice(0, MAX_OFFERED);
+  const unknownUntil = archive && !findHistoryOf(past, archive.key) ? archive.takenAt.getTime() : past.cold?.[0]?.time;
+  return {
+    kind: 'Unclear',
+    why: upTo(MAX_WHY, why),
+    histories: offered.map(({ id }) => id),
+    spans,
+    unknownUntil,
+    lacksChanges,
+  };
+}
+
+/** A store's only history is not listed to its end until here. */
+async function readEnd(store: Store, history: ClusterHistory | undefined, signal: AbortSignal) {
+  const end = { until: history?.last.time ?? 0, revision: history?.last.revision ?? 0, writtenAt: 0 };
+  if (history?.folder === undefined) return end;
+  const reaching = history.snapshots[0]?.revision;
+  for await (const object of eachChangeObject(store, history.folder.folder, { reaching, signal })) {
+    end.until = Math.max(end.until, object.safeUntil);
+    end.revision = Math.max(end.revision, object.last);
+    end.writtenAt = Math.max(end.writtenAt, object.modifiedAt?.getTime() ?? 0);
   }
-  return { kind: 'One', clusterId: clusterIdIn(newest), datedAt, writtenAt: Math.max(writtenAt, datedAt) };
+  return end;
+}
+
+function toSpan({ id, first, last, snapshots, origin }: ClusterHistory): HistorySpan {
+  const descents = snapshots.flatMap(({ descent }) => descent ?? []);
+  const since = descents.at(-1)?.since;
+  return {
+    id,
+    from: first.time,
+    until: last.time,
+    revision: last.revision,
+    createdAt: since === undefined ? parseRestores(origin?.restores ?? '')?.since : Date.parse(since),
+    isRestored: origin?.restores !== undefined || descents.some(({ isRestored }) => isRestored),
+    fork: origin?.from,
+    ...(snapshots.length === 0 && { lacksSnapshot: true }),
+  };
 }
 
 /** Changes without a snapshot cannot be restored, but they prove that the cluster had data. */

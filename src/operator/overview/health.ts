@@ -12,6 +12,7 @@ import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
+import { findMissedData } from './first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, isBelowQuota } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
@@ -59,6 +60,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
+    findMissedData(cluster),
     findDifferenceTrouble(cluster),
     findUnprovenStart(cluster, runs),
     ofSpace,
@@ -189,7 +191,13 @@ function findStandstill(cluster: AnyCluster, patience: Patience): ShownTrouble |
     : limitsMs.step + allowTimeFor(sizeBytes);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
   const title = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
-  return { isOutage: false, title, message, command: pluginCommand('logs', namedAs(cluster)) };
+  const told = awaitsData(cluster) ? splitOffCommand(message) : { message, command: undefined };
+  return {
+    isOutage: false,
+    title,
+    message: told.message,
+    command: told.command ?? pluginCommand('logs', namedAs(cluster)),
+  };
 }
 
 function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble[] {

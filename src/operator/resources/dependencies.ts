@@ -55,7 +55,15 @@ import {
   services,
   statefulSets,
 } from '../../kube/kinds.ts';
-import { type Key, type KubeObject, keyOf, type Live, type Manifest, type ResourceType } from '../../kube/objects.ts';
+import {
+  type Key,
+  type KubeObject,
+  keyBeside,
+  keyOf,
+  type Live,
+  type Manifest,
+  type ResourceType,
+} from '../../kube/objects.ts';
 import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
@@ -185,7 +193,12 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   const clusters = manager.cache(raftCluster as ResourceType<AnyCluster>, {
     ...own,
     indexes: {
-      store: byName((one) => (isExternal(one) ? undefined : (firstArchiveOf(one) ?? one.spec.autoRestore)?.storeName)),
+      store: (one) =>
+        isExternal(one)
+          ? []
+          : [firstArchiveOf(one), one.spec.autoRestore].flatMap((named) =>
+              named ? keyBeside(one, named.storeName) : [],
+            ),
       /** In all namespaces. */
       clusterId: ({ status }) => (status?.clusterId === undefined ? [] : [status.clusterId]),
     },
@@ -196,6 +209,8 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     indexes: {
       cluster: byName((one) => (isFleet(one) ? undefined : one.spec.clusterName)),
       store: byName(({ spec }) => spec.storeName),
+      /** Also those for copies. */
+      anyStore: (one) => [one.spec, ...(one.spec.copies ?? [])].map(({ storeName }) => keyBeside(one, storeName)),
       fleet: byLabel(FLEET),
     },
     transform: markUnknownFields(raftSnapshotPolicy),
@@ -266,6 +281,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     credentials: manager.cache<Secret>(secrets, { ...own, labelSelector: `${CLUSTER_CREDENTIALS}=true` }),
     networkPolicies: latest<Manifest>(networkPolicies, managed),
     jobs: latest<Job>(jobs, managed, {
+      cluster,
       snapshot: byLabel(SNAPSHOT),
       restore: byLabel(RESTORE),
       proof: byLabel(PROOF),

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { findBackups } from '../../../src/archives/moments/find-backups.ts';
+import { askForBackups, findBackups } from '../../../src/archives/moments/find-backups.ts';
+import { StoreError } from '../../../src/archives/stores/store.ts';
 import { ArchivedCluster, Bucket, minute } from '../changes/archived-cluster.ts';
 
 const ask = ({ store }: Bucket, prefix = 'prod/demo/') =>
@@ -25,6 +26,24 @@ test('the marker of an idle cluster counts as its last write, and another name h
   await cluster.archive();
   expect(await ask(bucket)).toMatchObject({ kind: 'One', clusterId: 'c0', datedAt: minute(30) });
   expect(await ask(bucket, 'prod/dem/')).toEqual({ kind: 'None' });
+});
+
+test('a store names its last revision and its other clusters, and a missing right differs from a wrong key', async () => {
+  const bucket = new Bucket();
+  const cluster = new ArchivedCluster(bucket, 'c0');
+  await cluster.write('a=1').snapshot({ isDated: true });
+  await cluster.write('a=2').archive();
+  expect(await ask(bucket)).toMatchObject({ spans: [{ id: 'c0', revision: 3 }] });
+  const { store } = bucket;
+  const askRenamed = () => askForBackups(store, 'prod/prod-demo/', { signal: new AbortController().signal });
+  expect(await askRenamed()).toEqual({ kind: 'None', otherNames: ['demo'] });
+  const refuse = (lacksRight: boolean) => () => {
+    throw new StoreError('STORE_ACCESS_DENIED', 'no', { lacksRight });
+  };
+  store.list = refuse(true);
+  expect(await askRenamed()).toEqual({ kind: 'Denied', why: 'no' });
+  store.list = refuse(false);
+  await expect(askRenamed()).rejects.toThrow('no');
 });
 
 test('a restored cluster continues the first, unless that has run beside it', async () => {

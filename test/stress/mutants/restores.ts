@@ -124,8 +124,8 @@ export const restores: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
-        from: 'if (disks) return wait(disks);',
-        to: 'return wait(disks);',
+        from: 'if (disks) return { blocked: disks };',
+        to: 'return { blocked: disks };',
       },
     ],
     search: ['--kind', 'backup-ignored', '--only', 'applyAgain'],

@@ -1,17 +1,15 @@
 /** The cluster is lost with its disks, and applied again with `spec.autoRestore`. The real plans decide which data it gets. */
 
-import { timestamp } from '../../../src/api/timestamp.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { findBackups } from '../../../src/archives/moments/find-backups.ts';
 import { tryPlans } from '../../../src/archives/moments/try-plans.ts';
 import { StoreError } from '../../../src/archives/stores/store.ts';
 import { MINUTE_MS } from '../../../src/base/time-units.ts';
-import { planAutoRestore } from '../../../src/operator/clusters/cluster/auto-restore/auto-restore-plan.ts';
-import type { BackupsObserved } from '../../../src/operator/clusters/cluster/auto-restore/observe-backups.ts';
-import { look } from '../../operator/clusters/cluster/scene.ts';
-import { completeJob, endedPod, jobOf, ownerOf } from '../../operator/resources/objects.ts';
+import { Rebuild } from '../../operator/rebuild/rebuild.ts';
+import { storeOf } from '../../operator/resources/objects.ts';
 import { type Accident, restore } from './accidents.ts';
-import type { Archive, ModelStore } from './model-store.ts';
+import { type Archive, ModelStore } from './model-store.ts';
 import { selectRestorable } from './oracle.ts';
 import { type State, Violation } from './state.ts';
 
@@ -28,34 +26,54 @@ const { signal } = new AbortController();
 /** Where the cluster waits, a person chooses its data at once. */
 export async function applyAgain(state: State): Promise<Accident | undefined> {
   if (state.isAsleep) return undefined;
-  const start = await planStart(state);
-  state.tell(`* the cluster is lost, and applied again: ${JSON.stringify(start)}`);
-  checkStart(state, start);
+  const named = state.policy.spec.copies ? state.stores : [state.home];
+  // The day decides, so that no chance is drawn.
+  const mishap = (['none', 'moved', 'emptied', 'typo'] as const)[state.date.getUTCDate() % 4];
+  if (mishap === 'typo') await checkTypo(state, named);
+  const fed = mishap === 'emptied' ? [new ModelStore(state.home.name), ...named.slice(1)] : named;
+  const stores = mishap === 'moved' ? [leaveBehind(state), ...fed] : fed;
+  const start = await planStart(state, stores);
+  state.tell(`* the cluster is lost, and applied again (mishap: ${mishap}): ${JSON.stringify(start)}`);
+  checkStart(state, stores, start);
   state.createdAt = state.time;
   return restore(state);
 }
 
-async function planStart({ home, policy, now, time }: State): Promise<Start> {
-  const later = new Date(now + QUIET_MS);
-  const plan = (survey: Pick<BackupsObserved, 'job' | 'jobPods'>) => {
-    const observed = look({
-      spec: { autoRestore: { storeName: home.name } },
-      more: { creationTimestamp: time },
-      policies: [policy],
-      backups: { store: home.resource, restores: [], deletedIds: [], isFollowed: false, ...survey },
-    });
-    return planAutoRestore(observed, { token: '', formed: false }, later);
-  };
-  let { actions, blocked } = plan({ job: undefined, jobPods: [] });
-  if (actions[0]?.kind === 'createJob') {
-    const { name, annotations } = actions[0].job.metadata;
-    const made = jobOf(name, ownerOf('RaftCluster', 'c'), completeJob);
-    const job = { ...made, metadata: { ...made.metadata, annotations, creationTimestamp: timestamp(later) } };
-    const backups = await findBackups(home.open(), PREFIX, { signal });
-    ({ actions, blocked } = plan({ job, jobPods: [endedPod(job, JSON.stringify({ key: '', backups }), 0)] }));
-  }
-  if (actions[0]?.kind === 'createRestore') return restoreLast(home);
-  return blocked ? { kind: 'waits', why: blocked.message } : { kind: 'empty' };
+/** Plans again until the Jobs that it orders have answered. */
+async function planStart(state: State, stores: readonly ModelStore[]): Promise<Start> {
+  const later = new Date(state.now + QUIET_MS);
+  const rebuild = new Rebuild({ storeName: stores[0]!.name }, [state.policy], state.time);
+  rebuild.stores = stores.map(({ resource }) => resource);
+  const ask = (name: string) => findBackups(stores.find((one) => one.name === name)!.open(), PREFIX, { signal });
+  const { firstStart, conditions } = await rebuild.settle(later, ask);
+  if (!firstStart) return { kind: 'waits', why: findCondition(conditions, 'Progressing')!.message };
+  const { taken } = firstStart;
+  return taken ? restoreLast(stores.find(({ name }) => name === taken.storeName)!) : { kind: 'empty' };
+}
+
+/** The policy has moved on, and `spec.autoRestore` still names the store that has only the oldest archive. */
+function leaveBehind({ home }: State): ModelStore {
+  const old = new ModelStore('old');
+  for (const one of home.archives.slice(0, 1)) old.put(one);
+  return old;
+}
+
+/** The files have a wrong prefix, which a person corrects once the cluster serves. */
+async function checkTypo(state: State, stores: readonly ModelStore[]): Promise<void> {
+  const later = new Date(state.now + QUIET_MS);
+  const rebuild = new Rebuild({ storeName: state.home.name }, [state.policy], state.time);
+  rebuild.stores = stores.map(({ name }) => storeOf(name, true, { s3: { bucket: 'typo' } }));
+  await rebuild.settle(later, () => ({ kind: 'None' }));
+  rebuild.start();
+  rebuild.stores = stores.map(({ resource }) => resource);
+  const { firstStart } = await rebuild.settle(later, (name) =>
+    findBackups(state.findStore(name).open(), PREFIX, { signal }),
+  );
+  const newest = Math.max(...stores.map((one) => (one.isAway ? 0 : findNewest(one))));
+  if (newest > 1 && firstStart?.missed === undefined)
+    throw new Violation(
+      `applied again: after a typo it stays empty and says nothing, and a store has revision ${newest}`,
+    );
 }
 
 async function restoreLast(home: ModelStore): Promise<Start> {
@@ -77,20 +95,26 @@ async function restoreLast(home: ModelStore): Promise<Start> {
 }
 
 /** Revisions grow across all histories of a year. */
-function checkStart({ home, writes }: State, start: Start): void {
-  const newest = Math.max(
+const findNewest = ({ archives, changes }: ModelStore): number =>
+  Math.max(
     0,
-    ...home.archives.map(({ revision }) => revision),
-    ...home.changes.flatMap(({ first, last }) => (first <= last ? last : [])),
+    ...archives.map(({ revision }) => revision),
+    ...changes.flatMap(({ first, last }) => (first <= last ? last : [])),
   );
-  if (start.kind === 'empty' && (home.isAway || newest > 1))
+
+function checkStart({ far, writes }: State, stores: readonly ModelStore[], start: Start): void {
+  const isAnyAway = stores.some(({ isAway }) => isAway);
+  // A silent copy does not hold up a restore from the policy's own store.
+  const counted = stores.filter((one) => one !== far || !far.isAway);
+  const newest = Math.max(...counted.map(findNewest));
+  if (start.kind === 'empty' && (isAnyAway || newest > 1))
     throw new Violation(`applied again: it starts empty, and the store has revision ${newest}`);
   // A documented limit: without its records, the operator cannot tell that a list has ended early.
-  if (home.archives.length > home.listLimit) return;
+  if (stores.some(({ archives, listLimit }) => archives.length > listLimit)) return;
   if (start.kind === 'restored' && start.revision !== newest)
     throw new Violation(`applied again: it has revision ${start.revision}, and the store has ${newest}`);
-  const objects = [...home.objects.values()];
   const last = writes.filter(({ revision }) => revision === newest);
-  if (start.kind === 'waits' && !home.isAway && selectRestorable(last, objects).size > 0)
+  const restores = counted.some(({ objects }) => selectRestorable(last, [...objects.values()]).size > 0);
+  if (start.kind === 'waits' && restores && !counted.some(({ isAway }) => isAway))
     throw new Violation(`applied again: revision ${newest} restores, but the cluster waits: ${start.why}`);
 }

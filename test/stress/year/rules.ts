@@ -10,10 +10,12 @@ const rules: Readonly<Record<string, Change>> = {
     to: 'return replacement;',
   },
   'waiting-for-store': {
-    file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
-    from: 'blocked: { reason: usable.reason, message },',
-    to: '',
+    file: 'operator/rebuild/choose-backup.ts',
+    from: 'one.silence !== undefined',
+    to: 'false',
   },
+  'all-stores': { file: 'operator/rebuild/asked-stores.ts', from: 'const policies = all', to: 'const policies = []' },
+  'missed-data': { file: 'operator/rebuild/missed-data.ts', from: 'return hasWrites(span);', to: 'return false;' },
   'last-changes': { file: 'archives/moments/plan-last.ts', from: '!continuesAfter(base, reach)', to: 'noOlder' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "725"
+    raftsman.dev/extent: "753"
 spec:
   group: raftsman.dev
   names:
@@ -2564,7 +2564,8 @@ spec:
                     - storeName
                   properties:
                     storeName:
-                      description: The RaftSnapshotStore in which the operator looks for backups with the name of this cluster.
+                      description: The RaftSnapshotStore in which the operator looks for backups with the name of this cluster. It also looks
+                        in the stores of its policies and their copies.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -2573,13 +2574,20 @@ spec:
                           message: 'spec.autoRestore.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits,
                             "-" and "."'
                     mode:
-                      description: "What happens if the store has a backup. Automatic restores its last moment. Confirm waits until you create
-                        a RaftRestore. Default: Automatic."
+                      description: "What happens if a store has a backup. Automatic restores its last moment. Confirm waits until you create a
+                        RaftRestore. Default: Automatic."
                       type: string
                       enum:
                         - Automatic
                         - Confirm
                       default: Automatic
+                    whenEmpty:
+                      description: "What happens if no store has a backup. Start starts the cluster empty. With Wait, no member starts: set it
+                        once the cluster has a backup. Default: Start."
+                      type: string
+                      enum:
+                        - Start
+                        - Wait
                 allowedClients:
                   description: "What RaftClients of other namespaces may ask for. The NetworkPolicy admits all pods of these namespaces.
                     Default: only this namespace has RaftClients."
@@ -3543,6 +3551,133 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+                firstStart:
+                  description: What spec.autoRestore has chosen by itself. Absent once a user has chosen the data.
+                  type: object
+                  required:
+                    - time
+                    - stores
+                  properties:
+                    time:
+                      description: The time of the choice.
+                      type: string
+                      format: date-time
+                    taken:
+                      description: The data that the operator has chosen. Absent if the cluster has started empty.
+                      type: object
+                      required:
+                        - storeName
+                        - clusterId
+                        - revision
+                        - time
+                        - since
+                        - isRestored
+                      properties:
+                        storeName:
+                          description: The RaftSnapshotStore with these data.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        clusterId:
+                          description: The ID of their history, or "unread".
+                          type: string
+                          maxLength: 128
+                        revision:
+                          description: Their last revision.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        time:
+                          description: The time of their last backup.
+                          type: string
+                          format: date-time
+                        since:
+                          description: The time of the first backup of their history.
+                          type: string
+                          format: date-time
+                        createdTime:
+                          description: When the RaftCluster was created that had them.
+                          type: string
+                          format: date-time
+                        isRestored:
+                          description: Whether that cluster had its data from a restore.
+                          type: boolean
+                    stores:
+                      description: Where the operator has looked.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A store that the operator has asked for backups of this cluster.
+                        type: object
+                        required:
+                          - name
+                        properties:
+                          name:
+                            description: The name of the RaftSnapshotStore.
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          location:
+                            description: Its bucket and prefix, or its volume, at the start.
+                            type: string
+                            maxLength: 1024
+                          otherNames:
+                            description: Other clusters of this namespace with backups there, if this one had none.
+                            type: array
+                            maxItems: 5
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              maxLength: 253
+                          message:
+                            description: Why it gave no answer at the start.
+                            type: string
+                            maxLength: 512
+                          answeredFor:
+                            description: A hash of the spec with which it last answered.
+                            type: string
+                            maxLength: 64
+                          answerTime:
+                            description: The time of that answer.
+                            type: string
+                            format: date-time
+                    missed:
+                      description: Data that a store has shown since, and that this cluster lacks.
+                      type: object
+                      required:
+                        - storeName
+                        - clusterId
+                        - revision
+                        - time
+                      properties:
+                        storeName:
+                          description: The RaftSnapshotStore with these data.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        clusterId:
+                          description: The ID of their history, or "unread".
+                          type: string
+                          maxLength: 128
+                        revision:
+                          description: Their last revision.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        time:
+                          description: The time of their last backup.
+                          type: string
+                          format: date-time
+                    acceptedUntil:
+                      description: A user has accepted the loss of missed data up to this time.
+                      type: string
+                      format: date-time
                 restoredFrom:
                   description: The archive that this cluster was restored from. It is set once a member has started from it.
                   type: object

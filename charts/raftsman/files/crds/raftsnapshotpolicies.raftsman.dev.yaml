@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "155"
+    raftsman.dev/extent: "165"
 spec:
   group: raftsman.dev
   names:
@@ -351,6 +351,14 @@ spec:
                       description: "Whether to delete no successful snapshot, and only list those that would be deleted in status.retention.
                         Use this to try new settings. Default: false."
                       type: boolean
+                holdBelowPercent:
+                  description: "If a snapshot has less than this share of the keys of the one before, and at least 100 fewer, retention
+                    holds the earlier one and its copies for 30 days. 0 turns this off, and ends all holds. Default:
+                    50."
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 100
                 deletionPolicy:
                   description: "What happens to an archive when its RaftSnapshot is deleted, by retention or by hand. Delete: it is
                     deleted too. Retain: it stays in the store. Existing snapshots do not change. Default: Delete."
@@ -828,6 +836,53 @@ spec:
                           items:
                             type: string
                             maxLength: 253
+                keyDrops:
+                  description: The drops in the number of keys that are neither accepted nor expired, oldest first.
+                  type: array
+                  maxItems: 3
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One drop.
+                    type: object
+                    required:
+                      - snapshotName
+                      - time
+                      - keysBefore
+                      - keysAfter
+                    properties:
+                      snapshotName:
+                        description: The RaftSnapshot from before the drop.
+                        type: string
+                        maxLength: 253
+                      time:
+                        description: The time when the snapshot after the drop was complete.
+                        type: string
+                        format: date-time
+                      keysBefore:
+                        description: The number of keys before the drop, without those that are known to have a lease.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      keysAfter:
+                        description: That number after the drop.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      revision:
+                        description: The revision of the snapshot from before the drop.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      byRestore:
+                        description: Whether a restore that a person asked for explains the drop. It then raises no alert.
+                        type: boolean
+                keysComparedTime:
+                  description: The snapshots up to this time were compared with the ones before them.
+                  type: string
+                  format: date-time
                 clusters:
                   description: A summary of the selected RaftClusters, with spec.clusterSelector.
                   type: object

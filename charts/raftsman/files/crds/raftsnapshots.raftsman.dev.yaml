@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "67"
+    raftsman.dev/extent: "76"
 spec:
   group: raftsman.dev
   names:
@@ -118,7 +118,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What to take a snapshot of, and where to store it. Immutable.
+              description: What to take a snapshot of, and where to store it. Immutable, except for held.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.copyOf) == has(oldSelf.copyOf)
@@ -191,6 +191,10 @@ spec:
                     - rule: self == oldSelf
                       message: "spec.lockDays is immutable: create another RaftSnapshot instead"
                       reason: FieldValueForbidden
+                held:
+                  description: Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it,
+                    so that an older operator keeps the snapshot too.
+                  type: boolean
             status:
               description: The progress and result of the snapshot, and what is in the archive.
               type: object
@@ -370,14 +374,59 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
+                leasedKeys:
+                  description: How many of the keys have a lease. Empty if none has, or the archive does not tell.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                heldFor:
+                  description: The drop in the number of keys for which this snapshot is held, as noted in the store.
+                  type: object
+                  required:
+                    - snapshotName
+                    - time
+                    - keysBefore
+                    - keysAfter
+                  properties:
+                    snapshotName:
+                      description: The RaftSnapshot from before the drop.
+                      type: string
+                      maxLength: 253
+                    time:
+                      description: The time when the snapshot after the drop was complete.
+                      type: string
+                      format: date-time
+                    keysBefore:
+                      description: The number of keys before the drop, without those that are known to have a lease.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    keysAfter:
+                      description: That number after the drop.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    revision:
+                      description: The revision of the snapshot from before the drop.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    byRestore:
+                      description: Whether a restore that a person asked for explains the drop. It then raises no alert.
+                      type: boolean
                 keptFor:
                   description: 'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly
                     are fields of the retention. moments: archived changes build on it. interim: it keeps the restores
-                    of a busy cluster short. proven: it was the last one to be verified. earlier: it is the last one of
-                    an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has
-                    locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you
-                    delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a
-                    member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.'
+                    of a busy cluster short. held: most keys were gone in the next one. proven: it was the last one to
+                    be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is
+                    being restored or copied. locked: the store has locked it. undated: its time is in the future.
+                    missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold
+                    storage, and has not expired. outvoted: it comes from a member whose data differ, and has not
+                    expired. dry-run: only retention.dryRun keeps it.'
                   type: string
                   maxLength: 128
                 givenUpBy:

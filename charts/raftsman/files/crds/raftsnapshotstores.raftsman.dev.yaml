@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "476"
+    raftsman.dev/extent: "477"
 spec:
   group: raftsman.dev
   names:
@@ -505,6 +505,11 @@ spec:
                     - Kept
                     - Owned
                     - Ignored
+                readOnly:
+                  description: "If true, Raftsman neither writes nor deletes in this store, and policies that would write to it rest.
+                    Restores work as usual. Use it to rehearse a rebuild with the backups of production. Default:
+                    false."
+                  type: boolean
                 podTemplate:
                   description: "Extra settings for the pods of Jobs that use this store, such as resources or a ServiceAccount with a
                     cloud identity. These are merged with podTemplate of the RaftCluster: maps are merged, lists are

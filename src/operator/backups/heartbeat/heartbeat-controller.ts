@@ -8,6 +8,7 @@ import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { findRelated } from '../../resources/related.ts';
+import { isSelected } from '../../resources/selected-clusters.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -18,7 +19,6 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { writeStatus } from '../../runtime/writes.ts';
-import { isSelected } from '../policy/fleet-plan.ts';
 import { explainSilence } from './heartbeat-plan.ts';
 import { type HeartbeatResult, notSent, sendHeartbeat } from './send-heartbeat.ts';
 

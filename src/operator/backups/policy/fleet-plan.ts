@@ -5,12 +5,12 @@ import { type Explanation, findCondition } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../../api/policy.ts';
 import { maxPolicyName } from '../../../api/scheduled.ts';
-import { selects } from '../../../api/selector.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { sumUpChanges } from '../../changes/fleet-changes.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
-import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
+import { CLUSTER, FLEET, MANAGED_BY } from '../../resources/labels.ts';
+import { isSelected } from '../../resources/selected-clusters.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';
 import { hasSlept, no, type PolicyVerdict, policyStatus, yes } from './policy-status.ts';
@@ -62,14 +62,6 @@ export function planDeletions(parts: readonly Live<RaftSnapshotPolicy>[]): reado
   return parts
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ metadata: { name, uid } }) => ({ kind: 'delete', name, uid }));
-}
-
-export function isSelected({ spec }: FleetPolicy, { metadata }: Live<AnyCluster>): boolean {
-  const { labels, annotations, deletionTimestamp } = metadata;
-  // Clusters that a proof starts are deleted within minutes.
-  if (deletionTimestamp !== undefined || labels?.[PROOF] !== undefined) return false;
-  const skip = annotations?.[SKIP_SNAPSHOTS];
-  return (skip === undefined || skip === 'false') && selects(spec.clusterSelector, labels);
 }
 
 /**

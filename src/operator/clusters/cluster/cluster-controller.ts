@@ -30,6 +30,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem } from '../../overview/health.ts';
+import { surveyName } from '../../rebuild/survey-store.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
 import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
@@ -98,8 +99,8 @@ export function clusterController(deps: Dependencies): ClusterController {
     memories.set(key, memory);
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
-    const backups = observeBackups(views, cluster, deleted.idsOf(key));
-    const idle = backups?.job ? withoutPods([backups.job], backups.jobPods) : [];
+    const backups = await observeBackups(deps, cluster, deleted.idsOf(key), context.signal);
+    const idle = backups ? withoutPods(backups.jobs, backups.jobPods) : [];
     const observed = {
       ...seen,
       backups,
@@ -153,24 +154,32 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     selector: managed,
     keys: byLabel(CLUSTER),
   });
-  const isWaiting = (key: Key) => {
+  const isAwaited = ({ metadata }: KubeObject, key: Key) => {
     const cluster = views.clusters.get(key);
-    return cluster !== undefined && awaitsData(cluster);
+    return cluster !== undefined && (awaitsData(cluster) || metadata.name.startsWith(surveyName(cluster)));
   };
+  const listAsking = (store: KubeObject) =>
+    views.policies.cache
+      .byIndex('anyStore', keyOf(store))
+      .map((policy) => keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName }))
+      .filter((key) => views.clusters.get(key)?.spec.autoRestore);
   return [
     ofCluster(statefulSets),
     ofCluster(services),
     ofCluster(configMaps),
     ofCluster(podDisruptionBudgets),
     ofCluster(networkPolicies),
-    { ...ofCluster(pods), keys: (pod) => byLabel(CLUSTER)(pod).filter((key) => isMember(pod) || isWaiting(key)) },
-    { ...ofCluster(jobs), keys: (job) => byLabel(CLUSTER)(job).filter(isWaiting) },
+    { ...ofCluster(pods), keys: (pod) => byLabel(CLUSTER)(pod).filter((key) => isMember(pod) || isAwaited(pod, key)) },
+    { ...ofCluster(jobs), keys: (job) => byLabel(CLUSTER)(job).filter((key) => isAwaited(job, key)) },
     ofCluster(persistentVolumeClaims),
     watch({ kind: raftClient, selector: own, keys: (client) => [clusterKeyOf(client)] }),
     watch({
       kind: raftSnapshotStore,
       selector: own,
-      keys: (store) => views.clusters.cache.byIndex('store', keyOf(store)).map((cluster) => keyOf(cluster)),
+      keys: (store) => [
+        ...views.clusters.cache.byIndex('store', keyOf(store)).map((cluster) => keyOf(cluster)),
+        ...listAsking(store),
+      ],
     }),
     watch({
       kind: raftSnapshot,

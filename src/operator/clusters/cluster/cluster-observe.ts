@@ -73,7 +73,7 @@ export interface ClusterObserved {
   readonly foreignDisks?: readonly string[];
   /** The store of the archive that members start from. */
   readonly store?: Live<RaftSnapshotStore>;
-  /** For `spec.autoRestore`, until the cluster has formed. */
+  /** For `spec.autoRestore`, until the cluster has formed, and afterwards if it has chosen the data. */
   readonly backups?: BackupsObserved | undefined;
   readonly views: MemberViews;
   readonly snapshots: readonly Live<RaftSnapshot>[];

@@ -124,6 +124,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
         steps: work.step ? [{ kind: 'step', step: work.step, events: work.events }] : [],
         isFormedNow: facts.formed && cluster.status?.formed !== true,
         isReplaced: facts.lineage?.number !== cluster.status?.lineage,
+        isChosenNow: status.firstStart !== undefined && cluster.status?.firstStart === undefined,
         isRefused: observed.refused !== undefined,
       }),
       ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
@@ -134,6 +135,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       blocked?.recheck ? CLUSTER_RECHECK_MS : undefined,
       waitMs,
       work.recheckMs,
+      decision.autoRestore.recheckMs,
       nextExpiryMs(remembered.keptAside, now),
       isWaking ? WAKES_MS : undefined,
       isReopening ? REOPENS_MS : undefined,
@@ -151,6 +153,8 @@ interface Unordered {
   readonly isFormedNow: boolean;
   /** Other data take the place of the members' data from now on. */
   readonly isReplaced: boolean;
+  /** `spec.autoRestore` has just chosen the first data. Once members exist, no later plan could record that. */
+  readonly isChosenNow: boolean;
   /** The API server refused one of the cluster's objects at the last try. */
   readonly isRefused: boolean;
 }
@@ -171,10 +175,11 @@ function inOrder({
   steps,
   isFormedNow,
   isReplaced,
+  isChosenNow,
   isRefused,
 }: Unordered): ClusterAction[] {
   if (isRefused) return [...status, ...events, ...owners, ...marks, ...objects, ...steps];
-  const recordedFirst = isFormedNow || isReplaced || steps.length > 0;
+  const recordedFirst = isFormedNow || isReplaced || isChosenNow || steps.length > 0;
   const middle = recordedFirst ? [...status, ...objects] : [...objects, ...status];
   return [...owners, ...marks, ...middle, ...events, ...steps];
 }
@@ -219,6 +224,7 @@ function statusOf(
     blocked,
     waiting: work.waiting,
     autoRestore: decision.autoRestore.record,
+    firstStart: decision.autoRestore.firstStart,
     hasExtra: decision.newDisks.extra !== undefined,
     operation: operationOf(observed, loss ? { step: work.step } : work, now),
     loss,

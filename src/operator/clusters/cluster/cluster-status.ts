@@ -62,6 +62,7 @@ export interface StatusInput {
   readonly outdated: readonly string[];
   readonly blocked?: Blocked;
   readonly autoRestore?: RaftClusterStatus['autoRestore'];
+  readonly firstStart?: RaftClusterStatus['firstStart'];
   /** Why the next step waits. */
   readonly waiting?: Explanation;
   readonly operation?: ClusterOperation;
@@ -141,6 +142,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     nextSnapshotTime: next,
     snapshotDueTime: findDueTime(observed, clusterId),
     autoRestore: input.autoRestore,
+    firstStart: input.firstStart,
     restoredFrom: restoredFrom(input),
   });
   return { status, degraded: degraded({ ...facts, cause: facts.why }).message };
@@ -480,6 +482,7 @@ const STALLED: ReadonlySet<string> = new Set([
   'ForeignMember',
   'MemberNotReady',
   'NameTaken',
+  'NoBackupFound',
   'NoExtraMember',
   'NoPlaceForMember',
   'OddMemberStays',

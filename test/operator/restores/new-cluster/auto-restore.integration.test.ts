@@ -6,55 +6,28 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { persistentVolumeClaims, pods, services, statefulSets } from '../../../../src/kube/kinds.ts';
-import { clientOf, everythingOf, put } from '../../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { pods } from '../../../../src/kube/kinds.ts';
+import { everythingOf } from '../../resources/data.ts';
+import { kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { afterArchivedMistake, awaitEnd, last, restore, roomy } from '../changes/archiving.ts';
+import {
+  automatic,
+  change,
+  deleteCluster,
+  into,
+  listRestores,
+  loseCluster,
+  ready,
+  snapshot,
+  waits,
+  write,
+} from './losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
   server = await plane('auto-restore');
 });
 afterAll(() => server?.stop());
-
-const automatic = { ...roomy, autoRestore: { storeName: 's' } };
-const into = { cluster: { name: 'c' } };
-
-const ready = (ground: Ground) => ground.condition(kinds.cluster, 'c', 'Ready', { reason: 'MembersReady' });
-const change = ({ client, namespace }: Ground, spec: object) =>
-  client.patch(kinds.cluster, { namespace, name: 'c' }, { spec });
-const listRestores = async ({ client, namespace }: Ground) =>
-  (await client.listAll(kinds.restore, { namespace })).items;
-
-async function waits(ground: Ground, reason: string) {
-  const { status } = await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'False', reason });
-  expect([await ground.get(statefulSets, 'c'), await ground.get(services, 'c-client')]).toEqual([undefined, undefined]);
-  return status!;
-}
-
-async function deleteCluster(ground: Ground) {
-  await ground.client.delete(kinds.cluster, { namespace: ground.namespace, name: 'c' });
-  await ground.until(pods, 'c-0', (one) => !one);
-}
-
-async function loseCluster(ground: Ground) {
-  await deleteCluster(ground);
-  await ground.client.delete(persistentVolumeClaims, { namespace: ground.namespace, name: 'data-c-0' });
-  await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !one);
-  ground.node.eraseDisk('data-c-0');
-}
-
-async function write(ground: Ground, value: string) {
-  const etcd = clientOf(ground, 'c', 1);
-  await put(etcd, 'key', value);
-  etcd.close();
-  return everythingOf(ground, 'c-0');
-}
-
-async function snapshot(ground: Ground, name: string) {
-  await ground.create(kinds.snapshot, name, { clusterName: 'c', storeName: 's' });
-  return (await ground.condition(kinds.snapshot, name, 'Complete', { status: 'True' })).status!;
-}
 
 test.concurrent('the last moment comes back once, and retained disks win over the store', () =>
   server.on('back', async (ground) => {

@@ -1,11 +1,7 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
-import {
-  type ArchiveResult,
-  exitStatus,
-  type FoundBackups,
-  type JobOutcome,
-} from '../../../../src/archives/contract/job-result.ts';
+import type { FoundBackups } from '../../../../src/archives/contract/found-backups.ts';
+import { type ArchiveResult, exitStatus, type JobOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { decodeTimes, joinTimes } from '../../../../src/base/revision-times.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
@@ -146,9 +142,16 @@ export function jobPrograms(
 
   /** The model takes all archives for one history. `make year` runs the real choice among several. */
   function survey(command: Command): FoundBackups {
-    const { clusterId, createdAt = '' } = findNewest(command)?.result ?? {};
+    const { clusterId, createdAt = '', revision = 1 } = findNewest(command)?.result ?? {};
     const at = Date.parse(createdAt);
-    return clusterId === undefined ? { kind: 'None' } : { kind: 'One', clusterId, writtenAt: at, datedAt: at };
+    if (clusterId === undefined) return { kind: 'None' };
+    return {
+      kind: 'One',
+      clusterId,
+      writtenAt: at,
+      datedAt: at,
+      spans: [{ id: clusterId, from: at, until: at, revision }],
+    };
   }
 
   function findLastMoment(command: Command): JobOutcome {

@@ -1,61 +1,85 @@
 /** `spec.autoRestore`: keeps the members of a new cluster from starting, until it is certain which data they get. Pure. */
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
-import type { RaftClusterStatus } from '../../../../api/cluster.ts';
+import type { RaftCluster, RaftClusterStatus } from '../../../../api/cluster.ts';
 import { type Explanation, findCondition, isTrue, upTo } from '../../../../api/conditions.ts';
+import type { FirstStart } from '../../../../api/first-start.ts';
 import { type RaftRestore, toOrigin } from '../../../../api/restore.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
-import type { FoundBackups } from '../../../../archives/contract/job-result.ts';
+import type { EventInput } from '../../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
-import { quoteWord } from '../../../overview/context-flag.ts';
+import { describeFirstStart, describeSearch, restoreLastCommand } from '../../../overview/first-start-words.ts';
+import { type ChosenBackup, chooseBackup, type Offer, type SilentStore } from '../../../rebuild/choose-backup.ts';
+import { recordStart, type Watch, watchForMissedData } from '../../../rebuild/missed-data.ts';
+import {
+  createdAt,
+  isRehearsal,
+  listActions,
+  removeJobs,
+  type Survey,
+  surveyStore,
+} from '../../../rebuild/survey-store.ts';
 import { automaticName, automaticRestore } from '../../../resources/first-data.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
-import { isSound } from '../../../resources/restorable.ts';
-import { storeFor } from '../../../resources/stores/store-readiness.ts';
+import { note, warning } from '../../../runtime/event-words.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
 import { listKeptDisks, type Ownership } from '../objects/cluster-ownership.ts';
 import type { BackupsObserved } from './observe-backups.ts';
-import { removeJob, surveyStore } from './survey-store.ts';
 
-export type AutoRestoreAction = JobAction | { readonly kind: 'createRestore'; readonly restore: Manifest };
+export type AutoRestoreAction =
+  | JobAction
+  | { readonly kind: 'createRestore'; readonly restore: Manifest }
+  | { readonly kind: 'event'; readonly event: EventInput };
 
-export interface AutoRestorePlan {
+export interface AutoRestorePlan extends Omit<Watch, 'actions'> {
   /** Absent: the members may start. */
   readonly blocked?: Blocked | undefined;
   readonly record?: RaftClusterStatus['autoRestore'];
   readonly actions: readonly AutoRestoreAction[];
 }
 
-type Waiting = ClusterObserved & { readonly backups: BackupsObserved; readonly storeName: string };
+/** `asks`: a RaftRestore that is created from now on is a person's answer. */
+type Step = Partial<AutoRestorePlan> & { readonly asks?: boolean };
+
+type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 
 /** For an upload, and for clocks that differ. */
 const MARGIN_MS = 50_000;
 const START_EMPTY = 'To start empty, remove spec.autoRestore until the cluster is ready';
-/** A RaftRestore that is created after one of these is a person's answer. */
-const QUESTIONS = ['StoreNotQuiet', 'StoreInUse', 'BackupUnclear', 'BackupFound', 'RestoreEnded'];
-/** These stand while the next Job looks. */
-const RESULTS = ['StoreNotListed', 'StoreNotQuiet', 'StoreInUse', 'BackupUnclear', 'BackupFound', 'DisksInUse'];
+/** Keep these reasons in the status until the next Job has a result. */
+const RESULTS = [
+  'StoreNotListed',
+  'StoreNotQuiet',
+  'StoreInUse',
+  'BackupUnclear',
+  'BackupFound',
+  'NoBackupFound',
+  'DisksInUse',
+];
 
 export function planAutoRestore(observed: ClusterObserved, ownership: Ownership, now: Date): AutoRestorePlan {
   const { cluster, children, backups } = observed;
   const { autoRestore, bootstrap, replicas } = cluster.spec;
-  const record = cluster.status?.autoRestore;
-  const actions = removeJob(backups?.job);
-  if (record?.from) return { record, actions };
+  const { autoRestore: record, firstStart } = cluster.status ?? {};
+  const chosen = record?.from && record;
+  if (!backups) return { record: chosen, firstStart, actions: [] };
+  const waiting = { ...observed, backups };
   // A cluster that was created with no members has its first start when it gets some.
   const hasStarted = ownership.formed || (children.statefulSet?.spec.replicas ?? 0) > 0;
-  if (!autoRestore || !backups || bootstrap || replicas === 0 || (hasStarted && !ownership.blocked)) return { actions };
-  if (ownership.blocked) return { record, actions };
-  const waiting = { ...observed, backups, storeName: autoRestore.storeName };
-  const plan = followRestore(waiting) ?? lookForBackup(waiting, now);
+  if (chosen || (hasStarted && (!ownership.blocked || !record)))
+    return { record: chosen, ...watchForMissedData(waiting, backups.restores, now) };
+  const actions = removeJobs(backups.jobs);
+  if (!autoRestore || bootstrap || replicas === 0) return { actions };
+  if (ownership.blocked) return { record, firstStart, actions };
+  const { asks, ...plan } = { actions, ...(followRestore(waiting) ?? lookForBackup(waiting, now)) };
   if (!plan.blocked) return plan;
-  const asked = QUESTIONS.includes(plan.blocked.reason) && { askedTime: timestamp(now) };
+  const asked = asks && { askedTime: timestamp(now) };
   return { ...plan, blocked: { ...plan.blocked, recheck: true }, record: { ...asked, ...record, ...plan.record } };
 }
 
 /** Undefined until this cluster has had a RaftRestore. After that, only a person orders another. */
-function followRestore(waiting: Waiting): AutoRestorePlan | undefined {
+function followRestore(waiting: Waiting): Step | undefined {
   const { cluster, backups } = waiting;
   const recorded = cluster.status?.autoRestore?.restoreName;
   const isOwn = ({ metadata, status: { orderedFor, acknowledge } = {} }: Live<RaftRestore>) =>
@@ -72,12 +96,17 @@ function followRestore(waiting: Waiting): AutoRestorePlan | undefined {
   const [restore] = own;
   const restoreName = restore?.metadata.name ?? recorded;
   if (restoreName === undefined) return undefined;
-  const plan = { record: { restoreName }, actions: removeJob(backups.job) };
+  // If a person has chosen, no data count as missed.
+  const firstStart = restoreName === automaticName(cluster) ? cluster.status?.firstStart : undefined;
+  const plan = { record: { restoreName }, firstStart };
   const { conditions, completionTime, archive = {} } = restore?.status ?? {};
   const state = upTo(2048, findCondition(conditions, 'Complete')?.message ?? 'it begins');
   if (!restore || completionTime !== undefined) {
     const end = restore ? `has failed: ${state}` : 'was deleted';
-    return { ...plan, blocked: askPerson(waiting, 'RestoreEnded', `RaftRestore "${restoreName}" ${end}`) };
+    const storeName = firstStart?.taken?.storeName ?? restore?.spec.source.moment?.storeName ?? backups.stores[0]!.name;
+    const others = backups.stores.flatMap(({ name }) => (name === storeName ? [] : name)).join(', ');
+    const why = `RaftRestore "${restoreName}" ${end}${others && `. Its other stores are ${upTo(512, others)}`}`;
+    return { ...plan, ...askPerson(waiting, 'RestoreEnded', why, [{ storeName }]) };
   }
   const disks = findUnfinishedDisks(waiting);
   const blocked = disks ?? { reason: 'AutoRestoring', message: `RaftRestore "${restoreName}": ${state}` };
@@ -88,83 +117,133 @@ function followRestore(waiting: Waiting): AutoRestorePlan | undefined {
   return { ...plan, blocked, record: { restoreName, from } };
 }
 
-function lookForBackup(waiting: Waiting, now: Date): AutoRestorePlan {
-  const { cluster, backups, storeName } = waiting;
-  const usable = storeFor('read', backups.store, { ...cluster.metadata, name: storeName });
-  if (usable.reason) {
-    const message = `spec.autoRestore.storeName: ${usable.message}. No member starts until that store tells whether it has a backup. ${START_EMPTY}`;
-    return { blocked: { reason: usable.reason, message }, actions: removeJob(backups.job) };
-  }
-  const { found, since = 0, obstacle, actions } = surveyStore(waiting, backups, usable.store, now);
-  if (obstacle !== undefined) return { blocked: notListed(waiting, obstacle), actions };
-  if (found === undefined) {
-    const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
-    const looking = {
-      reason: 'LookingForBackup',
-      message: `a Job looks for backups in RaftSnapshotStore "${storeName}"`,
-    };
-    return { blocked: RESULTS.includes(reason) ? { reason, message } : looking, actions };
-  }
-  return judgeBackups(waiting, found, since, now);
+function lookForBackup(waiting: Waiting, now: Date): Step {
+  const surveys = waiting.backups.stores.map((asked) => surveyStore(waiting, asked, now));
+  const { actions = [], ...step } = followChoice(waiting, surveys, now);
+  return { ...step, actions: [...actions, ...listActions(waiting.backups, surveys)] };
 }
 
-/** `since`: the store was listed at this time or later. */
-function judgeBackups(waiting: Waiting, found: FoundBackups, since: number, now: Date): AutoRestorePlan {
-  const { cluster, backups, storeName, snapshots, policies } = waiting;
-  const store = `RaftSnapshotStore "${storeName}"`;
-  const wait = (blocked: Explanation | undefined, actions: AutoRestoreAction[] = []) => ({ blocked, actions });
-  if (found.kind === 'None') {
-    // A list can end early.
-    const known = snapshots.find((one) => one.spec.storeName === storeName && isSound(one));
-    return wait(known && notListed(waiting, `its list lacks the archive of RaftSnapshot "${known.metadata.name}"`));
-  }
+function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
+  const choice = chooseBackup(surveys);
+  if (choice.kind === 'Looking') return { blocked: describeLooking(waiting, choice.storeName) };
+  if (choice.kind === 'Silent') return waitForStore(waiting, choice.store, choice.offers);
+  if (choice.kind === 'Empty') return startEmpty(waiting, surveys, now);
   const disks = findUnfinishedDisks(waiting);
-  if (disks) return wait(disks);
-  if (found.kind === 'Unclear') {
-    const why = `the operator does not choose among the backups in ${store}: ${upTo(2048, found.why)}`;
-    if (found.histories.length === 0) {
-      const cure = 'Thaw a snapshot in that store, copy one into it, or name another store in spec.autoRestore';
-      return wait({ reason: 'BackupUnclear', message: `${why}. ${cure}. ${START_EMPTY}` });
-    }
-    return wait(askPerson(waiting, 'BackupUnclear', why, found.histories));
-  }
-  const isDeleted = backups.deletedIds.includes(found.clusterId);
-  const [dated, written] = [found.datedAt, found.writtenAt].map((time) => timestamp(new Date(time)));
-  if (!isDeleted && found.datedAt > Date.parse(cluster.metadata.creationTimestamp) + MARGIN_MS) {
+  if (disks) return { blocked: disks };
+  if (choice.kind === 'Restore')
+    return waitForQuiet(waiting, choice, surveys, now) ?? orderRestore(waiting, choice, surveys, now);
+  const why = `the operator does not choose among the backups in ${choice.why}`;
+  if (choice.offers.length > 0) return askPerson(waiting, 'BackupUnclear', why, choice.offers);
+  const cure = 'Thaw a snapshot in that store, copy one into it, or name another store in spec.autoRestore';
+  return { asks: true, blocked: { reason: 'BackupUnclear', message: `${why}. ${cure}. ${START_EMPTY}` } };
+}
+
+function describeLooking({ cluster }: Waiting, storeName: string): Explanation {
+  const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
+  if (RESULTS.includes(reason)) return { reason, message };
+  return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
+}
+
+function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, offers: readonly Offer[]): Step {
+  const { reason } = silence;
+  const cause = upTo(1500, silence.message);
+  const why =
+    reason === 'StoreNotListed'
+      ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
+      : `${field}: ${cause}. No member starts until that store tells whether it has a backup`;
+  if (offers.length === 0) return { blocked: { reason, message: `${why}. ${START_EMPTY}` } };
+  return askPerson(
+    waiting,
+    reason,
+    `${why}. RaftSnapshotStore "${offers[0]!.storeName}" has one, which may be older`,
+    offers,
+  );
+}
+
+function startEmpty({ cluster }: Waiting, surveys: readonly Survey[], now: Date): Step {
+  const firstStart = recordStart(cluster, surveys, undefined, now);
+  if (cluster.spec.autoRestore?.whenEmpty !== 'Wait') return { firstStart, actions: announce(cluster, firstStart) };
+  const message = `spec.autoRestore.whenEmpty is Wait, and there is no backup with this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix. To start empty, set whenEmpty to Start`;
+  return { asks: true, blocked: { reason: 'NoBackupFound', message } };
+}
+
+/** Undefined if the restore may begin without a person. */
+function waitForQuiet(
+  waiting: Waiting,
+  { storeName, found }: ChosenBackup,
+  surveys: readonly Survey[],
+  now: Date,
+): Step | undefined {
+  const { cluster, backups, policies } = waiting;
+  const store = `RaftSnapshotStore "${storeName}"`;
+  const ask = (reason: string, why: string) => askPerson(waiting, reason, why, [{ storeName }]);
+  // An idle cluster has the same revision in all its stores, but may still write to only one of them.
+  const same = surveys.flatMap((one) =>
+    one.found?.kind === 'One' && one.found.clusterId === found.clusterId ? one.found : [],
+  );
+  const datedAt = Math.max(...same.map((one) => one.datedAt));
+  const writtenAt = Math.max(...same.map((one) => one.writtenAt));
+  const [dated, written] = [datedAt, writtenAt].map((time) => timestamp(new Date(time)));
+  const needsQuiet = !isRehearsal(backups) && !backups.deletedIds.includes(found.clusterId);
+  if (needsQuiet && datedAt > Date.parse(cluster.metadata.creationTimestamp) + MARGIN_MS) {
     const why = `another cluster with this name has written to ${store} at ${dated}, after this one was created. Stop that one first, or give this store another prefix`;
-    return wait(askPerson(waiting, 'StoreInUse', why));
+    return ask('StoreInUse', why);
   }
   const everySeconds = Math.max(
     ...[{}, ...policies.map(({ spec }) => spec.changes ?? {})].map((one) => fillChangesDefaults(one).everySeconds),
   );
-  const quietAt = found.writtenAt + MARKER_MS + everySeconds * 1000 + MARGIN_MS;
-  const isQuiet = isDeleted || since >= quietAt;
+  const quietAt = writtenAt + MARKER_MS + everySeconds * 1000 + MARGIN_MS;
+  const tooEarly = surveys.flatMap(({ job, found }) =>
+    needsQuiet && found && job && createdAt(job) < quietAt ? job : [],
+  );
   if (cluster.spec.autoRestore?.mode === 'Confirm') {
-    const caution = isQuiet ? '' : '. Make sure that the cluster that wrote it has stopped';
-    const why = `spec.autoRestore.mode is Confirm, and ${store} has a backup of this cluster until ${dated}${caution}`;
-    return wait(askPerson(waiting, 'BackupFound', why));
+    const caution = tooEarly.length === 0 ? '' : '. Make sure that the cluster that wrote it has stopped';
+    return ask(
+      'BackupFound',
+      `spec.autoRestore.mode is Confirm, and ${store} has a backup of this cluster until ${dated}${caution}`,
+    );
   }
-  if (backups.isFollowed)
-    return wait({
-      reason: 'StoreNotQuiet',
-      message:
-        'a pod still archives the last changes of an earlier cluster with this name. The restore begins once it has ended',
-    });
-  if (!isQuiet) {
-    const why = `${store} got a backup with this name at ${written}, so that cluster may still run. If it writes nothing more, the restore begins at ${timestamp(new Date(quietAt))}`;
-    return wait(askPerson(waiting, 'StoreNotQuiet', why), now.getTime() > quietAt + 1000 ? removeJob(backups.job) : []);
+  if (backups.isFollowed) {
+    const message =
+      'a pod still archives the last changes of an earlier cluster with this name. The restore begins once it has ended';
+    return { asks: true, blocked: { reason: 'StoreNotQuiet', message } };
   }
-  const { refused } = waiting;
-  const message = `RaftRestore "${automaticName(cluster)}": ${refused ?? 'it begins'}`;
-  return wait({ reason: refused === undefined ? 'AutoRestoring' : 'Refused', message }, [
-    { kind: 'createRestore', restore: automaticRestore(cluster, storeName) },
-  ]);
+  if (tooEarly.length === 0) return undefined;
+  const why = `${store} got a backup with this name at ${written}, so that cluster may still run. If it writes nothing more, the restore begins at ${timestamp(new Date(quietAt))}`;
+  return { ...ask('StoreNotQuiet', why), actions: now.getTime() > quietAt + 1000 ? removeJobs(tooEarly) : [] };
 }
 
-const notListed = ({ storeName }: Waiting, why: string): Explanation => ({
-  reason: 'StoreNotListed',
-  message: `no member starts until RaftSnapshotStore "${storeName}" tells whether it has a backup: ${upTo(2048, why)}. The operator tries again. ${START_EMPTY}`,
-});
+function orderRestore(
+  { cluster, refused }: Waiting,
+  chosen: ChosenBackup,
+  surveys: readonly Survey[],
+  now: Date,
+): Step {
+  const firstStart = recordStart(cluster, surveys, chosen, now);
+  const message = `RaftRestore "${automaticName(cluster)}": ${refused ?? `it begins, from RaftSnapshotStore "${chosen.storeName}"`}`;
+  return {
+    firstStart,
+    blocked: { reason: refused === undefined ? 'AutoRestoring' : 'Refused', message },
+    actions: [
+      { kind: 'createRestore', restore: automaticRestore(cluster, chosen.storeName) },
+      ...announce(cluster, firstStart),
+    ],
+  };
+}
+
+function announce({ status }: RaftCluster, firstStart: FirstStart): AutoRestoreAction[] {
+  if (status?.firstStart) return [];
+  const tell = firstStart.stores.some(({ message }) => message) ? warning : note;
+  const words = describeFirstStart(firstStart);
+  return [
+    {
+      kind: 'event',
+      event: firstStart.taken
+        ? tell('BackupChosen', 'CreateMembers', words)
+        : tell('StartedEmpty', 'CreateMembers', words),
+    },
+  ];
+}
 
 /** They may be empty, as after a restore that was given up. Or they have writes that no backup has. */
 function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
@@ -177,18 +256,12 @@ function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
 }
 
 /** The message ends with a command. With several histories, it has one for each, and then the one that shows them. */
-function askPerson(
-  { cluster, storeName }: Waiting,
-  reason: string,
-  why: string,
-  histories: readonly string[] = [],
-): Explanation {
-  const restore = (more = '') => pluginCommand('restore', namedAs(cluster), `last moment --store ${storeName}${more}`);
-  const commands =
-    histories.length > 0 ? histories.map((id) => restore(` --cluster-id ${quoteWord(id)}`)) : [restore()];
+function askPerson({ cluster }: Waiting, reason: string, why: string, offers: readonly Offer[]): Step {
+  const commands = offers.map((one) => restoreLastCommand(cluster, one));
   const how =
     commands.length > 1
       ? `To restore, type ${commands.map((one) => `"${one}"`).join(' or ')}. To compare them first: ${pluginCommand('snapshots', namedAs(cluster))}`
       : `To restore now: ${commands[0]}`;
-  return { reason, message: `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". ${how}` };
+  const message = `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". ${how}`;
+  return { asks: true, blocked: { reason, message } };
 }

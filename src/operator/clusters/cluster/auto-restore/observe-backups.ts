@@ -1,21 +1,18 @@
 /** Observes what `spec.autoRestore` needs, and remembers which clusters were deleted here. */
-import type { RaftCluster } from '../../../../api/cluster.ts';
+import { awaitsData, type RaftCluster } from '../../../../api/cluster.ts';
+import { raftSnapshotPolicy } from '../../../../api/kinds.ts';
 import type { RaftRestore } from '../../../../api/restore.ts';
-import type { RaftSnapshotStore } from '../../../../api/store.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
 import type { Job, Pod } from '../../../../kube/kinds.ts';
 import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
-import type { Views } from '../../../resources/dependencies.ts';
+import { listAskedStores } from '../../../rebuild/asked-stores.ts';
+import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
+import type { Dependencies } from '../../../resources/dependencies.ts';
 import { automaticName } from '../../../resources/first-data.ts';
 import { followerLabels } from '../../../resources/labels.ts';
-import { jobNames } from '../../../resources/names.ts';
 import { podEnded } from '../../../resources/pods/pods.ts';
 
-export interface BackupsObserved {
-  readonly store: Live<RaftSnapshotStore> | undefined;
-  /** The Job that surveys the store. */
-  readonly job: Live<Job> | undefined;
-  readonly jobPods: readonly Live<Pod>[];
+export interface BackupsObserved extends SurveysObserved {
   /** Those with this cluster's name as their target. */
   readonly restores: readonly Live<RaftRestore>[];
   /** The IDs of earlier clusters with this name that this operator has seen deleted. */
@@ -25,15 +22,29 @@ export interface BackupsObserved {
 }
 
 /** Undefined for a cluster that has nothing to do with `spec.autoRestore` any more. */
-export function observeBackups(
-  views: Views,
+export async function observeBackups(
+  deps: Pick<Dependencies, 'client' | 'views'>,
   cluster: Live<RaftCluster>,
   deletedIds: readonly string[],
-): BackupsObserved | undefined {
+  signal: AbortSignal,
+): Promise<BackupsObserved | undefined> {
+  const { views } = deps;
   const { metadata, spec, status } = cluster;
-  if (status?.formed || (spec.autoRestore ?? status?.autoRestore) === undefined) return undefined;
+  if (!status?.firstStart && (status?.formed || (spec.autoRestore ?? status?.autoRestore) === undefined))
+    return undefined;
   const name = automaticName(cluster);
-  const job = views.jobs.get(keyBeside(cluster, jobNames.find(name)));
+  const isSurvey = (job: Live<Job>) =>
+    controllerOf(job)?.uid === metadata.uid && job.metadata.name.startsWith(surveyName(cluster));
+  const jobs = views.jobs.byIndex('cluster', keyOf(cluster)).filter(isSurvey);
+  const mayChoose =
+    !status?.formed &&
+    (awaitsData(cluster) || !status?.firstStart) &&
+    status?.autoRestore?.restoreName === undefined &&
+    jobs.length > 0;
+  // Objects are applied in any order, and the cache may lack a policy that names the store with the data.
+  const policies = mayChoose
+    ? (await deps.client.listAll(raftSnapshotPolicy, { namespace: metadata.namespace, signal })).items
+    : views.policies.cache.byIndex('cluster', keyOf(cluster));
   const keys = new Set([
     keyBeside(cluster, name),
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
@@ -42,12 +53,15 @@ export function observeBackups(
   const isFollower = (pod: Live<Pod>) =>
     pod.metadata.namespace === metadata.namespace && pod.metadata.labels?.[follows] !== undefined && !podEnded(pod);
   return {
-    store: spec.autoRestore && views.stores.get(keyBeside(cluster, spec.autoRestore.storeName)),
-    job: job && controllerOf(job)?.uid === metadata.uid ? job : undefined,
+    stores: listAskedStores(cluster, policies).map((one) => ({
+      ...one,
+      store: views.stores.get(keyBeside(cluster, one.name)),
+    })),
+    jobs,
     jobPods: views.pods.byIndex('cluster', keyOf(cluster)),
     restores: [...keys].flatMap((key) => views.restores.get(key) ?? []),
     deletedIds,
-    isFollowed: views.pods.list().some(isFollower),
+    isFollowed: !status?.formed && views.pods.list().some(isFollower),
   };
 }
 

@@ -21,21 +21,17 @@ import {
 } from '../../../resources/objects.ts';
 import { actionsOf, look } from '../scene.ts';
 
-type Scene = NonNullable<Parameters<typeof look>[0]> & { readonly seen?: Partial<BackupsObserved> };
+type Scene = NonNullable<Parameters<typeof look>[0]> & {
+  readonly seen?: Partial<BackupsObserved & Pick<BackupsObserved['stores'][number], 'store'>>;
+};
 
 const ago = (seconds: number) => now.getTime() - seconds * 1000;
 const createdAgo = (seconds: number) => ({ creationTimestamp: timestamp(new Date(ago(seconds))) });
 
 function plan({ seen, spec, ...rest }: Scene) {
-  const backups = {
-    store: storeOf(),
-    job: undefined,
-    jobPods: [],
-    restores: [],
-    deletedIds: [],
-    isFollowed: false,
-    ...seen,
-  };
+  const { store, ...more } = { store: storeOf(), ...seen };
+  const stores = [{ name: 's', field: 'spec.autoRestore.storeName', namedAt: ago(10), store }];
+  const backups = { stores, jobs: [], jobPods: [], restores: [], deletedIds: [], isFollowed: false, ...more };
   return actionsOf(
     look({ spec: { autoRestore: { storeName: 's' }, ...spec }, more: createdAgo(10), backups, ...rest }),
   );
@@ -48,18 +44,20 @@ function answered(result: object, seconds = 5) {
   const made = jobOf(name, ownerOf('RaftCluster', 'c'), isFailure ? failedJob() : completeJob);
   const job = { ...made, metadata: { ...made.metadata, annotations, ...createdAgo(seconds) } };
   return {
-    job,
+    jobs: [job],
     jobPods: [endedPod(job, JSON.stringify(isFailure ? result : { key: '', backups: result }), isFailure ? 3 : 0)],
   };
 }
 
 const none = { kind: 'None' };
 const denied = { error: { code: 'STORE_ACCESS_DENIED', message: 'may not list', permanent: true } };
+const spanOf = (id: string, seconds = 1000) => ({ id, from: ago(seconds), until: ago(seconds), revision: 7 });
 const written = (seconds: number) => ({
   kind: 'One',
   clusterId: 'old',
   writtenAt: ago(seconds),
   datedAt: ago(seconds),
+  spans: [spanOf('old', seconds)],
 });
 const quiet = answered(written(1000));
 const confirm = { autoRestore: { storeName: 's', mode: 'Confirm' } };
@@ -100,7 +98,12 @@ test.each<[string, Scene, string, string[]]>([
   ],
   ['a backup', { seen: quiet }, 'AutoRestoring', ['createRestore']],
   ['a backup, with Confirm', { seen: quiet, spec: confirm }, 'BackupFound', []],
-  ['two histories', { seen: answered({ kind: 'Unclear', why: 'two', histories: ['a', 'b'] }) }, 'BackupUnclear', []],
+  [
+    'two histories',
+    { seen: answered({ kind: 'Unclear', why: 'two', histories: ['a', 'b'], spans: [spanOf('a'), spanOf('b')] }) },
+    'BackupUnclear',
+    [],
+  ],
   ['a cluster that may only be idle', { seen: answered(written(290)) }, 'StoreNotQuiet', []],
   [
     'a cluster that archives once an hour',
@@ -165,7 +168,14 @@ test("a person's restore goes ahead of the automatic one, even if that is verifi
 });
 
 test('no restore is offered from a store without a snapshot that can be read', () => {
-  const actions = plan({ seen: answered({ kind: 'Unclear', why: 'no snapshot', histories: [] }) });
+  const actions = plan({
+    seen: answered({
+      kind: 'Unclear',
+      why: 'no snapshot',
+      histories: [],
+      spans: [{ ...spanOf('a'), lacksSnapshot: true }],
+    }),
+  });
   const { status } = actions.find((one) => one.kind === 'status')!;
   expect(JSON.stringify(status)).not.toContain('last moment');
   expect(status.health?.state).toBe('NeedsYou');

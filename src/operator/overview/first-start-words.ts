@@ -1,0 +1,49 @@
+/** What the screens and events say of the data that `spec.autoRestore` has chosen, or missed. Pure. */
+import type { AnyCluster } from '../../api/cluster.ts';
+import { ACCEPT_LOSS, type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
+import { quoteWord } from './context-flag.ts';
+import type { ShownTrouble } from './shown.ts';
+import { formatUtc } from './time-words.ts';
+
+export function restoreLastCommand(
+  cluster: AnyCluster,
+  { storeName, clusterId }: { readonly storeName: string; readonly clusterId?: string },
+): string {
+  const history = clusterId === undefined || clusterId === UNREAD ? '' : ` --cluster-id ${quoteWord(clusterId)}`;
+  return pluginCommand('restore', namedAs(cluster), `last moment --store ${storeName}${history}`);
+}
+
+/** The stores that answered at the start. */
+export const describeSearch = ({ stores }: FirstStart): string =>
+  stores
+    .filter(({ location, message }) => location !== undefined && message === undefined)
+    .map(
+      ({ name, location, otherNames }) =>
+        `store ${name} (${location}${otherNames ? `, with backups of ${otherNames.join(', ')}` : ''})`,
+    )
+    .join(' or ');
+
+export function describeFirstStart(firstStart: FirstStart): string {
+  const { time, taken, stores } = firstStart;
+  const choice = taken
+    ? `At ${formatUtc(time)}, autoRestore chose the data of ${formatUtc(taken.time)} in store ${taken.storeName}`
+    : `At ${formatUtc(time)}, it started empty: there was no backup with its name in ${describeSearch(firstStart)}`;
+  const silent = stores.flatMap(({ name, message }) =>
+    message ? `Store ${name} did not tell what it has: ${message}` : [],
+  );
+  return [choice, ...silent].join('. ');
+}
+
+export function findMissedData(cluster: AnyCluster): ShownTrouble | undefined {
+  const { missed, taken } = cluster.status?.firstStart ?? {};
+  if (missed === undefined) return undefined;
+  const accept = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(nameLoss(missed))}`;
+  const start = taken ? `with the data of ${formatUtc(taken.time)} from store ${taken.storeName}` : 'empty';
+  return {
+    isOutage: false,
+    title: 'A store has data that it lacks',
+    message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start. To accept the loss instead, type "${accept}". To restore now:`,
+    command: restoreLastCommand(cluster, missed),
+  };
+}

@@ -1,0 +1,155 @@
+/** Which data a cluster gets when it is created again without disks. The one rule for `spec.autoRestore` and for `check`. Pure. */
+import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
+import type { AskedStore } from './asked-stores.ts';
+
+export interface Silence {
+  readonly reason: 'StoreNotFound' | 'StoreNotReady' | 'StoreNotListed';
+  readonly message: string;
+  /** Its credentials may not list, so waiting does not help. */
+  readonly isDenied?: boolean;
+  /** It has had its time to answer. */
+  readonly isOverdue?: boolean;
+}
+
+/** With neither `found` nor `silence`, its answer is under way. */
+export interface StoreAnswer extends Pick<AskedStore, 'name' | 'field' | 'copyOf'> {
+  readonly found?: FoundBackups | undefined;
+  readonly silence?: Silence | undefined;
+}
+
+export function toAnswer(found: FoundBackups | undefined): Pick<StoreAnswer, 'found' | 'silence'> {
+  return found?.kind === 'Denied'
+    ? { silence: { reason: 'StoreNotListed', message: found.why, isDenied: true } }
+    : { found };
+}
+
+export type SilentStore = StoreAnswer & { readonly silence: Silence };
+
+/** Data that a person could restore. Without an ID: the store's last moment. */
+export interface Offer {
+  readonly storeName: string;
+  readonly clusterId?: string;
+}
+
+export interface ChosenBackup {
+  readonly kind: 'Restore';
+  readonly storeName: string;
+  readonly found: Extract<FoundBackups, { kind: 'One' }>;
+  readonly history: HistorySpan;
+}
+
+type Verdict =
+  | ChosenBackup
+  | { readonly kind: 'Empty' }
+  | { readonly kind: 'Unclear'; readonly why: string; readonly offers: readonly Offer[] };
+
+export type Choice =
+  | (Verdict & { readonly passedOver: readonly SilentStore[] })
+  | { readonly kind: 'Looking'; readonly storeName: string }
+  | { readonly kind: 'Silent'; readonly store: SilentStore; readonly offers: readonly Offer[] };
+
+interface Holder {
+  readonly name: string;
+  readonly found: Extract<FoundBackups, { kind: 'One' | 'Unclear' }>;
+  readonly spans: readonly HistorySpan[];
+}
+
+const MAX_OFFERS = 4;
+
+/** Of stores with the same data, the first is taken. */
+export function chooseBackup(answers: readonly StoreAnswer[]): Choice {
+  const holders = answers.flatMap(({ name, found }) =>
+    found && 'spans' in found ? [{ name, found, spans: found.spans }] : [],
+  );
+  const hasBackup = (store: string) =>
+    holders.some(({ name, found, spans }) => name === store && found.kind === 'One' && spans.some(hasWrites));
+  const isDispensable = ({ copyOf, silence }: SilentStore) => copyOf && (silence.isDenied || copyOf.every(hasBackup));
+  const silent = answers.filter((one): one is SilentStore => one.silence !== undefined);
+  const pending = answers.find(({ found, silence }) => !found && !silence);
+  if (pending) return { kind: 'Looking', storeName: pending.name };
+  const verdict = compare(holders, answers);
+  const needed = silent.find((one) => !isDispensable(one));
+  if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
+  const awaited = silent.find(({ silence }) => !silence.isDenied && !silence.isOverdue);
+  if (awaited && verdict.kind === 'Restore') return { kind: 'Looking', storeName: awaited.name };
+  return { ...verdict, passedOver: silent };
+}
+
+export const hasWrites = ({ revision }: HistorySpan): boolean => revision > 1;
+
+function listOffers(verdict: Verdict): readonly Offer[] {
+  if (verdict.kind === 'Unclear') return verdict.offers;
+  return verdict.kind === 'Restore' ? [{ storeName: verdict.storeName }] : [];
+}
+
+function compare(holders: readonly Holder[], answers: readonly StoreAnswer[]): Verdict {
+  if (holders.length === 0) return { kind: 'Empty' };
+  const histories = mergeSpans(holders);
+  const newest = histories.find(hasWrites) ?? histories[0];
+  const best = newest ? findFurthest(holders, newest)! : holders[0]!;
+  const unclear = (why: string): Verdict => ({ kind: 'Unclear', why, offers: offerHistories(holders, histories) });
+  const isCopy = (store: string) => answers.some(({ name, copyOf }) => name === store && copyOf);
+  for (const { name, found } of [best, ...holders]) {
+    if (found.kind !== 'Unclear') continue;
+    const mayBeLater = (found.unknownUntil ?? 0) > (newest?.until ?? 0) + OVERLAP_MS;
+    if (name === best.name || mayBeLater || (found.lacksChanges && !isCopy(name)))
+      return unclear(`RaftSnapshotStore "${name}": ${found.why}`);
+  }
+  // The store has judged the histories that it holds whole, and knows more about them.
+  const isJudged = (one: HistorySpan) => one.id === newest!.id || (spanIn(best, one)?.revision ?? -1) >= one.revision;
+  const rival = histories.find((one) => !isJudged(one) && isRival(newest!, one));
+  if (rival === undefined)
+    return { kind: 'Restore', storeName: best.name, found: best.found as ChosenBackup['found'], history: newest! };
+  const describe = (one: HistorySpan) =>
+    `${one.id} (until ${new Date(one.until).toISOString()}, in "${findFurthest(holders, one)!.name}")`;
+  return unclear(`its stores: history ${describe(newest!)} does not continue ${describe(rival)}`);
+}
+
+/** Whether `other` has writes that `history` neither continues nor has given up by a restore in place. */
+export function isRival(history: HistorySpan, other: HistorySpan): boolean {
+  if (!hasWrites(other)) return false;
+  if (other.until > history.from + OVERLAP_MS) return true;
+  const isOfSameCluster = history.createdAt !== undefined && other.until >= history.createdAt;
+  if (isOfSameCluster) return false;
+  if (history.fork?.id === other.id) return other.revision > history.fork.revision;
+  return !history.isRestored;
+}
+
+/** What all stores together know of each history. The one that ended last comes first. */
+function mergeSpans(holders: readonly Holder[]): HistorySpan[] {
+  const merged = new Map<string, HistorySpan>();
+  for (const one of holders.flatMap(({ spans }) => spans)) {
+    const known = merged.get(one.id) ?? one;
+    merged.set(one.id, {
+      id: one.id,
+      from: Math.min(known.from, one.from),
+      until: Math.max(known.until, one.until),
+      revision: Math.max(known.revision, one.revision),
+      createdAt: known.createdAt ?? one.createdAt,
+      isRestored: known.isRestored || one.isRestored,
+      fork: known.fork ?? one.fork,
+    });
+  }
+  return [...merged.values()].sort((a, b) => b.until - a.until);
+}
+
+const spanIn = ({ spans }: Holder, { id }: HistorySpan) => spans.find((one) => one.id === id);
+
+/** The store that has the most of a history. Among equals, one without doubts. */
+function findFurthest(holders: readonly Holder[], history: HistorySpan): Holder | undefined {
+  const hasDoubt = ({ found }: Holder) => Number(found.kind === 'Unclear');
+  return holders
+    .filter((one) => spanIn(one, history))
+    .sort((a, b) => spanIn(b, history)!.revision - spanIn(a, history)!.revision || hasDoubt(a) - hasDoubt(b))[0];
+}
+
+function offerHistories(holders: readonly Holder[], histories: readonly HistorySpan[]): Offer[] {
+  const offers = histories.flatMap((history) => {
+    const store = findFurthest(
+      holders.filter((one) => !spanIn(one, history)?.lacksSnapshot),
+      history,
+    );
+    return store ? [{ storeName: store.name, clusterId: history.id }] : [];
+  });
+  return offers.slice(0, MAX_OFFERS);
+}

@@ -1,0 +1,157 @@
+/** Asks a store for the backups of a cluster by a Job, and asks again when the answer is old. Pure. */
+import type { RaftCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import type { FoundBackups } from '../../archives/contract/found-backups.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
+import type { Job, Pod } from '../../kube/kinds.ts';
+import { type Live, ownedBy } from '../../kube/objects.ts';
+import type { JobManifest } from '../../kube/shapes.ts';
+import { automaticName } from '../resources/first-data.ts';
+import { type JobInput, jobManifest } from '../resources/jobs/job-manifest.ts';
+import { type JobAction, readJob, remedy } from '../resources/jobs/job-state.ts';
+import { TEMPLATE } from '../resources/labels.ts';
+import { jobNames } from '../resources/names.ts';
+import type { RefusedPods } from '../resources/refused-pods.ts';
+import { isSound } from '../resources/restorable.ts';
+import { storeFor } from '../resources/stores/store-readiness.ts';
+import { hashOf } from '../runtime/manifests.ts';
+import type { AskedStore } from './asked-stores.ts';
+import { type StoreAnswer, toAnswer } from './choose-backup.ts';
+
+/** With the pause between two plans, a silent copy delays a restore by less than two minutes. */
+const PATIENCE_MS = 100_000;
+const VALID_MS = 10 * MINUTE_MS;
+
+export interface SurveysObserved {
+  /** Each with its RaftSnapshotStore, if that exists. */
+  readonly stores: readonly (AskedStore & { readonly store: Live<RaftSnapshotStore> | undefined })[];
+  /** The Jobs that survey stores for this cluster. */
+  readonly jobs: readonly Live<Job>[];
+  readonly jobPods: readonly Live<Pod>[];
+}
+
+export interface Surveyor {
+  readonly cluster: Live<RaftCluster>;
+  readonly backups: SurveysObserved;
+  readonly snapshots: readonly RaftSnapshot[];
+  readonly settings: JobInput['settings'];
+  readonly refused?: string;
+  readonly refusedPods?: RefusedPods;
+}
+
+type Asked = SurveysObserved['stores'][number];
+
+export interface Survey extends StoreAnswer, Pick<Asked, 'store'> {
+  readonly actions: readonly JobAction[];
+  readonly job?: Live<Job> | undefined;
+}
+
+export function surveyStore(surveyor: Surveyor, asked: Asked, now: Date): Survey {
+  const { cluster, backups, snapshots } = surveyor;
+  const usable = storeFor('read', asked.store, { ...cluster.metadata, name: asked.name });
+  if (usable.reason) {
+    const isOverdue = now.getTime() - findUnusableSince(asked, now) >= PATIENCE_MS;
+    return { ...asked, actions: [], silence: { reason: usable.reason, message: usable.message, isOverdue } };
+  }
+  const wanted = surveyJob(surveyor, usable.store);
+  const job = backups.jobs.find(({ metadata }) => metadata.name === wanted.metadata.name);
+  const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, asked), now);
+  // A list can end early.
+  const known = found?.kind === 'None' && snapshots.find((one) => one.spec.storeName === asked.name && isSound(one));
+  const message = known ? `its list lacks the archive of RaftSnapshot "${known.metadata.name}"` : obstacle;
+  if (message === undefined) return { ...asked, actions, job, ...toAnswer(found) };
+  const isOverdue = now.getTime() - (job ? createdAt(job) : asked.namedAt) >= PATIENCE_MS;
+  return { ...asked, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue } };
+}
+
+/** A cluster that can write to none of its stores may run beside the one whose backups they hold. */
+export const isRehearsal = ({ stores }: SurveysObserved): boolean => stores.every(({ store }) => store?.spec.readOnly);
+
+/** A Job has listed its store at this time or later. */
+export const createdAt = ({ metadata }: Live<Job>): number => Date.parse(metadata.creationTimestamp);
+
+/** A store that was just created or edited has no condition yet. */
+function findUnusableSince({ store, namedAt }: Asked, now: Date): number {
+  if (store === undefined) return namedAt;
+  return Date.parse(findCondition(store.status?.conditions, 'Ready')?.lastTransitionTime ?? now.toISOString());
+}
+
+/** The failed Job of a copy has to stay until it is overdue. Once the members serve, there is no hurry. */
+function findRetryMs({ status }: RaftCluster, { copyOf }: Asked): number {
+  if (status?.formed) return VALID_MS;
+  return copyOf ? 5 * MINUTE_MS : MINUTE_MS;
+}
+
+interface Progress {
+  readonly actions: readonly JobAction[];
+  readonly found?: FoundBackups | undefined;
+  /** Why there is no answer, unless the Job is only at work. */
+  readonly obstacle?: string | undefined;
+}
+
+function followJob(
+  surveyor: Surveyor,
+  wanted: JobManifest,
+  job: Live<Job> | undefined,
+  retryMs: number,
+  now: Date,
+): Progress {
+  if (!job) return { actions: [{ kind: 'createJob', job: wanted }], obstacle: surveyor.refused };
+  const again = { actions: removeJobs([job]) };
+  const isOutdated = job.metadata.annotations?.[TEMPLATE] !== wanted.metadata.annotations?.[TEMPLATE];
+  if (isOutdated || job.metadata.deletionTimestamp !== undefined) return again;
+  const ageMs = now.getTime() - createdAt(job);
+  const retry = ageMs < retryMs ? [] : again.actions;
+  const slow = ageMs < PATIENCE_MS ? undefined : `Job "${job.metadata.name}" has no answer yet`;
+  const state = readJob(job, surveyor.backups.jobPods, now, surveyor.refusedPods);
+  switch (state.kind) {
+    case 'starting':
+      return { actions: remedy(job, state, wanted), obstacle: state.obstacle ?? slow };
+    case 'running':
+    case 'ending':
+      return { actions: [], obstacle: slow };
+    case 'lost':
+      return again;
+    case 'failed':
+      return { actions: retry, obstacle: `${state.message} (${state.code})` };
+    case 'succeeded': {
+      const found = 'backups' in state.result ? state.result.backups : undefined;
+      if (found?.kind === 'Denied') return { actions: retry, found };
+      return found && ageMs < VALID_MS ? { actions: [], found } : again;
+    }
+  }
+}
+
+export const removeJobs = (jobs: readonly Live<Job>[]): JobAction[] =>
+  jobs.flatMap(({ metadata: { name, uid, deletionTimestamp } }) =>
+    deletionTimestamp === undefined ? [{ kind: 'deleteJob', name, uid }] : [],
+  );
+
+/** The actions of these surveys. Jobs that none of them needs are deleted. */
+export const listActions = ({ jobs }: SurveysObserved, surveys: readonly Survey[]): JobAction[] => [
+  ...removeJobs(jobs.filter((one) => !surveys.some(({ job }) => job === one))),
+  ...surveys.flatMap(({ actions }) => actions),
+];
+
+/** What the names of a cluster's surveys begin with. */
+export const surveyName = (cluster: Live<RaftCluster>): string => jobNames.find(automaticName(cluster));
+
+function surveyJob({ cluster, settings }: Surveyor, store: Live<RaftSnapshotStore>): JobManifest {
+  const { name, namespace = 'default' } = cluster.metadata;
+  return jobManifest({
+    name: `${surveyName(cluster)}-${hashOf(store.metadata.name).slice(0, 5)}`,
+    namespace,
+    owner: ownedBy(cluster),
+    cluster: name,
+    component: 'restore',
+    labels: {},
+    verb: 'survey',
+    args: [`--prefix=${namespace}/${name}/`],
+    store: store.spec,
+    storeName: store.metadata.name,
+    worksFor: cluster.spec,
+    settings,
+  });
+}
