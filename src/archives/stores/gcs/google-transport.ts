@@ -1,11 +1,11 @@
 /** Makes Google's libraries send their requests through our exchange. */
-import type { AuthClientOptions, gaxios } from 'google-auth-library';
+import type { gaxios } from 'google-auth-library';
 import type { StoreRequest } from '../http-exchange.ts';
 import type { Send } from '../library-call.ts';
 import { jsonOf } from '../parse-answers.ts';
 
 /** Options for a client of `google-auth-library`. */
-export const googleTransport = (send: Send): AuthClientOptions => ({
+export const googleTransport = (send: Send) => ({
   transporterOptions: sendThrough(send),
   // Otherwise GOOGLE_SDK_NODE_LOGGING would print tokens.
   useAuthRequestParameters: false,
