@@ -13,7 +13,7 @@ import { formatUtc } from './time-words.ts';
 
 const MAX_HISTORIES = 3;
 
-const takenAt = ({ metadata, status }: RaftSnapshot): number =>
+export const takenAt = ({ metadata, status }: RaftSnapshot): number =>
   Date.parse(metadata.annotations?.[TAKEN_AT] ?? '') || Date.parse(status?.startTime ?? '');
 
 /** The newest first. */

@@ -1,5 +1,6 @@
 /** What `check` knows of a cluster, and one line of its answer. */
 import type { AnyCluster } from '../../../api/cluster.ts';
+import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../kube/kinds.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
@@ -18,6 +19,8 @@ export interface CheckFacts {
   readonly storageClasses: readonly StorageClass[];
   readonly nodes: readonly Node[];
   readonly times: readonly MemberTimes[];
+  /** What the stores have answered that this machine could read, by their names. */
+  readonly backups?: ReadonlyMap<string, FoundBackups> | undefined;
   /** The plurals of the kinds that the user may not list. */
   readonly hidden: ReadonlySet<string>;
   readonly now: number;

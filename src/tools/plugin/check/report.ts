@@ -8,6 +8,7 @@ import { checkClocks } from './clocks.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
+import { checkRebuild } from './rebuild.ts';
 import { checkSize } from './size.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
 import { checkCompaction, checkStores } from './upkeep.ts';
@@ -17,6 +18,7 @@ const ifOwn = (check: (facts: CheckFacts, cluster: RaftCluster) => CheckFinding 
   isOwn(facts.cluster) ? check(facts, facts.cluster) : undefined;
 
 const LOSS = 'If you lose';
+const REBUILD = 'If you apply your files again';
 const FITNESS = 'Is it fast and large enough?';
 
 /** `id` is the line's name in JSON. A check without a finding does not apply to the cluster. */
@@ -28,6 +30,7 @@ export const checkLines = [
   { id: 'namespace', part: LOSS, label: 'the namespace', check: checkNamespaceLoss },
   { id: 'kubernetes', part: LOSS, label: 'this Kubernetes', check: checkKubernetesLoss },
   { id: 'bucket', part: LOSS, label: 'the bucket', check: checkBucketLoss },
+  { id: 'rebuild', part: REBUILD, label: 'autoRestore', check: ifOwn(checkRebuild) },
   { id: 'disks', part: FITNESS, label: 'disks', check: ifOwn(checkDisks) },
   { id: 'network', part: FITNESS, label: 'network', check: ifOwn(checkNetwork) },
   { id: 'size', part: FITNESS, label: 'memory, volume', check: ifOwn(checkSize) },
@@ -81,7 +84,7 @@ export function formatReport(
     ];
     return [head, ...rest, ...(isRepeated ? [] : steps.map((step, at) => `${INDENT}${at === 0 ? '→' : ' '} ${step}`))];
   };
-  const parts = [LOSS, FITNESS].flatMap((title) => {
+  const parts = [LOSS, REBUILD, FITNESS].flatMap((title) => {
     const shown = checkLines.filter(({ id, part }) => part === title && lines[id]);
     return shown.length === 0 ? [] : [screen.toned('bold', title), ...shown.flatMap(formatFinding), ''];
   });

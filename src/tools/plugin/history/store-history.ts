@@ -63,7 +63,7 @@ export async function readStoreHistory(
 
 const refuse = (why: string) => new StoreError('STORE_ACCESS_DENIED', why);
 
-async function openWithSecrets(session: Session, name: string): Promise<{ store: Store; keys?: Keys }> {
+export async function openWithSecrets(session: Session, name: string): Promise<{ store: Store; keys?: Keys }> {
   const ref = session.ref(name);
   const live = await session.client.find(raftSnapshotStore, ref, { signal: session.signal });
   // The operator checks that a store may name its Secret. Otherwise the author of a store could have any Secret sent to a server.

@@ -1,4 +1,4 @@
-/** `check`: what a cluster would survive. It reads objects and the members' metrics, and changes nothing. */
+/** `check`: what a cluster would survive. It reads objects, the members' metrics and the lists of stores, and changes nothing. */
 import { Readable } from 'node:stream';
 import { type AnyCluster, hibernates, isOwn } from '../../../api/cluster.ts';
 import { storageClasses as classKind, nodes as nodeKind, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
@@ -9,6 +9,8 @@ import { selectOwn } from '../../../operator/overview/health.ts';
 import { CLUSTER, isLasting } from '../../../operator/resources/labels.ts';
 import type { CheckFinding } from '../check/finding.ts';
 import { readMemberTimes } from '../check/member-times.ts';
+import { readBackups } from '../check/read-backups.ts';
+import { listRebuildStores } from '../check/rebuild.ts';
 import { type CheckReport, checkCluster, checkLines, formatReport } from '../check/report.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { explained, tabled } from '../screen.ts';
@@ -25,14 +27,18 @@ export async function checkClusters(session: Session, { words: [name] }: PluginC
     name === undefined
       ? (await listSelected(session, (where) => session.clusters(where))).filter(isLasting)
       : [await session.cluster(name)];
-  const reports = await gatherReports(session, clusters);
+  const reports = await gatherReports(session, clusters, name !== undefined);
   if (flags.output) screen.data(name === undefined ? reports : reports[0], flags.output);
   else screen.print(name === undefined ? formatRows(session, reports) : formatReport(reports[0]!, screen));
   return reports.some(({ problems }) => problems > 0) ? 1 : 0;
 }
 
 /** Lists each kind once, however many clusters there are. The cluster with the most problems comes first. */
-export async function gatherReports(session: Session, clusters: readonly AnyCluster[]): Promise<CheckReport[]> {
+export async function gatherReports(
+  session: Session,
+  clusters: readonly AnyCluster[],
+  readsStores = false,
+): Promise<CheckReport[]> {
   const namespaces = [...new Set(clusters.map(({ metadata }) => metadata.namespace))];
   if (namespaces.length === 0) return [];
   const where = { namespace: namespaces.length === 1 ? namespaces[0] : undefined };
@@ -53,13 +59,15 @@ export async function gatherReports(session: Session, clusters: readonly AnyClus
     Readable.from(clusters).map(readTimes, { concurrency: CLUSTERS_AT_ONCE }).toArray(),
   ]);
   const { now, hidden } = session;
-  const reports = clusters.map((cluster, at) => {
+  const reports = clusters.map(async (cluster, at) => {
     const keepNear = <T extends KubeObject>(objects: readonly T[]) =>
       objects.filter(({ metadata }) => metadata.namespace === cluster.metadata.namespace);
     const own = selectOwn(cluster, { runs: keepNear(all.runs), policies: keepNear(all.policies) });
     const around = { ...own, stores: keepNear(all.stores) };
     const details = clusterDetails(cluster, around, now);
+    const asked = readsStores && isOwn(cluster) ? listRebuildStores(cluster, around) : [];
     return checkCluster({
+      backups: await readBackups(session, details.name, asked),
       cluster,
       around,
       details,
@@ -72,7 +80,7 @@ export async function gatherReports(session: Session, clusters: readonly AnyClus
       now,
     });
   });
-  return reports.sort((a, b) => b.problems - a.problems);
+  return (await Promise.all(reports)).sort((a, b) => b.problems - a.problems);
 }
 
 const RESULT_COLUMNS = [

@@ -694,3 +694,48 @@ test('a difference between clocks is named', () => {
   const conditions = [ready, condition('ChangesArchived', 'True', 'ClockDiffers')];
   expect(linesOf({ policies: [policy({}, { conditions })] }).clocks?.result).toBe('Problem');
 });
+
+const backupOf = (id: string, seconds: number, revision = 40) => {
+  const until = Date.parse(ago(seconds));
+  return { kind: 'One', clusterId: id, datedAt: until, writtenAt: until, spans: [{ id, from: 0, until, revision }] };
+};
+const none = { kind: 'None' };
+
+test.each<[string, Change, object, string, RegExp]>([
+  [
+    'the newest data',
+    {},
+    { s: backupOf('a', 5), far: backupOf('a', 600, 9) },
+    'Good',
+    /^it would restore the data of 5 seconds ago, from store s$/,
+  ],
+  ['only the copy', {}, { s: none, far: backupOf('a', 600) }, 'Good', /10 minutes ago, from store far$/],
+  [
+    'a rival',
+    {},
+    { s: backupOf('a', 5), far: backupOf('b', 600) },
+    'Problem',
+    /wait for your choice.*a .* does not continue b/,
+  ],
+  ['another cluster’s data', {}, { s: backupOf('b', 5), far: none }, 'Problem', /of history b, and this cluster has a/],
+  ['empty stores, whatever the records say', {}, { s: none, far: none }, 'Problem', /start empty/],
+  ['a store that is gone', { stores: [store('far')] }, {}, 'Problem', /wait for store s/],
+  [
+    'a copy that is gone',
+    { stores: [store('s')] },
+    { s: backupOf('a', 5) },
+    'Note',
+    /without an answer from store far/,
+  ],
+  [
+    'stores that only pods can read',
+    { runs: [snapshot('n', {}, { clusterId: 'a', revision: 9, startTime: ago(600) })] },
+    {},
+    'Unknown',
+    /10 minutes ago, from store s. This rests on the operator's records/,
+  ],
+])('a rebuild with %s', (_, change, answers, result, words) => {
+  const facts = factsOf({ spec: { autoRestore: { storeName: 's' } }, status: { clusterId: 'a' }, ...change });
+  const { rebuild } = checkCluster({ ...facts, backups: new Map(Object.entries(answers)) }).lines;
+  expect(rebuild).toMatchObject({ result, message: expect.stringMatching(words) });
+});

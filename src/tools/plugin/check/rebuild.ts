@@ -1,0 +1,131 @@
+/** What `spec.autoRestore` would do if the cluster were lost now, and its files applied again. Pure. */
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { takenAt } from '../../../operator/overview/lost-histories.ts';
+import { fromNow } from '../../../operator/overview/time-words.ts';
+import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
+import {
+  type Choice,
+  type ChosenBackup,
+  chooseBackup,
+  type StoreAnswer,
+  toAnswer,
+} from '../../../operator/rebuild/choose-backup.ts';
+import { isRestored } from '../../../operator/resources/cluster-backups.ts';
+import { isSound } from '../../../operator/resources/restorable.ts';
+import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
+import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
+
+export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): AskedStore[] =>
+  listAskedStores(
+    cluster,
+    policies.filter((one) => one.kind === 'RaftSnapshotPolicy'),
+  );
+
+export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
+  if (cluster.spec.autoRestore === undefined) return undefined;
+  if (cluster.spec.bootstrap)
+    return { result: 'Note', message: 'it would start from spec.bootstrap, which wins over autoRestore' };
+  const unseen = findMissingRight(facts, raftSnapshotPolicy, raftSnapshotStore);
+  if (unseen) return unseen;
+  const answers = listRebuildStores(cluster, facts.around).flatMap((asked) => listAnswers(facts, asked));
+  const choice = chooseBackup(answers);
+  const finding = describeChoice(facts, cluster, choice);
+  const unread = new Set(answers.flatMap(({ name, found }) => (found && !facts.backups?.has(name) ? name : [])));
+  if (unread.size === 0 || choice.kind === 'Silent') return finding;
+  // A store may hold more than this Kubernetes has records of.
+  const message = `${finding.message}. This rests on the operator's records: store ${joinNames([...unread])} was not read from here`;
+  return { ...finding, result: finding.result === 'Note' ? 'Note' : 'Unknown', message };
+}
+
+function listAnswers(facts: CheckFacts, asked: AskedStore): StoreAnswer[] {
+  const store = facts.around.stores.find(({ metadata }) => metadata.name === asked.name);
+  const usable = storeFor('read', store && (asChecked(store) as Live<typeof store>), {
+    ...facts.details,
+    name: asked.name,
+  });
+  if (usable.reason)
+    return [{ ...asked, silence: { reason: usable.reason, message: usable.message, isOverdue: true } }];
+  const read = facts.backups?.get(asked.name);
+  return (read ? [read] : listRecorded(facts, asked.name)).map((found) => ({ ...asked, ...toAnswer(found) }));
+}
+
+/** One answer for each snapshot and for the changes, since no survey has compared their histories. */
+function listRecorded({ cluster, around }: CheckFacts, storeName: string): FoundBackups[] {
+  const snapshots = around.runs
+    .filter(
+      (run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && run.spec.storeName === storeName && isSound(run),
+    )
+    .map((one) => ({ ...one.status, time: takenAt(one) }));
+  const changes = around.policies.flatMap((one) => {
+    const {
+      anyMomentSince,
+      clusterId,
+      archivedRevision: revision,
+      safeUntil = '',
+    } = (one.kind === 'RaftSnapshotPolicy' && one.spec.storeName === storeName && one.status?.changes) || {};
+    return anyMomentSince ? [{ clusterId, revision, time: Date.parse(safeUntil) }] : [];
+  });
+  const descent = { createdAt: Date.parse(cluster.metadata.creationTimestamp ?? ''), isRestored: isRestored(cluster) };
+  const found = [...snapshots, ...changes].flatMap(({ clusterId, revision = 1, time }): FoundBackups[] => {
+    if (clusterId === undefined || Number.isNaN(time)) return [];
+    const spans = [{ id: clusterId, from: time, until: time, revision, ...descent }];
+    return [{ kind: 'One', clusterId, writtenAt: time, datedAt: time, spans }];
+  });
+  return found.length > 0 ? found : [{ kind: 'None' }];
+}
+
+function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice): CheckFinding {
+  switch (choice.kind) {
+    case 'Looking':
+      return { result: 'Unknown', message: `store ${choice.storeName} has not answered` };
+    case 'Silent': {
+      const { name, field, silence } = choice.store;
+      return {
+        result: 'Problem',
+        message: `it would wait for store ${name}: ${silence.message}`,
+        advice: `fix that store, or change ${field}`,
+      };
+    }
+    case 'Unclear':
+      return {
+        result: 'Problem',
+        message: `it would wait for your choice among the backups in ${choice.why}`,
+        command: pluginCommand('snapshots', facts.details),
+      };
+    case 'Empty': {
+      const outcome = cluster.spec.autoRestore?.whenEmpty === 'Wait' ? 'wait' : 'start empty';
+      return {
+        result: 'Problem',
+        message: `it would ${outcome}: none of its stores has a backup`,
+        command: pluginCommand('snapshot', facts.details),
+      };
+    }
+    case 'Restore':
+      return describeRestore(facts, cluster, choice, choice.passedOver);
+  }
+}
+
+function describeRestore(
+  { now, details }: CheckFacts,
+  { spec, status }: RaftCluster,
+  { storeName, found, history }: ChosenBackup,
+  passedOver: readonly StoreAnswer[],
+): CheckFinding {
+  const verb = spec.autoRestore?.mode === 'Confirm' ? 'offer you' : 'restore';
+  const message = `it would ${verb} the data of ${fromNow(new Date(history.until).toISOString(), now)}, from store ${storeName}`;
+  if (status?.clusterId !== undefined && found.clusterId !== status.clusterId)
+    return {
+      result: 'Problem',
+      message: `${message}. They are of history ${history.id}, and this cluster has ${status.clusterId}`,
+      command: pluginCommand('snapshots', details),
+    };
+  const [silent] = passedOver;
+  return silent
+    ? { result: 'Note', message: `${message}, without an answer from store ${silent.name}: ${silent.silence?.message}` }
+    : { result: 'Good', message };
+}
