@@ -1,7 +1,9 @@
 /** RaftSnapshotPolicy: when snapshots are taken and how long they are kept. */
+
 import * as Type from 'typebox';
 import { changesSpec, changesStatus, fillChangesDefaults, snapshotsForChanges } from './changes.ts';
 import { copies } from './copies.ts';
+import { holdBelowPercent, keyDropsStatus } from './key-drop.ts';
 import type { Resource } from './meta.ts';
 import { retention, retentionStatus } from './retention.ts';
 import { scheduleSpec, scheduleStatus } from './scheduled.ts';
@@ -54,6 +56,7 @@ export const policySpec = Type.Object(
     retention: retention(
       'Which snapshots of this policy to keep. A snapshot stays if any of last, hourly, daily, weekly, monthly and yearly keeps it. The others are deleted.',
     ),
+    holdBelowPercent,
     deletionPolicy: deletionPolicy(
       'spec.deletionPolicy',
       'Delete',
@@ -118,6 +121,7 @@ export const policyStatus = Type.Object(
     ),
     verification: Type.Optional(policyProofs),
     retention: Type.Optional(retentionStatus),
+    ...keyDropsStatus,
     clusters: Type.Optional(selectedClusters),
     changes: Type.Optional(changesStatus),
     snapshotsForChanges: Type.Optional(snapshotsForChanges),

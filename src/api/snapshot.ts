@@ -1,7 +1,9 @@
 /** RaftSnapshot: one archived snapshot of a cluster. Runs once; its record stays. */
+
 import * as Type from 'typebox';
 import { archiveKey, checksum } from './archive.ts';
 import { conditions } from './conditions.ts';
+import { keyDrop } from './key-drop.ts';
 import type { Resource } from './meta.ts';
 import { choice, count, flag, immutable, integer, listOf, nameOf, rules, text, time } from './schema.ts';
 import { snapshotProofs } from './verification.ts';
@@ -57,9 +59,14 @@ export const snapshotSpec = Type.Object(
       ),
     ),
     lockDays: lockDays('the archive', rules(immutable('spec.lockDays', another))),
+    held: Type.Optional(
+      flag(
+        'Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it, so that an older operator keeps the snapshot too.',
+      ),
+    ),
   },
   {
-    description: 'What to take a snapshot of, and where to store it. Immutable.',
+    description: 'What to take a snapshot of, and where to store it. Immutable, except for held.',
     ...rules(
       ...['copyOf', 'lockDays'].map(
         (field) =>
@@ -121,9 +128,15 @@ export const snapshotStatus = Type.Object(
     key: Type.Optional(archiveKey("The key of the archive in the store, without the store's prefix.")),
     sizeBytes: Type.Optional(count('The size of the archive, in bytes.')),
     ...archiveFacts,
+    leasedKeys: Type.Optional(
+      count('How many of the keys have a lease. Empty if none has, or the archive does not tell.'),
+    ),
+    heldFor: Type.Optional(
+      keyDrop('The drop in the number of keys for which this snapshot is held, as noted in the store.'),
+    ),
     keptFor: Type.Optional(
       text(
-        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.',
+        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short. held: most keys were gone in the next one. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.',
         128,
       ),
     ),

@@ -46,6 +46,8 @@ export interface CallOptions {
 export interface HashingOptions extends CallOptions {
   /** Gets the share of the work that is done, now and then. */
   readonly onHashed?: (share: number) => void;
+  /** Gets the number of keys with a lease, if the engine counts them. */
+  readonly onLeased?: (keys: number) => void;
 }
 
 /** What one member says about itself. No member forwards this request to another one. */

@@ -136,7 +136,7 @@ export async function snapshotArchive(
   options: SnapshotArchiveOptions,
 ): Promise<SnapshotArchive> {
   const { cluster, times = [], signal, onProgress, onSpooled, compression, key } = options;
-  const { snapshot, fingerprint } = await open(engine, endpoints, { signal, onSpooled }, options.onHashing);
+  const { snapshot, fingerprint, leasedKeys } = await open(engine, endpoints, { signal, onSpooled }, options.onHashing);
   const { facts, begunAt, sizeBytes } = snapshot;
   const { now = new Date(begunAt) } = options;
   const meta = {
@@ -155,6 +155,7 @@ export async function snapshotArchive(
       ...fingerprint,
       createdAt: now.toISOString(),
       ...facts.held,
+      ...(leasedKeys > 0 && { leasedKeys }),
     },
     times: joinTimes(
       [...times.filter((one) => one.time < begunAt), { time: begunAt, revision: facts.revision }],
@@ -177,14 +178,19 @@ async function open(
   endpoints: readonly Endpoint[],
   options: OpenSnapshotOptions,
   onHashing: SnapshotArchiveOptions['onHashing'],
-): Promise<{ snapshot: OpenSnapshot; fingerprint: Fingerprint }> {
+): Promise<{ snapshot: OpenSnapshot; fingerprint: Fingerprint; leasedKeys: number }> {
   for (let attempt = 1; ; attempt++) {
     const snapshot = await engine.openSnapshot(endpoints, options);
     try {
       const onHashed = (share: number) => onHashing?.(share, snapshot.sizeBytes);
       onHashed(0);
       const limits = { timeoutMs: fingerprintMs + allowTimeFor(snapshot.sizeBytes), signal: options.signal, onHashed };
-      return { snapshot, fingerprint: await snapshot.fingerprint(limits) };
+      let leasedKeys = 0;
+      const onLeased = (keys: number) => {
+        leasedKeys = keys;
+      };
+      const fingerprint = await snapshot.fingerprint({ ...limits, onLeased });
+      return { snapshot, fingerprint, leasedKeys };
     } catch (error) {
       snapshot.close();
       const compacted = error instanceof EngineError && error.code === 'ENGINE_REVISION_UNAVAILABLE';

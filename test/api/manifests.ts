@@ -482,7 +482,7 @@ export const examples: readonly Example[] = [
   { title: 'the least snapshot', manifest: snapshot() },
   {
     title: 'a copy of a snapshot',
-    manifest: snapshot({ storeName: 'away', copyOf: 'demo-29000000', lockDays: 30 }, 'copy'),
+    manifest: snapshot({ storeName: 'away', copyOf: 'demo-29000000', lockDays: 30, held: true }, 'copy'),
   },
   { title: 'a snapshot with the longest name', manifest: snapshot({ deletionPolicy: 'Delete' }, 's'.repeat(52)) },
   ...schedules.map((schedule) => ({ title: `a policy at ${schedule}`, manifest: policy({ schedule }) })),
@@ -544,6 +544,7 @@ export const examples: readonly Example[] = [
       deletionPolicy: 'Retain',
       verification: { mode: 'Checksum', every: 7, priorityClassName: 'low' },
       lockDays: 30,
+      holdBelowPercent: 80,
       heartbeat: { secretName: 'heartbeat' },
       copies: [{ storeName: 'away', retention: everyRule, lockDays: 90 }, { storeName: 'farther' }],
       changes: { everySeconds: 5, keepDays: 14 },

@@ -313,7 +313,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
     sizeBytes,
     checksum: inHex(checksum),
     ...momentIn(value),
-    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision']),
+    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision', 'leasedKeys']),
     ...pickStrings(value, [
       'engine',
       'engineVersion',

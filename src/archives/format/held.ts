@@ -11,6 +11,8 @@ export interface HeldFacts {
   readonly recordsHash?: number;
   /** The embedded member that has sent the state, in hex. Absent before Raftsman 0.6.0. */
   readonly memberId?: string;
+  /** How many keys have a lease. Absent if none has, and before Raftsman 0.7.0. */
+  readonly leasedKeys?: number;
   /** The state has every change since this revision, as `RevisionSpan.oldest` says. */
   readonly compactedRevision?: number | undefined;
 }

@@ -21,9 +21,14 @@ export class KeyHash {
   readonly #buffer = Buffer.allocUnsafeSlow(bufferBytes);
   #used = 0;
   #keys = 0;
+  #leasedKeys = 0;
 
   get keys(): number {
     return this.#keys;
+  }
+
+  get leasedKeys(): number {
+    return this.#leasedKeys;
   }
 
   add(record: KeyRecord, key: Uint8Array, value: Uint8Array): void {
@@ -38,6 +43,7 @@ export class KeyHash {
     writeInt64(buffer, version, at + 24);
     writeInt64(buffer, lease, at + 32);
     this.#keys += 1;
+    if (Number(lease) !== 0) this.#leasedKeys += 1;
     if (size > bufferBytes) {
       this.#hash
         .update(buffer.subarray(at, at + headBytes))

@@ -2,8 +2,10 @@
  * What is known of an archive, in a small file beside it: `nightly-29400870-1f3c9a20.json` for `nightly-29400870-1f3c9a20.snap`. This file
  * makes lists quick. The archive counts if they differ: restores read only that. An archive without the file is just as good.
  */
+
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { keyDrop } from '../../api/key-drop.ts';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
 import { isColdError, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
@@ -32,6 +34,9 @@ const schema = Type.Object({
   memberId: Type.Optional(text('The embedded member that has sent it.', 64)),
   outvoted: Type.Optional(flag('Whether it comes from a member whose data differ from those of the majority.')),
   damaged: Type.Optional(flag('Whether its last verification could not restore it.')),
+  leasedKeys: Type.Optional(count('How many of its keys have a lease.')),
+  heldFor: Type.Optional(keyDrop('The drop in the number of keys for which retention holds it.')),
+  endsHold: Type.Optional(flag('Only in the order of a Job: heldFor is to be removed.')),
   descent: Type.Optional(descent),
   verification: Type.Optional(
     Type.Object({ mode: text('How it was last proven.', 63), time: time('When it was last proven.') }),

@@ -108,8 +108,10 @@ export function pack(archives: readonly Earlier[], room: number): string {
   }
 }
 
-function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, verification }: ArchiveFacts) {
-  return { sizeBytes, revision, keys, engine, engineVersion, clusterId, verification };
+function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, verification, ...more }: ArchiveFacts) {
+  const { leasedKeys, heldFor, damaged, outvoted } = more;
+  const forRetention = { leasedKeys, heldFor, damaged, outvoted };
+  return { sizeBytes, revision, keys, engine, engineVersion, clusterId, verification, ...forRetention };
 }
 
 /** Leaves out anything that `pack` does not write. */

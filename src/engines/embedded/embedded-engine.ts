@@ -30,6 +30,7 @@ export class EmbeddedEngine extends EtcdProtocol {
       clearInterval(asking);
     });
     if (own === undefined) return super.fingerprint(endpoint, revision, options);
+    options.onLeased?.(own.leasedKeys);
     return { revision: own.revision, keys: own.keys, hash: own.hash };
   }
 

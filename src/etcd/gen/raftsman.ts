@@ -23,6 +23,8 @@ export interface HashKeysResponse {
   keys: number;
   /** Hexadecimal. */
   hash: string;
+  /** How many of the keys have a lease. Members before 0.7.0 do not count them. */
+  leasedKeys: number;
 }
 
 export interface VolumeResponse {
@@ -77,7 +79,7 @@ export const HashKeysRequest: MessageFns<HashKeysRequest> = {
 };
 
 function createBaseHashKeysResponse(): HashKeysResponse {
-  return { header: undefined, revision: 0, keys: 0, hash: "" };
+  return { header: undefined, revision: 0, keys: 0, hash: "", leasedKeys: 0 };
 }
 
 export const HashKeysResponse: MessageFns<HashKeysResponse> = {
@@ -93,6 +95,9 @@ export const HashKeysResponse: MessageFns<HashKeysResponse> = {
     }
     if (message.hash !== "") {
       writer.uint32(34).string(message.hash);
+    }
+    if (message.leasedKeys !== 0) {
+      writer.uint32(40).int64(message.leasedKeys);
     }
     return writer;
   },
@@ -140,6 +145,14 @@ export const HashKeysResponse: MessageFns<HashKeysResponse> = {
             }
 
             message.hash = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.leasedKeys = longToNumber(reader.int64());
             continue;
           }
         }

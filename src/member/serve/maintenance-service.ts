@@ -190,9 +190,14 @@ export function maintenanceRoutes(parts: MaintenanceServiceParts): readonly Rout
         expectWaiting(caller);
         hashings.set(caller, share);
       };
+      let leasedKeys = 0;
+      const onLeased = (keys: number) => {
+        leasedKeys = keys;
+      };
       return {
         header: header(),
-        ...(await keyValues.hashKeys(revision, onHashed).finally(() => hashings.delete(caller))),
+        ...(await keyValues.hashKeys(revision, onHashed, onLeased).finally(() => hashings.delete(caller))),
+        leasedKeys,
       };
     }),
 

@@ -523,11 +523,13 @@ export class KeyValues {
   async hashKeys(
     revision = 0,
     onHashed?: (share: number) => void,
+    onLeased?: (keys: number) => void,
   ): Promise<{ readonly revision: number; readonly keys: number; readonly hash: string }> {
     const at = revision > 0 ? revision : this.revision;
     const hash = await hashKeysAt(this.#store, at, this.#values, onHashed).catch((error: unknown) => {
       throw refusal(error);
     });
+    onLeased?.(hash.leasedKeys);
     return { revision: at, keys: hash.keys, hash: hash.digest() };
   }
 

@@ -1,4 +1,5 @@
 /** All that people are shown of one cluster. Pure. */
+
 import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
@@ -9,6 +10,7 @@ import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
 import { secretsOf } from '../resources/certificates.ts';
+import { describeKeyDrops } from '../resources/holds.ts';
 import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
@@ -73,11 +75,13 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   );
   const health = judgeCluster(cluster, around, now);
   const changes = chooseChanges(archiving, now, around.archived);
+  const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
   const crowded = findCrowdedNode(cluster);
   const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
     changes,
+    ...(keyDrops.length > 0 && { keyDrops }),
     lostHistories: listLostHistories(cluster, taken, changes?.store),
     version: status?.version,
     release: describeRelease(cluster),

@@ -219,6 +219,7 @@ export interface KeptAsideRow {
 
 const keptWords: Readonly<Record<string, string>> = {
   last: 'one of the newest',
+  held: 'last before keys vanished',
   proven: 'last verified',
   earlier: 'last of an earlier cluster',
   moments: 'base of archived changes',
@@ -281,6 +282,12 @@ export interface ClusterDetails extends ClusterRow {
   readonly fullTime?: string;
   readonly troubles: readonly ShownTrouble[];
   /** The newest first. */
+  /** One for each policy that has seen most keys vanish. They do not change the state. */
+  readonly keyDrops?: readonly {
+    readonly message: string;
+    readonly diffCommand: string;
+    readonly acceptCommand: string;
+  }[];
   readonly lostHistories: readonly LostHistoryRow[];
   /** What the operator is doing to the members, or why it does nothing. */
   readonly notes: readonly string[];

@@ -33,6 +33,8 @@ export interface Kept {
   readonly isBase?: boolean | undefined;
   /** Whether it was taken only to make restores shorter. The others are judged as if it did not exist. */
   readonly isInterim?: boolean | undefined;
+  /** Whether most keys were gone in the next snapshot. Only the limits delete it. */
+  readonly isHeld?: boolean | undefined;
   /** Whether it must not be deleted now, as when a restore reads it. */
   readonly inUse?: boolean | undefined;
   /** Until when its store lets no client delete it. */
@@ -64,7 +66,7 @@ export function ageless(retention: Retention): Retention {
 
 /**
  * Why a snapshot stays. `last`, and `hourly` to `yearly`: this rule keeps it. `moments`: archived changes build on it.
- * `interim`: it is one of the newest interim snapshots. `proven`: it is the last proven one. `earlier`:
+ * `interim`: it is one of the newest interim snapshots. `held`: see `isHeld`. `proven`: it is the last proven one. `earlier`:
  * it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted. `undated`: a clock
  * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
  * ended. `missing`: it shows a loss. `cold`: the rules would keep it if it could be read.
@@ -74,6 +76,7 @@ type Reason =
   | PeriodRule
   | 'moments'
   | 'interim'
+  | 'held'
   | 'proven'
   | 'earlier'
   | 'in-use'
@@ -201,6 +204,7 @@ function reasonsOf(
   for (const one of good.slice(0, Math.max(1, wholeNumber(retention.last)))) keep(one, 'last');
   for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
   for (const one of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(one, 'moments');
+  for (const one of good.filter(({ isHeld }) => isHeld)) keep(one, 'held');
 
   const [newest] = good;
   const isOld = ({ at }: Kept) => now.getTime() - at.getTime() >= maxAgeDays * DAY_MS;
@@ -224,9 +228,9 @@ function reasonsOf(
     const { at, sizeBytes = 0 } = one;
     const isBase =
       cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && at.getTime() > start - DAY_MS);
-    const isWanted = isBase || (place < MAX_INTERIM && at.getTime() > start);
+    const isWanted = isBase || one.isHeld || (place < MAX_INTERIM && at.getTime() > start);
     if (one !== all[0] && (!isWanted || isOld(one) || total + sizeBytes > maxTotalBytes)) continue;
-    keep(one, isBase ? 'moments' : 'interim');
+    keep(one, one.isHeld ? 'held' : isBase ? 'moments' : 'interim');
     total += sizeBytes;
   }
   return reasons;

@@ -21,14 +21,14 @@ export async function noteFacts(
 ): Promise<void> {
   const facts = { ...result, ...more, checksum: inHex(result.checksum) };
   const write = async () => {
-    // The archive does not say that a restore gave it up, that it was outvoted, or what it descends from. So a proof must keep those notes.
+    // The archive does not say that a restore gave it up, that it is outvoted or held, or what it descends from. So a proof must keep those notes.
     const onCold = (error: Error) => {
       throw error;
     };
     const before =
       more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold }));
-    const { descent, givenUpBy, outvoted } = before ?? {};
-    await writeFacts(store, key, { descent, ...facts, givenUpBy, outvoted }, { signal });
+    const { descent, givenUpBy, outvoted, heldFor } = before ?? {};
+    await writeFacts(store, key, { descent, ...facts, givenUpBy, outvoted, heldFor }, { signal });
   };
   await write().catch((error: unknown) => {
     if (!signal.aborted) log.warn('the archive is there, but the facts beside it cannot be written', { key, error });

@@ -10,6 +10,8 @@ import { digestKeys } from '../../../src/engines/digest-member.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
+import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
+import { methods } from '../../../src/etcd/methods.ts';
 import { runArchive } from '../../../src/tools/archive/archive.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { collect, verdict } from '../../archives/format/samples.ts';
@@ -76,6 +78,18 @@ describe('etcd as an engine', () => {
       expect(each.members.map(({ name }) => name).sort()).toEqual(members);
       expect(each.sizeInUseBytes).toBeLessThanOrEqual(each.sizeBytes);
     }
+  });
+
+  test('a snapshot counts the keys that have a lease', async () => {
+    const endpoint = pods.endpoint('e-0');
+    const client = patientClient({ endpoints: [endpoint.url] });
+    const { ID: lease } = await client.call(methods.leaseGrant, { ID: '0', TTL: 3600 });
+    await client.put({ key: bytes('lock'), lease });
+    const archive = await snapshotArchive(pods.engine, [endpoint], { cluster: 'e' });
+    await collect(archive.chunks);
+    await client.call(methods.leaseRevoke, { ID: lease });
+    client.close();
+    expect(archive.summary().meta.raftsman).toMatchObject({ leasedKeys: 1 });
   });
 
   const statusOfFile = (file: string) =>

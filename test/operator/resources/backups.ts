@@ -1,8 +1,10 @@
 /** Complete snapshots, and the marks that their store's controller gives them. */
+
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Presence } from '../../../src/archives/stores/archive-presence.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import type { RunPatch } from '../../../src/operator/backups/policy/policy-types.ts';
 import { provenBad } from '../../../src/operator/backups/proof/proof-status.ts';
 import { planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
 import { condition, formedStatus, now, snapshotOf, storeOf } from './objects.ts';
@@ -41,4 +43,12 @@ export function marked(snapshot: Live<RaftSnapshot>, presence: Presence): Live<R
 /** After a verification that has failed for this reason. */
 export function refuted(snapshot: Live<RaftSnapshot>, reason = 'ArchiveDamaged'): Live<RaftSnapshot> {
   return { ...snapshot, status: provenBad(snapshot, reason, reason, now) };
+}
+
+export function patched(snapshot: Live<RaftSnapshot>, patch: RunPatch): Live<RaftSnapshot> {
+  const annotations = { ...snapshot.metadata.annotations, ...patch.metadata.annotations };
+  const spec = Object.fromEntries(
+    Object.entries({ ...snapshot.spec, ...patch.spec }).filter(([, one]) => one !== null),
+  );
+  return { ...snapshot, metadata: { ...snapshot.metadata, annotations }, spec: spec as RaftSnapshot['spec'] };
 }

@@ -227,6 +227,22 @@ groups:
           summary: "{{ $value }} archives of RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} are no longer in their store"
           description: Raftsman has not deleted them. The condition Stored of their RaftSnapshots names each archive.
           runbook_url: docs/operations/alerts.md#raftarchivemissing
+      - alert: RaftKeysDropped
+        expr: max by (namespace, exported_namespace, policy, raftcluster) (raftsman_snapshot_policy_keys_before_drop) > 0
+        for: 1m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} has lost many keys between two snapshots
+          description: >-
+            It had {{ $value | printf "%.0f" }} keys, and then
+            {{ with printf "raftsman_snapshot_policy_keys_after_drop{namespace=%q,exported_namespace=%q,policy=%q}" $labels.namespace $labels.exported_namespace $labels.policy | query }}{{ . | first | value | printf "%.0f" }}{{ end }}.
+            {{ with printf "raftsman_snapshot_policy_revision_before_drop{namespace=%q,exported_namespace=%q,policy=%q}" $labels.namespace $labels.exported_namespace $labels.policy | query }}To see what is gone:
+            raftsman archive diff --store store.yaml --cluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} --since {{ . | first | value | printf "%.0f" }} .{{ end }}
+            To accept it: kubectl annotate raftsnapshotpolicy {{ $labels.policy }} -n {{ or $labels.exported_namespace $labels.namespace }}
+            raftsman.dev/accept-key-drop=$(date -u +%FT%TZ) --overwrite
+          runbook_url: docs/operations/alerts.md#raftkeysdropped
       - alert: RaftProofOverdue
         expr: time() - max by (namespace, exported_namespace, policy, raftcluster) (raftsman_snapshot_policy_proof_due_timestamp_seconds) > 21600
         for: 15m

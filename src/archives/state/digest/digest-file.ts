@@ -41,6 +41,8 @@ export interface DigestOptions {
   readonly live?: Positions | undefined;
   /** Gets the share of the file that is hashed. It stays below 1, since only live keys are. */
   readonly onHashed?: (share: number) => void;
+  /** Gets the number of keys with a lease, which is no part of the fingerprint. */
+  readonly onLeased?: (keys: number) => void;
   /** Default: see `findSortingRoom`. */
   readonly sortingRoom?: number;
 }
@@ -106,6 +108,7 @@ export async function digestFile(
       list = new RecordList();
     }
     await addSorted(list);
+    options.onLeased?.(hash.leasedKeys);
     return { keys: hash.keys, hash: hash.digest() };
   } finally {
     await order.close();

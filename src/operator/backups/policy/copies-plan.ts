@@ -1,4 +1,5 @@
 /** Plans the next copy for a policy, and the deletion of expired copies. Pure. */
+
 import { createHash } from 'node:crypto';
 import { type Explanation, findCondition, setCondition } from '../../../api/conditions.ts';
 import { type CopiesEntry, retentionOf } from '../../../api/copies.ts';
@@ -13,6 +14,7 @@ import { BASE, CLUSTER, COPIED_BY, INTERIM, MANAGED_BY, SCHEDULED_AT, TAKEN_AT }
 import { isSound, judgeArchive } from '../../resources/restorable.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
+import { listHeld } from './holds-plan.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
 import { good, hasEnded } from './policy-failures.ts';
 import type { PolicyVerdict } from './policy-status.ts';
@@ -43,7 +45,8 @@ export function planCopies(observed: Observed, expired: ReadonlySet<string>, now
   const entries = (policy.spec.copies ?? []).filter(({ storeName }) => storeName !== policy.spec.storeName);
   if (!copies || entries.length === 0) return { status: withoutCopies(policy) };
   const taken = runs.filter(({ metadata, spec }) => spec.copyOf === undefined && !expired.has(metadata.name));
-  const plans = entries.map((entry) => planStore({ ...observed, runs: taken }, copies, entry, now));
+  const held = listHeld(observed, now);
+  const plans = entries.map((entry) => planStore({ ...observed, runs: taken }, copies, entry, held, now));
   const waits = plans.flatMap(({ waitMs }) => waitMs ?? []);
   return {
     actions: plans.flatMap(({ actions }) => actions),
@@ -56,6 +59,7 @@ function planStore(
   { policy, runs, needed, refused, clockInDoubt = false }: Observed,
   { made, obstacles, readySince }: ObservedCopies<RaftSnapshot>,
   entry: CopiesEntry,
+  held: ReadonlySet<string>,
   now: Date,
 ): StorePlan {
   const { storeName } = entry;
@@ -66,11 +70,11 @@ function planStore(
     return { actions: [], trouble: reportFailure(`spec.timeZone: ${rules.message}`), isThere, missing: 0 };
   const named = new Map(own.map((copy) => [copy.metadata.name, copy]));
   const copyOf = (first: Snapshot) => named.get(copyName(first.metadata.name, storeName));
-  const due = dueOf(runs, own, copyOf, rules, now);
+  const due = dueOf(runs, own, copyOf, rules, held, now);
 
   // A failed copy that is due again stays until then: it tells when it was last tried.
   const remembered = new Set(due.map(copyOf));
-  const kept = new Map(own.map((copy): [Kept, Snapshot] => [keptCopy(copy, needed), copy]));
+  const kept = new Map(own.map((copy): [Kept, Snapshot] => [keptCopy(copy, held, needed), copy]));
   const inForce = clockInDoubt ? ageless(rules) : rules;
   const gone =
     entry.retention?.dryRun || policy.metadata.unknownFields !== undefined
@@ -130,11 +134,12 @@ function dueOf(
   own: readonly Snapshot[],
   copyOf: (first: Snapshot) => Snapshot | undefined,
   rules: Retention,
+  held: ReadonlySet<string>,
   now: Date,
 ): readonly Snapshot[] {
   // Absent copies keep their places here. Otherwise a store that freezes its objects would get the same old copies again and again.
   const there = own.filter(good).map((copy): Kept => {
-    const { absence, ...kept } = keptCopy(copy);
+    const { absence, ...kept } = keptCopy(copy, held);
     return absence ? { ...kept, outcome: 'succeeded' } : kept;
   });
   const wanted = taken
@@ -143,17 +148,19 @@ function dueOf(
       const copy = copyOf(first);
       return copy === undefined || (hasEnded(copy) && !good(copy));
     })
-    .map((first) => ({ first, kept: asCopied(first) }));
+    .map((first) => ({ first, kept: { ...asCopied(first), isHeld: held.has(first.metadata.name) } }));
   const judged = judge<Kept>([...there, ...wanted.map(({ kept }) => kept)], rules, now);
+  // Whether a history counts as lost depends on the next snapshot, which may never get a copy. This copy would then expire at once.
+  const staysAlone = (kept: Kept) => judge([...there, kept], rules, now).get(kept)!.length > 0;
   return wanted
-    .filter(({ kept }) => (judged.get(kept) ?? []).length > 0)
+    .filter(({ kept }) => judged.get(kept)?.some((reason) => reason !== 'earlier' || staysAlone(kept)))
     .sort((a, b) => b.kept.at.getTime() - a.kept.at.getTime())
     .map(({ first }) => first);
 }
 
 /** A copy is as old as its data: one that is made later does not count as newer. */
-function keptCopy(copy: Snapshot, needed?: ReadonlySet<string>): Kept {
-  const kept = keptOf(copy);
+function keptCopy(copy: Snapshot, held: ReadonlySet<string>, needed?: ReadonlySet<string>): Kept {
+  const kept = { ...keptOf(copy), isHeld: held.has(copy.metadata.name) };
   return { ...kept, at: takenAt(copy) ?? kept.at, inUse: kept.inUse || needed?.has(copy.metadata.name) };
 }
 

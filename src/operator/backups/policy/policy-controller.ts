@@ -45,7 +45,7 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     made: readonly Live<R>[],
   ): Pick<
     PolicyObserved<P, R>,
-    'obstacle' | 'ofCluster' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'space'
+    'obstacle' | 'ofCluster' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'restoreTimes' | 'space'
   >;
   /** Called before a run is deleted, so that what belongs to the run is deleted too. */
   hold?(run: Live<R>): Promise<unknown>;
@@ -237,6 +237,10 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
         await deleteCascading(client, runType, { namespace, name: action.name }, action.uid, signal);
         return log.info('run deleted', { policy: key, run: action.name, why: action.why });
       }
+      case 'patch': {
+        const patch = { ...action.patch, metadata: { ...action.patch.metadata, uid: action.uid } };
+        return made.wrote(await client.patch<R>(runType, { namespace, name: action.name }, patch));
+      }
       case 'keptFor': {
         const run = runOf(action);
         return run && tell(run, action.keptFor);
@@ -303,6 +307,7 @@ function stage({ metadata, status }: Live<ScheduledRun>): string {
   const proven = findCondition(status?.conditions, 'Verified')?.status;
   return [
     metadata.labels?.[POLICY],
+    metadata.generation,
     metadata.deletionTimestamp,
     status?.startTime,
     status?.completionTime,

@@ -24,7 +24,7 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
   /** Whether a run that has ended always stays, because no other object has its information. */
   stays?(run: Live<R>): boolean;
   /** Gives each run as retention sees it. */
-  kept(observed: PolicyObserved<P, R>): (run: Live<R>) => Kept;
+  kept(observed: PolicyObserved<P, R>, now: Date): (run: Live<R>) => Kept;
   /** Good runs of users that make up for the policy's failed ones. */
   standIns?(observed: PolicyObserved<P, R>): readonly Live<R>[];
   /** For runs that tell users why they are kept. */
@@ -87,6 +87,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly full?: boolean;
   /** The ID that a restore or a recovery has given the cluster. Absent until the cluster serves, and while its lock is held. */
   readonly restoredClusterId?: string | undefined;
+  /** When restores that people asked for may have removed keys from the cluster. */
+  readonly restoreTimes?: readonly string[];
   /** Absent: the policy does not watch its cluster's quota. */
   readonly space?: SpaceObserved | undefined;
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
@@ -114,6 +116,11 @@ export interface ObservedCopies<R extends ScheduledRun> {
   readonly readySince: ReadonlyMap<string, string>;
 }
 
+export interface RunPatch {
+  readonly metadata: { readonly annotations: Readonly<Record<string, string>> };
+  readonly spec: Readonly<Record<string, unknown>>;
+}
+
 type Why = 'expired' | 'replaced' | 'failed';
 
 export type PolicyAction =
@@ -124,6 +131,8 @@ export type PolicyAction =
   | { readonly kind: 'prove'; readonly run: Live<ScheduledRun>; readonly status: RunStatus }
   /** `replaced`: the run that is due takes its place. `failed`: a copy is made again, under the same name. */
   | { readonly kind: 'delete'; readonly name: string; readonly uid: string; readonly why: Why }
+  /** A merge patch for a run or a copy. */
+  | { readonly kind: 'patch'; readonly name: string; readonly uid: string; readonly patch: RunPatch }
   /** Writes on a run why it stays. */
   | { readonly kind: 'keptFor'; readonly name: string; readonly uid: string; readonly keptFor: string }
   | { readonly kind: 'toldLate'; readonly scheduled: Date }

@@ -41,7 +41,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   const retention = readRetention(kind, policy);
   // The time zone is unknown, and so is when a day begins: nothing is deleted on a guess.
   if (retention === undefined) return {};
-  const all = listCandidates(kind, observed);
+  const all = listCandidates(kind, observed, now);
   const inForce = clockInDoubt ? ageless(retention) : retention;
   const goes = full ? expiredForRoom(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
@@ -88,9 +88,10 @@ function readRetention<P extends ScheduledPolicy, R extends ScheduledRun>(
 function listCandidates<P extends ScheduledPolicy, R extends ScheduledRun>(
   kind: RunKind<P, R>,
   observed: PolicyObserved<P, R>,
+  now: Date,
 ): readonly Candidate<R>[] {
   const { runs, needed } = observed;
-  const describe = kind.kept(observed);
+  const describe = kind.kept(observed, now);
   return runs
     .filter((run) => !kind.stays?.(run))
     .map((run) => {

@@ -1,4 +1,5 @@
 /** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
+
 import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition, isTrue } from '../../../api/conditions.ts';
@@ -25,7 +26,9 @@ import { holdForArchive } from '../store/archive-ownership.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
+import { listHeld, planHolds } from './holds-plan.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
+import { listRestoreTimes } from './key-drops.ts';
 import { listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
 import { no, type PolicyVerdict } from './policy-status.ts';
@@ -38,9 +41,11 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   retention: (policy) => rulesOf(policy.spec.retention, policy),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
-  kept: ({ runs, ofCluster = [] }) => {
+  kept: (observed, now) => {
+    const { runs, ofCluster = [] } = observed;
+    const held = listHeld(observed, now);
     const restorable = findRestorable([...runs, ...ofCluster.filter(({ spec }) => spec.copyOf !== undefined)]);
-    return (run) => keptOf(run, restorable.has(run));
+    return (run) => ({ ...keptOf(run, restorable.has(run)), isHeld: held.has(run.metadata.name) });
   },
   standIns: listStandIns,
   shown: {
@@ -51,13 +56,17 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   extra: (observed, now, failures) =>
     snapshotAfterRestore(observed) ??
     chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
-  steps: (observed, expired, now) => [
-    planCopies(observed, expired, now),
-    chooseArchive(observed, now),
-    // The policy may have selected several clusters before.
-    { status: { clusters: undefined } },
-    observed.policy.spec.changes ? {} : { status: { snapshotsForChanges: undefined } },
-  ],
+  steps: (observed, expired, now) => {
+    const copying = planCopies(observed, expired, now);
+    return [
+      copying,
+      chooseArchive(observed, now),
+      planHolds(observed, expired, copying, now),
+      // The policy may have selected several clusters before.
+      { status: { clusters: undefined } },
+      observed.policy.spec.changes ? {} : { status: { snapshotsForChanges: undefined } },
+    ];
+  },
   /** Without an owner: a user who deletes a policy does not mean to delete its backups. */
   make: ({ metadata, spec, status }, name, scheduled, now) => ({
     apiVersion,
@@ -345,6 +354,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         needed: new Set(needed.map(({ metadata }) => metadata.name)),
         full: wantsRoom(policy, store, made, obstacle),
         restoredClusterId: restoredIdOf(cluster),
+        restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };
     },
     hold: (snapshot) => holdForArchive(deps.client, snapshot),

@@ -69,7 +69,7 @@ export function rebuildingJob(observed: ProofObserved, store: Live<RaftSnapshotS
 
 /** Records beside the archive that a cluster was started from it. */
 export function notingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>, time: string): JobManifest {
-  const { key = '', sizeBytes = 0, givenUpBy: _, ...known } = observed.snapshot.status ?? {};
+  const { key = '', sizeBytes = 0, givenUpBy: _, heldFor: _held, ...known } = observed.snapshot.status ?? {};
   const facts = factsText({ ...known, sizeBytes, verification: { mode: 'Restore', time } }).trimEnd();
   return job(observed, store, 'note', [keyFlag(key), `--facts=${facts}`]);
 }

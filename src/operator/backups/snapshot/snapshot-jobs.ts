@@ -1,4 +1,5 @@
 /** The Jobs of a RaftSnapshot, and the key of its archive. */
+
 import { engineOf, isExternal, productOf } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
@@ -10,6 +11,7 @@ import { type Live, type OwnerReference, ownedBy } from '../../../kube/objects.t
 import type { JobManifest } from '../../../kube/shapes.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
 import { isRestored } from '../../resources/cluster-backups.ts';
+import { readHold } from '../../resources/holds.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { argumentsOf } from '../../resources/jobs/job-state.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
@@ -114,24 +116,27 @@ export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
 }
 
-/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted or damaged. */
+/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted, damaged or held. */
 export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
+  const heldFor = readHold(observed.snapshot);
   const facts = factsText({
     ...known,
     sizeBytes,
     givenUpBy,
     outvoted: isOutvoted(observed.snapshot) || undefined,
     damaged: isDamaged(observed.snapshot) || (known.damaged ? false : undefined),
+    heldFor,
+    endsHold: known.heldFor && !heldFor ? true : undefined,
   }).trimEnd();
   return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
 }
 
 /** What a Job of `noteJob` writes. */
-export function readNotes(noting: Live<Job>): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged'> {
+export function readNotes(noting: Live<Job>): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged' | 'heldFor'> {
   const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
-  const { givenUpBy, outvoted, damaged } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
-  return { givenUpBy: givenUpBy || undefined, outvoted, damaged: damaged || undefined };
+  const { givenUpBy, outvoted, damaged, heldFor } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
+  return { givenUpBy: givenUpBy || undefined, outvoted, damaged: damaged || undefined, heldFor };
 }
 
 /** `owner`: the snapshot, unless that is deleted. */

@@ -1,4 +1,5 @@
 /** Plans what to do for a RaftSnapshot, and in which order. Pure. */
+
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
@@ -8,6 +9,7 @@ import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
+import { readHold } from '../../resources/holds.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
@@ -122,17 +124,23 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
 }
 
 /**
- * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted or damaged. A Job writes that beside the
+ * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted, damaged or held. A Job writes that beside the
  * archive, since the store may be all that is left one day. The status follows, and so says what the store has.
  */
 function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, cluster } = observed;
   const { metadata, status = {} } = snapshot;
-  const noted = { givenUpBy: status.givenUpBy, outvoted: status.outvoted, damaged: status.damaged };
+  const noted = {
+    givenUpBy: status.givenUpBy,
+    outvoted: status.outvoted,
+    damaged: status.damaged,
+    heldFor: status.heldFor,
+  };
   const wanted = {
     givenUpBy: givenUpBy(restoresOf(cluster), { ...status, createdAt: takenAt(observed) }),
     outvoted: isOutvoted(snapshot) || undefined,
     damaged: isDamaged(snapshot) || undefined,
+    heldFor: readHold(snapshot),
   };
   const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
   if (!job && (same(wanted, noted) || !isTrue(status.conditions, 'Complete'))) return { actions: [] };
@@ -157,6 +165,7 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
 
 function describeNote(wanted: Notes, noted: Notes): string {
   if (wanted.damaged !== noted.damaged) return 'whether this archive is damaged';
+  if (!same(wanted.heldFor, noted.heldFor)) return 'whether this archive is held';
   return wanted.outvoted ? 'that this archive is outvoted' : 'whether a restore gave up this archive';
 }
 

@@ -77,6 +77,10 @@ export function clusterView(
     ...others.filter(({ problem }) => problem !== undefined).map((run) => runCard(run, now)),
   ];
   const crowding = cluster.crowding ? html`<p class="notice warn">${sentence(cluster.crowding)}</p>` : nothing;
+  const drops = cluster.keyDrops?.map(
+    ({ message, diffCommand, acceptCommand }) =>
+      html`<article class="notice warn"><p>${sentence(message)} To see what is gone:</p>${command(diffCommand)}<p>To accept it:</p>${command(acceptCommand)}</article>`,
+  );
   const lost = cluster.lostHistories.map((one) =>
     troubleCard({ ...one, isOutage: false, title: `History ${one.clusterId}` }, undefined, now),
   );
@@ -85,6 +89,7 @@ export function clusterView(
     </div>
     ${facts(cluster, now)}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
+    ${drops ? section('Many keys are gone', html`${drops}`) : nothing}
     ${lost.length === 0 ? nothing : section('Lost histories', html`${lost}`)}
     ${
       runs.length + notes.length === 0

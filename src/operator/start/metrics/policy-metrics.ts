@@ -8,6 +8,7 @@ import { findFailedProof } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber, isProvable } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
+import { listReportedDrops } from '../../resources/holds.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
@@ -64,6 +65,8 @@ export function policyMeasures(run: 'snapshot' | 'compaction'): readonly Measure
   ];
 }
 
+const newestDrop = (policy: ScheduledPolicy) => listReportedDrops(policy as RaftSnapshotPolicy).at(-1);
+
 export const snapshotPolicyMeasures: readonly Measure<MeasuredPolicy<RaftSnapshot>>[] = [
   {
     name: 'raftsman_snapshot_policy_last_success_size_bytes',
@@ -74,6 +77,21 @@ export const snapshotPolicyMeasures: readonly Measure<MeasuredPolicy<RaftSnapsho
     name: 'raftsman_snapshot_policy_copied',
     help: '1 while the snapshots are in the stores of spec.copies too; 0 while copies fail. Absent: none are wanted, or the last is on its way.',
     of: ({ policy }) => readCondition(policy, 'Copied'),
+  },
+  {
+    name: 'raftsman_snapshot_policy_keys_before_drop',
+    help: 'The number of keys before the newest drop that is not accepted. Absent: there is none.',
+    of: ({ policy }) => newestDrop(policy)?.keysBefore,
+  },
+  {
+    name: 'raftsman_snapshot_policy_keys_after_drop',
+    help: 'The number of keys after that drop.',
+    of: ({ policy }) => newestDrop(policy)?.keysAfter,
+  },
+  {
+    name: 'raftsman_snapshot_policy_revision_before_drop',
+    help: 'The revision of the snapshot from before that drop.',
+    of: ({ policy }) => newestDrop(policy)?.revision,
   },
 ];
 

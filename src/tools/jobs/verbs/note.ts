@@ -37,7 +37,8 @@ async function note({ store, key, signal, tracker }: ArchiveWork, json: string):
   // Damage may have changed the size.
   if (found === undefined || (found.sizeBytes !== sizeBytes && !damaged)) return { key: '' };
   const before: Partial<ArchiveFacts> = (await readFacts(store, { key, sizeBytes }, { signal })) ?? {};
-  const all = { ...before, ...facts };
+  const { endsHold, ...all } = { ...before, ...facts };
+  if (endsHold) delete all.heldFor;
   await writeFacts(
     store,
     key,

@@ -174,6 +174,14 @@ export function clusterLines(
             '  ',
           ),
     ),
+    ...(cluster.keyDrops ?? []).flatMap(({ message, diffCommand, acceptCommand }) =>
+      part('Many keys are gone', [
+        ...text(`${message}. To see what is gone:`),
+        ...toType(diffCommand),
+        ...text('To accept it:'),
+        ...toType(acceptCommand),
+      ]),
+    ),
     ...cluster.lostHistories.flatMap(({ clusterId, message, command }) =>
       part(plain(`Lost history ${clusterId}`), [...text(message), ...toType(command)]),
     ),

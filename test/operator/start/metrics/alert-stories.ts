@@ -106,6 +106,11 @@ const provenPolicy = policyOf(
   { conditions: inForce, lastSuccessfulTime: at(100_000), verification: { lastTime: at(5) } },
 );
 
+function droppedPolicy(byRestore: boolean) {
+  const keyDrops = [{ snapshotName: 'a', time: at(0), keysBefore: 500, keysAfter: 0, revision: 7, byRestore }];
+  return policyOf({}, { conditions: inForce, lastSuccessfulTime: at(100_000), keyDrops });
+}
+
 function archiveOf(name: string, minute: number, verified: 'True' | 'False') {
   const conditions = [condition('Complete', 'True', 'Succeeded'), condition('Verified', verified, 'R')];
   const labels = { 'raftsman.dev/policy': 'p' };
@@ -324,6 +329,10 @@ export const stories: Readonly<Record<string, Story>> = {
       30: but(marked(archiveOf('b', 5, 'True'), 'Cold')),
     },
     fires: { 9: [], 16: ['RaftArchiveMissing'], 29: ['RaftArchiveMissing'], 40: [] },
+  },
+  'keys that a restore removes, and then keys that vanish, until that is accepted': {
+    states: { 0: but(droppedPolicy(true)), 10: but(droppedPolicy(false)), 20: well },
+    fires: { 9: [], 12: ['RaftKeysDropped'], 32: [] },
   },
   'a member whose data differ, until it is replaced': {
     states: { 0: well, 10: but(cluster(differing(['c-1']))), 20: but(cluster(replaced(differing(['c-1']), 'c-1'))) },

@@ -157,6 +157,24 @@ describe('alerts', () => {
     expect(ok ? '' : said).toBe('');
   });
 
+  test('the alert for dropped keys has both counts and both commands', async () => {
+    const story = stories['keys that a restore removes, and then keys that vanish, until that is accepted']!;
+    const { labels, annotations } = rules.find(({ alert }) => alert === 'RaftKeysDropped')!;
+    const exp_labels = { ...labels, namespace: 'default', policy: 'p', raftcluster: 'c' };
+    const summary = 'RaftCluster default/c has lost many keys between two snapshots';
+    const description =
+      'It had 500 keys, and then 0. To see what is gone: raftsman archive diff --store store.yaml --cluster default/c --since 7 . To accept it: kubectl annotate raftsnapshotpolicy p -n default raftsman.dev/accept-key-drop=$(date -u +%FT%TZ) --overwrite';
+    const exp_alerts = [{ exp_labels, exp_annotations: { ...annotations, summary, description } }];
+    const alert_rule_test = [{ eval_time: '15m', alertname: 'RaftKeysDropped', exp_alerts }];
+    const tests = [{ interval: '1m', input_series: await seriesOf(story, 15), alert_rule_test }];
+    const files = {
+      'alerts.yaml': text,
+      'tests.yaml': stringify({ rule_files: ['alerts.yaml'], tests }, { lineWidth: 0 }),
+    };
+    const { ok, said } = check(files, ['test', 'rules', 'tests.yaml']);
+    expect(ok ? '' : said).toBe('');
+  });
+
   test('every alert fires in one of these stories', () => {
     const fired = Object.values(stories).flatMap(({ fires }) => Object.values(fires).flat());
     expect([...new Set(fired.map((each) => each.split(' ')[0]))].sort()).toEqual(

@@ -1,0 +1,43 @@
+/** A drop in the number of keys between two snapshots, after which retention holds the earlier one. */
+import * as Type from 'typebox';
+import { count, flag, integer, listOf, text, time } from './schema.ts';
+
+export const HOLD_DAYS = 30;
+export const MIN_DROPPED_KEYS = 100;
+export const DEFAULT_HOLD_PERCENT = 50;
+export const MAX_HOLDS = 3;
+
+export const holdBelowPercent = Type.Optional(
+  integer(
+    `If a snapshot has less than this share of the keys of the one before, and at least ${MIN_DROPPED_KEYS} fewer, retention holds the earlier one and its copies for ${HOLD_DAYS} days. 0 turns this off, and ends all holds. Default: ${DEFAULT_HOLD_PERCENT}.`,
+    { minimum: 0, maximum: 100 },
+  ),
+);
+
+export const keyDrop = (description: string) =>
+  Type.Object(
+    {
+      snapshotName: text('The RaftSnapshot from before the drop.', 253),
+      time: time('The time when the snapshot after the drop was complete.'),
+      keysBefore: count('The number of keys before the drop, without those that are known to have a lease.'),
+      keysAfter: count('That number after the drop.'),
+      revision: Type.Optional(count('The revision of the snapshot from before the drop.')),
+      byRestore: Type.Optional(
+        flag('Whether a restore that a person asked for explains the drop. It then raises no alert.'),
+      ),
+    },
+    { description },
+  );
+
+export type KeyDrop = Type.Static<ReturnType<typeof keyDrop>>;
+
+/** Fields of a policy's status. */
+export const keyDropsStatus = {
+  keyDrops: Type.Optional(
+    listOf(keyDrop('One drop.'), {
+      description: 'The drops in the number of keys that are neither accepted nor expired, oldest first.',
+      maxItems: MAX_HOLDS,
+    }),
+  ),
+  keysComparedTime: Type.Optional(time('The snapshots up to this time were compared with the ones before them.')),
+};

@@ -1,0 +1,90 @@
+/** Records on snapshots and copies that they are held after a drop in the number of keys, and reports that drop. Pure. */
+import { type Condition, setCondition } from '../../../api/conditions.ts';
+import type { KeyDrop } from '../../../api/key-drop.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { Live } from '../../../kube/objects.ts';
+import {
+  buildHoldPatch,
+  describeKeyDrops,
+  endOfHold,
+  HOLD_OVERRIDDEN,
+  isBeforeDrop,
+  KEYS_DROPPED,
+  listReportedDrops,
+  readHold,
+} from '../../resources/holds.ts';
+import { warning } from '../../runtime/event-words.ts';
+import { same } from '../../runtime/manifests.ts';
+import { findComparedTime, listKeyDrops, listWithCopies } from './key-drops.ts';
+import type { PolicyAction, PolicyObserved, Step } from './policy-types.ts';
+
+type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
+
+/** The names of the held snapshots and copies, also of those whose hold is only about to be recorded. */
+export function listHeld(observed: Observed, now: Date): ReadonlySet<string> {
+  const drops = listKeyDrops(observed, now);
+  const held = listWithCopies(observed).filter((one) => drops.some((drop) => isBeforeDrop(one, drop)));
+  return new Set(held.map(({ metadata }) => metadata.name));
+}
+
+/** `expired`: names of the snapshots that are deleted now. `copying`: the step before, whose conditions this one continues. */
+export function planHolds(observed: Observed, expired: ReadonlySet<string>, copying: Step, now: Date): Step {
+  const drops = listKeyDrops(observed, now);
+  const all = listWithCopies(observed).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const dropOf = (snapshot: RaftSnapshot) => drops.find((drop) => isBeforeDrop(snapshot, drop));
+  const isExpired = ({ metadata: { name } }: RaftSnapshot) =>
+    expired.has(name) ||
+    copying.actions?.some((one) => one.kind === 'delete' && one.why === 'expired' && one.name === name);
+  const keyDrops = drops.length === 0 ? undefined : [...drops];
+  const policy = { ...observed.policy, status: { ...observed.policy.status, ...copying.status, keyDrops } };
+  const { conditions, message } = reportDrops(policy, all, now);
+  const known = listReportedDrops(observed.policy).map(({ time }) => time);
+  const isNews = listReportedDrops(policy).some(({ time }) => !known.includes(time));
+  return {
+    first: all.flatMap((one) => planPatch(one, dropOf(one))),
+    actions: [
+      ...(message && isNews ? [warn(KEYS_DROPPED, message)] : []),
+      ...all.filter((one) => dropOf(one) && isExpired(one)).map(warnOfLimit),
+    ],
+    status: { conditions, keyDrops, keysComparedTime: findComparedTime(observed, now) },
+    again: drops.map(endOfHold).find((end) => end > now),
+  };
+}
+
+function planPatch(snapshot: Live<RaftSnapshot>, drop: KeyDrop | undefined): PolicyAction[] {
+  const { name, uid, unknownFields } = snapshot.metadata;
+  const [recorded, isMarked] = [readHold(snapshot), snapshot.spec.held === true];
+  // Older CRDs have dropped spec.held. Kubernetes forgets that only if the field is set again before it is removed.
+  const wanted = drop ?? (unknownFields !== undefined && !isMarked ? recorded : undefined);
+  if (same(wanted, recorded) && isMarked === (wanted !== undefined)) return [];
+  return [{ kind: 'patch', name, uid, patch: buildHoldPatch(wanted) }];
+}
+
+function reportDrops(
+  policy: Live<RaftSnapshotPolicy>,
+  snapshots: readonly RaftSnapshot[],
+  now: Date,
+): { readonly conditions: readonly Condition[] | undefined; readonly message?: string } {
+  const before = policy.status?.conditions;
+  const words = describeKeyDrops(policy, snapshots);
+  if (words === undefined) return { conditions: before?.filter(({ type }) => type !== KEYS_DROPPED) };
+  const message = `${words.message}. To see what is gone: ${words.diffCommand} . To accept it: ${words.acceptCommand}`;
+  const reason = words.isOverridden ? HOLD_OVERRIDDEN : 'SnapshotHeld';
+  const condition = { type: KEYS_DROPPED, status: 'True', reason, message } as const;
+  return {
+    conditions: setCondition(before, { ...condition, observedGeneration: policy.metadata.generation }, now),
+    message,
+  };
+}
+
+const warn = (reason: string, text: string): PolicyAction => ({
+  kind: 'event',
+  event: warning(reason, 'Schedule', text),
+});
+
+const warnOfLimit = ({ metadata }: RaftSnapshot): PolicyAction =>
+  warn(
+    HOLD_OVERRIDDEN,
+    `maxAgeDays or maxTotalSize deletes RaftSnapshot "${metadata.name}", although most keys were gone in the next snapshot`,
+  );

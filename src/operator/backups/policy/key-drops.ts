@@ -1,0 +1,122 @@
+/** Finds the snapshots of a policy after which most keys were gone. Pure. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { isTrue } from '../../../api/conditions.ts';
+import { DEFAULT_HOLD_PERCENT, type KeyDrop, MAX_HOLDS, MIN_DROPPED_KEYS } from '../../../api/key-drop.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { ACCEPT_KEY_DROP, endOfHold, hasHoldEnded, isBeforeDrop, readHold } from '../../resources/holds.ts';
+import { INTERIM } from '../../resources/labels.ts';
+import { findRestorable, isOutvoted, judgeArchive, newestFirst, usesOf } from '../../resources/restorable.ts';
+import { isAhead } from '../../schedule/index.ts';
+import type { PolicyObserved } from './policy-types.ts';
+
+type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
+type Snapshot = Live<RaftSnapshot>;
+
+const completedAt = ({ status }: RaftSnapshot): string => status?.completionTime ?? '';
+const isRegular = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[INTERIM] === undefined;
+
+export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] => [...runs, ...(copies?.made ?? [])];
+
+/** The drops whose snapshots are held now, the oldest first. */
+export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] {
+  const { policy, clockInDoubt } = observed;
+  if (policy.spec.holdBelowPercent === 0) return [];
+  const all = listWithCopies(observed);
+  const found = [
+    ...findNewDrops(observed, now),
+    ...all.flatMap((one) => readHold(one) ?? []),
+    ...(policy.status?.keyDrops ?? []),
+  ];
+  const acceptedUntil = Date.parse(policy.metadata.annotations?.[ACCEPT_KEY_DROP] ?? '') || 0;
+  const open = [...new Map(found.map((drop) => [drop.snapshotName, drop])).values()]
+    .filter((drop) => Date.parse(drop.time) > acceptedUntil && (clockInDoubt || endOfHold(drop) > now))
+    .sort((a, b) => a.time.localeCompare(b.time));
+  // The newest drop is reported even if a limit has deleted its snapshot.
+  return thinDrops(open.filter((drop) => drop === open.at(-1) || all.some((one) => isBeforeDrop(one, drop))));
+}
+
+/** A queue empties every day. Between the oldest and the newest drop, the largest is the most likely to be an accident. */
+function thinDrops(drops: readonly KeyDrop[]): readonly KeyDrop[] {
+  const weigh = ({ keysBefore, keysAfter, byRestore }: KeyDrop) => (byRestore ? 0 : keysBefore - keysAfter);
+  const spare = drops
+    .slice(1, -1)
+    .sort((a, b) => weigh(b) - weigh(a))
+    .slice(MAX_HOLDS - 2);
+  return drops.filter((drop) => !spare.includes(drop));
+}
+
+/** The snapshots that tell how many keys the cluster had, the newest first. */
+function listCounted({ policy, runs }: Observed, now: Date): readonly Snapshot[] {
+  return runs
+    .filter(({ spec, status }) => spec.clusterName === policy.spec.clusterName && status?.keys !== undefined)
+    .filter((one) => judgeArchive(one) !== undefined && !isOutvoted(one) && !isAhead(new Date(completedAt(one)), now))
+    .sort(newestFirst);
+}
+
+export function findComparedTime(observed: Observed, now: Date): string | undefined {
+  return listCounted(observed, now)[0]?.status?.completionTime;
+}
+
+/** Each snapshot is compared once, while it is new. Later, retention makes neighbours of snapshots that are months apart. */
+function findNewDrops(observed: Observed, now: Date): readonly KeyDrop[] {
+  const compared = observed.policy.status?.keysComparedTime;
+  const isKnown = compared !== undefined && !isAhead(new Date(compared), now);
+  return listCounted(observed, now).flatMap((one, at, counted) => {
+    const isNew = isKnown ? completedAt(one) > compared : at === 0;
+    return (isNew && findDrop(observed, one, counted.slice(at + 1))) || [];
+  });
+}
+
+/** `earlier`: the newest first. */
+function findDrop(observed: Observed, after: Snapshot, earlier: readonly Snapshot[]): KeyDrop | undefined {
+  const { holdBelowPercent = DEFAULT_HOLD_PERCENT } = observed.policy.spec;
+  const hadMore = (before: Snapshot) => {
+    const { keysBefore, keysAfter } = countKeys(before, after);
+    return keysAfter * 100 < keysBefore * holdBelowPercent && keysBefore - keysAfter >= MIN_DROPPED_KEYS;
+  };
+  const previous = listPrevious(after, earlier).find(hadMore);
+  if (previous === undefined || hasHoldEnded(previous)) return undefined;
+  const restorable = findRestorable(listWithCopies(observed));
+  const readable = earlier.slice(earlier.indexOf(previous)).find((one) => restorable.has(one) || usesOf(one).isBase);
+  const held = readable && hadMore(readable) ? readable : previous;
+  const [since, time] = [previous.status?.startTime ?? '', completedAt(after)];
+  return {
+    snapshotName: held.metadata.name,
+    time,
+    ...countKeys(held, after),
+    revision: held.status?.revision,
+    ...(observed.restoreTimes?.some((at) => at >= since && at <= time) && { byRestore: true }),
+  };
+}
+
+/** Interim snapshots can split a deletion into small steps. So two regular ones are compared too, unless a step was noticed. */
+function listPrevious(after: Snapshot, earlier: readonly Snapshot[]): readonly Snapshot[] {
+  const steps = earlier.slice(0, earlier.findIndex(isRegular) + 1);
+  const isNoticed = steps.some((one) => readHold(one) !== undefined || hasHoldEnded(one));
+  return [...earlier.slice(0, 1), ...(isRegular(after) && !isNoticed ? steps.slice(-1) : [])];
+}
+
+/** If the earlier archive does not count its leased keys, leaving out those of the later one would look like a drop. */
+function countKeys({ status: before = {} }: Snapshot, { status: after = {} }: Snapshot) {
+  const leasedAfter = before.leasedKeys === undefined ? 0 : (after.leasedKeys ?? 0);
+  return {
+    keysBefore: (before.keys ?? 0) - (before.leasedKeys ?? 0),
+    keysAfter: Math.max(0, (after.keys ?? 0) - leasedAfter),
+  };
+}
+
+/** When restores that people asked for may have removed keys. `restores`: those with this cluster as their target. */
+export function listRestoreTimes(cluster: Live<AnyCluster> | undefined, restores: readonly RaftRestore[]): string[] {
+  const { pastRestores = [], restoredFrom, autoRestore } = cluster?.status ?? {};
+  const removing = restores
+    .filter(({ spec: { target } }) => target.cluster !== undefined || target.keys?.mode === 'Exact')
+    .filter(({ status }) => isTrue(status?.conditions, 'Complete'));
+  return [
+    ...pastRestores.map(({ time }) => time),
+    ...removing.flatMap(({ status }) => status?.completionTime ?? []),
+    ...(cluster && restoredFrom && !autoRestore?.from ? [cluster.metadata.creationTimestamp] : []),
+  ];
+}

@@ -1,0 +1,202 @@
+/** A policy's real plans, carried out hour by hour, while the number of keys changes. */
+
+import { expect, test } from '@jest/globals';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
+import { listRestoreTimes } from '../../../../src/operator/backups/policy/key-drops.ts';
+import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
+import type { PolicyAction } from '../../../../src/operator/backups/policy/policy-types.ts';
+import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
+import { BASE, INTERIM } from '../../../../src/operator/resources/labels.ts';
+import { backup, hoursAgo, patched, refuted } from '../../resources/backups.ts';
+import { clusterOf, condition, policyOf, restoreOf } from '../../resources/objects.ts';
+
+class Story {
+  policy;
+  hour = 0;
+  observed: object = {};
+  readonly records = new Map<string, Live<RaftSnapshot>>();
+  readonly warnings: string[] = [];
+
+  constructor(spec: object = {}) {
+    this.policy = policyOf({ suspend: true, retention: { last: 1 }, ...spec });
+  }
+
+  get names(): string {
+    return [...this.records.keys()].join(' ');
+  }
+
+  get alarm() {
+    return findCondition(this.policy.status?.conditions, 'KeysDropped');
+  }
+
+  take(...counts: readonly number[]): this {
+    for (const keys of counts) this.takeWith({ keys });
+    return this;
+  }
+
+  takeWith(status: object, metadata: object = {}): this {
+    const name = `n${++this.hour}`;
+    const facts = { revision: this.hour, sizeBytes: 1024 * 1024, ...status };
+    this.records.set(name, backup(name, -this.hour, { status: facts, metadata }));
+    return this.pass(0);
+  }
+
+  accept(value = hoursAgo(-this.hour)): this {
+    const annotations = { 'raftsman.dev/accept-key-drop': value };
+    this.policy = { ...this.policy, metadata: { ...this.policy.metadata, annotations } };
+    return this.pass(0);
+  }
+
+  pass(hours: number): this {
+    this.hour += hours;
+    for (let round = 0; round < 10; round++) {
+      const ofCluster = [...this.records.values()];
+      const { runs = [], made = [] } = Object.groupBy(ofCluster, ({ spec }) => (spec.copyOf ? 'made' : 'runs'));
+      const copies = { made, obstacles: new Map(), readySince: new Map() };
+      const observed = { policy: this.policy, runs, ofCluster, copies, ...this.observed };
+      const { actions } = planPolicy(snapshotRuns, observed, new Date(hoursAgo(-this.hour)));
+      if (actions.length === 0) return this;
+      for (const action of actions) this.#act(action);
+    }
+    throw new Error('the policy does not come to rest');
+  }
+
+  #act(action: PolicyAction): void {
+    const { records } = this;
+    const one = records.get('name' in action ? action.name : '')!;
+    if (action.kind === 'status') this.policy = { ...this.policy, status: action.status };
+    if (action.kind === 'event' && action.event.type === 'Warning') this.warnings.push(action.event.reason);
+    if (action.kind === 'delete') records.delete(action.name);
+    if (action.kind === 'keptFor')
+      records.set(action.name, { ...one, status: { ...one.status, keptFor: action.keptFor } });
+    if (action.kind === 'patch') records.set(action.name, patched(one, action.patch));
+    if (action.kind === 'copy') {
+      const { metadata, spec } = action.run as unknown as RaftSnapshot;
+      records.set(
+        metadata.name,
+        backup('copy', -this.hour, { metadata, spec, status: records.get(spec.copyOf!)!.status }),
+      );
+    }
+  }
+}
+
+test.each([
+  ['all keys are deleted', {}, [500, 0, 0], 'n1 n3'],
+  ['less than half are left', {}, [500, 249], 'n1 n2'],
+  ['half are left', {}, [500, 250], 'n2'],
+  ['100 are gone', {}, [100, 0], 'n1 n2'],
+  ['99 are gone', {}, [99, 0], 'n2'],
+  ['the keys come back', {}, [500, 0, 500, 500], 'n1 n4'],
+  ['the share is 90 %', { holdBelowPercent: 90 }, [5000, 4400], 'n1 n2'],
+  ['the share is 0', { holdBelowPercent: 0 }, [500, 0], 'n2'],
+])('the snapshots that stay if %s', (_, spec, counts, names) => {
+  const story = new Story(spec).take(...counts);
+  expect(story.names).toBe(names);
+  expect(story.warnings).toEqual(names.includes('n1') ? ['KeysDropped'] : []);
+});
+
+test('the condition has both counts and both commands, and the policy is not degraded', () => {
+  const { alarm, policy, records } = new Story({ retention: { last: 2 } }).take(500, 3, 3);
+  expect(alarm?.message).toMatch(/"n1" has 500 keys, and the next had 3\..*archive diff .* --since 1 --until 2/);
+  expect(alarm?.message).toContain(`raftsnapshotpolicy p -n default raftsman.dev/accept-key-drop=${hoursAgo(-2)}`);
+  expect(policy.status?.conditions?.map(({ type }) => type).sort()).toEqual(['KeysDropped', 'Ready']);
+  expect(records.get('n1')).toMatchObject({ spec: { held: true }, status: { keptFor: 'held' } });
+});
+
+test('a snapshot and its copy stay for 30 days, by a clock that is not in doubt', () => {
+  const story = new Story({ copies: [{ storeName: 'far', retention: { last: 1 } }] }).take(500, 0);
+  expect(story.pass(30 * 24 - 1).names).toBe('n1 n1-far n2 n2-far');
+  expect(story.records.get('n1-far')?.spec.held).toBe(true);
+  story.observed = { clockInDoubt: true };
+  expect(story.pass(1).names).toBe('n1 n1-far n2 n2-far');
+  story.observed = {};
+  expect([story.pass(0).names, story.alarm]).toEqual(['n2 n2-far', undefined]);
+});
+
+test('the annotation accepts the drops up to its time, and no later one', () => {
+  const story = new Story().take(500, 0);
+  expect(story.accept('yes').names).toBe('n1 n2');
+  expect([story.accept().names, story.alarm]).toEqual(['n2', undefined]);
+  expect(story.take(500, 0).names).toBe('n3 n4');
+});
+
+test('snapshots that become neighbours through retention are not compared', () => {
+  const story = new Story({ retention: { last: 1, daily: 2 } }).take(1000).pass(24).take(700, 450, 300);
+  expect([story.names, story.warnings]).toEqual(['n1 n28', []]);
+});
+
+test('a queue holds its oldest, its largest and its newest snapshot', () => {
+  expect(new Story().take(200, 0, 300, 0, 900, 0, 400, 0, 500, 0).names).toBe('n1 n5 n9 n10');
+});
+
+test.each([
+  ['leases expire', { keys: 1000, leasedKeys: 900 }, { keys: 100 }, 'n2'],
+  ['leased keys hide a deletion', { keys: 1000, leasedKeys: 800 }, { keys: 800, leasedKeys: 800 }, 'n1 n2'],
+  ['the earlier archive does not count leases', { keys: 1000 }, { keys: 1000, leasedKeys: 900 }, 'n2'],
+  ['the later count is unknown', { keys: 1000 }, {}, 'n2'],
+])('the snapshots that stay if %s', (_, before, after, names) => {
+  expect(new Story().takeWith(before).takeWith(after).names).toBe(names);
+});
+
+test('an interim snapshot is held too, and interim ones hide no slow deletion', () => {
+  const interim = { annotations: { [INTERIM]: 'true' } };
+  expect(new Story().take(500).takeWith({ keys: 600 }, interim).take(0, 0).names).toBe('n2 n4');
+  expect(new Story().take(500).takeWith({ keys: 0 }, interim).accept().take(0).names).toBe('n3');
+  expect(new Story().take(900).takeWith({ keys: 500 }, interim).take(300).names).toBe('n1 n3');
+});
+
+test('if the snapshot before the drop is damaged, the one before that is held', () => {
+  const story = new Story({ retention: { last: 2 } }).take(500, 500);
+  story.records.set('n2', refuted(story.records.get('n2')!));
+  expect(story.take(0, 0).names).toBe('n1 n3 n4');
+});
+
+test.each([{ maxAgeDays: 2 }, { maxTotalSize: '1Mi' }])('%j wins, with a warning', (limit) => {
+  const story = new Story({ retention: { last: 1, ...limit } }).take(500, 0);
+  expect(story.alarm?.message).toContain(Object.keys(limit)[0]);
+  expect(story.pass(48).names).toBe('n2');
+  expect([story.alarm?.reason, story.warnings]).toEqual(['HoldOverridden', ['KeysDropped', 'HoldOverridden']]);
+});
+
+test('a hold returns from the note beside the archive, and ends when it is turned off', () => {
+  const [heldFor] = new Story().take(500, 0).policy.status!.keyDrops!;
+  const story = new Story({ retention: { last: 1, dryRun: true } }).takeWith({ keys: 500, heldFor }).take(500);
+  expect([story.records.get('n1')?.status?.keptFor, story.alarm?.status]).toEqual(['held', 'True']);
+  story.policy = { ...story.policy, spec: { ...story.policy.spec, holdBelowPercent: 0 } };
+  expect([story.pass(0).records.get('n1')?.spec.held, story.alarm]).toEqual([undefined, undefined]);
+});
+
+test('the last snapshot before two restores is not copied and deleted without end', () => {
+  const story = new Story({ retention: { last: 7 }, copies: [{ storeName: 'far', retention: { last: 1 } }] });
+  for (const restores of [1, 2, 2, 3])
+    story.takeWith({ clusterId: `c${restores}`, revision: restores * 1e9 }, { annotations: { [BASE]: 'true' } });
+  expect(story.names).toBe('n1 n2 n3 n3-far n4 n4-far');
+});
+
+const between = hoursAgo(-1.5);
+const restoredFrom = { storeName: 's', key: 'k' };
+const into = (target: object, completionTime = between) => {
+  const one = restoreOf(
+    { snapshotName: 'n' },
+    { completionTime, conditions: [condition('Complete', 'True', 'Succeeded')] },
+  );
+  return [{ ...one, spec: { ...one.spec, target: target as never } }];
+};
+
+test.each([
+  ['a restore into the cluster', { pastRestores: [{ time: between }] }, [], false],
+  ['a restore under its name', { restoredFrom }, [], false],
+  ['a restore into Vault', {}, into({ cluster: {} }), false],
+  ['an exact restore of keys', {}, into({ keys: { mode: 'Exact' } }), false],
+  ['a restore that deletes no key', {}, into({ keys: {} }), true],
+  ['an earlier restore', {}, into({ cluster: {} }, hoursAgo(0)), true],
+  ['an automatic restore', { restoredFrom, autoRestore: { from: {} } }, into({ newCluster: {} }), true],
+  ['an empty start', {}, [], true],
+])('a drop after %s is held, and is reported unless a person asked for it', (_, status, restores, isReported) => {
+  const story = new Story();
+  const cluster = clusterOf('c', {}, status as never, { creationTimestamp: between });
+  story.observed = { restoreTimes: listRestoreTimes(cluster, restores) };
+  expect([story.take(500, 0).names, story.alarm !== undefined]).toEqual(['n1 n2', isReported]);
+});
