@@ -284,6 +284,12 @@ export const reasons: Vocabulary['reasons'] = {
     ArchiveMissing:
       'The archive is no longer in the store. See [the runbook](../operations/alerts.md#raftarchivemissing).',
   },
+  'RaftSnapshotPolicy: `KeysDropped`': {
+    SnapshotHeld:
+      '[Many keys are gone](../back-up/key-drops.md), and retention holds the snapshot that has them. Restore them, or accept the drop.',
+    HoldOverridden:
+      'Many keys are gone, and a limit or a person has deleted the snapshot that had them. Look for an older one.',
+  },
   'RaftSnapshot: `Outvoted`': {
     MembersDiffer: 'The archive comes from a [member whose data differ](../run/equal-data.md). Use another snapshot.',
   },

@@ -1,0 +1,153 @@
+/**
+ * A mass deletion, with a real API server, real members and Jobs, and the operator of 0.6.0.
+ * @needs root conda history
+ */
+
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { keyOfFacts } from '../../../src/archives/stores/archive-facts.ts';
+import { methods } from '../../../src/etcd/methods.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { ACCEPT_KEY_DROP } from '../../../src/operator/resources/holds.ts';
+import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { runName } from '../../../src/operator/schedule/index.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
+import { installKinds, without } from '../../api/install-kinds.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { mainFile } from '../../setup/program.ts';
+import { until } from '../../setup/until.ts';
+import { createCluster } from '../changes/archiving.ts';
+import { clientOf, everythingOf, put } from '../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { newCluster, restore } from '../restores/changes/archiving.ts';
+import { startReleased } from '../restores/released-operator.ts';
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('key-drops', { alone: true });
+});
+afterAll(() => server?.stop());
+
+const place = { clusterName: 'c', storeName: 'archives' };
+const policy = { ...place, schedule: '0 0 29 2 *', retention: { last: 1 } };
+const [full, empty, later] = [3, 2, 1].map((ago) => runName('p', new Date(Date.now() - ago * 60_000))) as [
+  string,
+  string,
+  string,
+];
+
+async function take(on: Ground, name: string, deletionPolicy = 'Delete') {
+  await on.create(kinds.snapshot, name, { ...place, deletionPolicy }, { labels: { [POLICY]: 'p' } });
+  const { status } = await on.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
+  // Snapshots are ordered by times in whole seconds.
+  await until(() => Date.now() >= Date.parse(status!.completionTime!) + 1000);
+  return status!;
+}
+
+/** Deletes 120 keys between two snapshots. One key with a lease stays. */
+async function loseKeys(on: Ground, deletionPolicy?: string) {
+  const [disk] = await Promise.all([volumeStore(on), createCluster(on, 'c')]);
+  await on.create(kinds.policy, 'p', policy);
+  const client = clientOf(on, 'c', 1);
+  await Promise.all(Array.from({ length: 120 }, (_, at) => put(client, `/shop/${at}`, 'value')));
+  const { ID: lease } = await client.call(methods.leaseGrant, { ID: '0', TTL: 3600 });
+  await client.put({ key: Buffer.from('lock'), lease });
+  const data = await everythingOf(on, 'c-0');
+  const { key } = await take(on, full, deletionPolicy);
+  await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
+  client.close();
+  await take(on, empty, deletionPolicy);
+  const held = await on.until(kinds.snapshot, full, (one) => one?.status?.heldFor !== undefined);
+  expect(held?.status?.heldFor).toMatchObject({ keysBefore: 120, keysAfter: 0 });
+  const accept = () =>
+    on.client.patch(
+      kinds.policy,
+      { namespace: on.namespace, name: 'p' },
+      { metadata: { annotations: { [ACCEPT_KEY_DROP]: held!.status!.heldFor!.time } } },
+    );
+  return { disk, data, key: key!, accept };
+}
+
+async function readStatus(on: Ground): Promise<string> {
+  const cluster = await on.until(kinds.cluster, 'c', (one) => one?.status?.health?.state === 'Healthy');
+  const policies = [await on.condition(kinds.policy, 'p', 'KeysDropped', { reason: 'SnapshotHeld' })];
+  const { items: runs } = await on.client.listAll(kinds.snapshot, { namespace: on.namespace });
+  const screen = { columns: 200, toned: (_: string, text: string) => text, formatCommand: (text: string) => text };
+  return clusterLines(
+    clusterDetails(cluster!, { runs, policies, stores: [] }, Date.now()),
+    Date.now(),
+    screen,
+    [],
+  ).join('\n');
+}
+
+async function runWithStore(disk: string, command: string): Promise<string> {
+  const cwd = newFolder();
+  writeFileSync(
+    join(cwd, 'store.yaml'),
+    JSON.stringify({ kind: 'RaftSnapshotStore', spec: { volume: { claimName: 'archives' } } }),
+  );
+  const env = { AWS_EC2_METADATA_DISABLED: 'true' };
+  const args = command.split(' ').map((word) => word.replaceAll("'", ''));
+  return (await promisify(execFile)(process.execPath, [mainFile, ...args, '--mount', disk], { cwd, env })).stdout;
+}
+
+test('status shows the drop, and the hold returns after all objects were lost', () =>
+  server.on('lost', async (on) => {
+    const { client, namespace } = on;
+    const { disk, data, key, accept } = await loseKeys(on, 'Retain');
+    const shown = await readStatus(on);
+    expect(shown).toMatch(/Healthy.*has 120 keys, and the next had 0.*accept-key-drop=/s);
+    for (const command of [
+      /archive diff .*/.exec(shown)![0],
+      `archive get --store store.yaml --key ${key} --prefix ''`,
+    ])
+      expect((await runWithStore(disk, command)).match(/\/shop\/\d+/g)).toHaveLength(120);
+    await take(on, later, 'Retain');
+    await on.until(kinds.snapshot, empty, (one) => one === undefined);
+
+    const { spec } = (await on.get(kinds.store, 'archives'))!;
+    await client.delete(kinds.policy, { namespace, name: 'p' });
+    for (const name of [full, later]) await client.delete(kinds.snapshot, { namespace, name });
+    await client.delete(kinds.store, { namespace, name: 'archives' });
+    await on.until(kinds.store, 'archives', (one) => one === undefined);
+    await on.create(kinds.store, 'archives', { ...spec, earlierArchives: 'Owned' });
+    for (const name of [full, empty, later]) await on.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
+    await on.create(kinds.policy, 'p', policy);
+    await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'held' && one.spec.held === true);
+    await on.condition(kinds.policy, 'p', 'KeysDropped', { status: 'True' });
+    await restore(on, 'r', { snapshotName: full }, newCluster('back', {}));
+    expect(await everythingOf(on, 'back-0')).toEqual(data);
+
+    await client.patch(kinds.policy, { namespace, name: 'p' }, { spec: { retention: { last: 5 } } });
+    await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'last,held');
+    await accept();
+    await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'last' && !one.status.heldFor);
+    expect(readFileSync(join(disk, keyOfFacts(key)!), 'utf8')).not.toMatch(/heldFor|endsHold/);
+  }));
+
+test('the operator and the CRDs of 0.6.0 keep a held snapshot, and it can be released afterwards', () =>
+  server.on('rollback', async (on) => {
+    const { disk, key, accept } = await loseKeys(on);
+    await on.stopOperator();
+    await installKinds(on.client, (crd) => without(crd, ['held', 'heldFor', 'keyDrops', 'keysComparedTime']));
+    await on.until(kinds.snapshot, full, (one) => one?.spec.held === undefined);
+    const stopReleased = await startReleased(server, on, '7906b834');
+    try {
+      await take(on, later);
+      await on.until(kinds.snapshot, empty, (one) => one === undefined);
+      await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'in-use');
+    } finally {
+      await stopReleased();
+    }
+    expect(existsSync(join(disk, key))).toBe(true);
+
+    await installKinds(on.client);
+    await accept();
+    await on.startOperator();
+    await on.until(kinds.snapshot, full, (one) => one === undefined);
+    expect(existsSync(join(disk, key))).toBe(false);
+  }));
