@@ -35,10 +35,12 @@ export const jobFlags = {
   restores: { type: 'string' },
   'cluster-id': { type: 'string' },
   'created-at': { type: 'string' },
+  running: { type: 'string' },
   restored: { type: 'boolean' },
   safe: { type: 'string' },
   origin: { type: 'string' },
   'earlier-than': { type: 'string' },
+  oldest: { type: 'string' },
   archives: { type: 'string' },
   trial: { type: 'string' },
   note: { type: 'string' },
@@ -75,7 +77,7 @@ export type Flag = keyof typeof jobFlags;
 const access = ['tls-dir', 'credentials-dir', 'root-password-file', 'server-name'] as const;
 const login = ['login-role', 'login-token', 'login-path'] as const;
 /** What is known of a cluster's histories beside its store. */
-const hints = ['restores', 'cluster-id', 'created-at', 'safe'] as const;
+const hints = ['restores', 'cluster-id', 'created-at', 'running', 'safe'] as const;
 const descent = ['created-at', 'restored'] as const;
 export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 
@@ -215,6 +217,7 @@ const rows = {
              --restores LIST            with --prefix, as for find: --last ignores what these restores gave up
              --cluster-id ID            with --prefix: the history that is meant, if several fit
              --created-at TIME          with --prefix: of several that fit, take that of the RaftCluster that was created then
+             --running ID,MILLISECONDS  with --prefix: the ID and creation of the RaftCluster. Other clusters with its name are ignored
              --safe FOLDER,N,MS         with --prefix: until this time, the history in FOLDER had no revision above N.
                                         --last fails if the store does not list revision N
              --endpoints URL[,URL...]   instead of --prefix: the URLs of the members for clients, with the flags that save has for
@@ -250,7 +253,7 @@ const rows = {
              --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
              --revision, --time, --before-deletion-of, --last, --times, --aside, --volume, --restores   as for moment. With
                                         objects, --before-deletion-of also takes KIND/NAME
-             --cluster-id, --created-at, --safe   as for moment
+             --cluster-id, --created-at, --running, --safe   as for moment
              --acknowledge HASH         write the plan that has this hash, and check the result after 10 s
              --base N                   with --acknowledge: the live revision at which that plan was made
              --undo N                   undo the put-back of the same keys and source whose base was N
@@ -303,11 +306,13 @@ const rows = {
     permanentCodes: 'all',
     deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
-    optional: ['prefix', 'earlier-than', 'archives', 'trial'],
+    optional: ['prefix', 'earlier-than', 'oldest', 'archives', 'created-at', 'trial'],
     help: `test whether the store exists and accepts the credentials, and whether a volume is writable
              --prefix PREFIX            the prefix of the keys to use and to count
              --earlier-than TIME        also list archives that were taken before this time (RFC 3339)
+             --oldest COUNT             with --earlier-than: list only this many, for which an earlier result had no room
              --archives KEYS            also tell which of these archives are missing or cold: a JSON list, deflated, in Base64
+             --created-at TIME          when the RaftSnapshotStore was created: also sum up the archives that --archives lacks
              --trial ID                 also try how the server behaves, with three objects named after ID`,
   },
   compare: {

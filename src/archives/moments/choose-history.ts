@@ -3,9 +3,11 @@ import { givenUpBy, parseRestores, type Restores } from '../../base/given-up.ts'
 import { revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
 import { describeNearest } from '../changes/nearest-moments.ts';
+import type { RunningCluster } from '../contract/running-cluster.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type ClusterHistory, clusterIdIn } from './histories.ts';
+import { haveOverlapped, withoutOtherClusters } from './other-clusters.ts';
 
 export interface HistoryHints {
   /** The history that the user has named. */
@@ -14,6 +16,7 @@ export interface HistoryHints {
   readonly restores?: Restores | undefined;
   /** When the RaftCluster was created, if the user has asked for its own past. */
   readonly createdAt?: number | undefined;
+  readonly running?: RunningCluster | undefined;
 }
 
 /** A whole archive in place of a moment. `notAfter` is in milliseconds. */
@@ -28,6 +31,8 @@ export interface ChosenHistory {
   readonly restores: Restores | undefined;
   /** For `last`: the revision that a restore has brought back, after which the store has nothing. */
   readonly revision?: number;
+  /** The history of another cluster that has written later. */
+  readonly passedOver?: string | undefined;
 }
 
 type Histories = readonly ClusterHistory[];
@@ -43,6 +48,17 @@ const RAISED_BY = revisionStep / 2;
  * `ARCHIVE_MOMENT_MISSING`.
  */
 export function chooseHistory(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
+  const { running, clusterId } = hints;
+  if (running === undefined || clusterId !== undefined) return chooseAmong(all, wanted, hints);
+  const isForNewest = wanted.kind === 'last' || (wanted.kind === 'newest' && wanted.notAfter >= running.createdAt);
+  const own = withoutOtherClusters(all, running, isForNewest);
+  if (own.every(({ snapshots }) => snapshots.length === 0))
+    throw ambiguous('the store has only snapshots of another cluster with this name', all);
+  const passedOver = own.includes(all[0]!) ? undefined : all[0]!.id;
+  return chooseAmong(own, wanted, hints).map((one) => ({ ...one, passedOver }));
+}
+
+function chooseAmong(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
   const named = findNamed(all, hints.clusterId);
   const choose = (history: ClusterHistory) => ({ history, restores: findRestores(all, history, hints) });
   if (wanted.kind === 'last') return [chooseLast(all, named, hints)];
@@ -171,6 +187,9 @@ function isRestored({ origin, snapshots, first, last }: ClusterHistory, { restor
 }
 
 function expectNoRival(all: Histories, newest: ClusterHistory, hints: HistoryHints): void {
+  const beside = all.filter((one) => !isBlank(one) && haveOverlapped(one, newest));
+  if (beside.length > 0)
+    throw ambiguous('several clusters with this name have run at the same time', [newest, ...beside]);
   const [rival] = listRivals(all, newest, hints);
   if (rival === undefined) return;
   throw ambiguous(

@@ -10,6 +10,7 @@ import { survey } from '../stores/survey-archives.ts';
 import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
 import { type ClusterPast, expectNoNewerCold, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
+import { withoutOtherClusters } from './other-clusters.ts';
 import { findEnd, planBehind } from './plans.ts';
 
 type Bound = { readonly revision: number } | { readonly time: number };
@@ -36,7 +37,8 @@ export async function planSpan(
   const past = await readPast(store, prefix, options);
   const readable = past.histories.filter(({ snapshots }) => snapshots.length > 0);
   const named = findNamed(readable, options.clusterId);
-  const history = named ?? findHistory(readable, until);
+  const own = options.running ? withoutOtherClusters(readable, options.running, until === undefined) : readable;
+  const history = named ?? findHistory(own, until);
   const others = readable.filter((one) => one !== history).map(({ id }) => id);
   const notes = [...past.notes];
   if (history && !named && others.length > 0)

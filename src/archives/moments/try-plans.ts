@@ -101,9 +101,10 @@ async function* planEach(
 ): Plans {
   let shortfall: Shortfall | undefined;
   for (const one of chosen) {
-    const { history, revision } = one;
+    const { history, revision, passedOver } = one;
     const notes = [...past.notes];
     if (revision !== undefined) notes.push(`a restore has given up all changes after revision ${revision}`);
+    else if (passedOver) notes.push(`another cluster with this name has written later, in history ${passedOver}`);
     else if (clusterId === undefined && history !== past.histories[0])
       notes.push(`these data are of an earlier history of this cluster, ${history.id}`);
     const plans = planMoment(past, one, moment, safe);

@@ -68,6 +68,10 @@ function checkValues(given: JobFlags): void {
     throw new UsageError(`--restores must be a list such as 1797876000000,oops:700:900, not "${given.restores}"`);
   if (given.safe !== undefined && !/^[^,]+,\d{1,16},\d{1,15}$/.test(given.safe))
     throw new UsageError(`--safe must be FOLDER,REVISION,MILLISECONDS, not "${given.safe}"`);
+  if (given.running !== undefined && !/^[^,]+,\d{1,15}$/.test(given.running))
+    throw new UsageError(`--running must be ID,MILLISECONDS, not "${given.running}"`);
+  if (given.oldest !== undefined && !/^\d{1,9}$/.test(given.oldest))
+    throw new UsageError(`--oldest must be a number, not "${given.oldest}"`);
   const days = given['lock-days'];
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new UsageError(`--lock-days must be a number of days, not "${days}"`);

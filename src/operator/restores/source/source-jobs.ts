@@ -4,6 +4,7 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
 import { type MomentSpec, otherNamespaceOf, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { formatOrigin } from '../../../archives/stores/history-origins.ts';
 import { formatRestores, restoresFlag, restoresOf } from '../../../base/given-up.ts';
 import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
@@ -139,10 +140,16 @@ export function historyFlags({ restore, newestOf, target, report }: HistoryFacts
   return [
     ...restoresFlag(newestOf),
     ...named,
+    ...runningFlag(newestOf ?? (target?.metadata.name === moment?.clusterName ? target : undefined)),
     // Without a store, the user has asked for the cluster's own past.
     ...(moment && !moment.storeName && target ? [`--created-at=${target.metadata.creationTimestamp}`] : []),
     ...(isSafe ? [`--safe=${folder},${archivedRevision},${safeTime}`] : []),
   ];
+}
+
+function runningFlag(cluster: RestoreObserved['newestOf']): string[] {
+  const running = describeRunning(cluster);
+  return running ? [`--running=${running.id},${running.createdAt}`] : [];
 }
 
 /** The Job that tells a store which data a restore has given to a cluster. `id`: the cluster's new ID. */

@@ -51,6 +51,9 @@ const MERGE_AFTER_MS = 5 * MINUTE_MS;
 /** A restore that has listed the small objects before the merge gets this long to read them. */
 const REPLACE_AFTER_MS = 30 * MINUTE_MS;
 
+/** Less than `REPLACE_AFTER_MS`, so that a new pod notices another writer before it deletes any of that writer's objects. */
+const OVERLAP_MS = 15 * MINUTE_MS;
+
 /** The oldest first. A single object is merged too: that verifies it, and gives it the longer lock. */
 export function planMerges({ objects, troubles }: ClusterHoldings, rules: KeepingRules, now: number): Merge[] {
   const open = objects.filter((one) => !isEarlier(one, rules) && (findHour(one) + 1) * HOUR_MS + MERGE_AFTER_MS <= now);
@@ -153,7 +156,7 @@ function findOverlapping(objects: readonly StoredChanges[], ownFolder: string | 
     .reduce((first, one) => Math.min(first, findWrittenAt(one)), Number.POSITIVE_INFINITY);
   return [...Map.groupBy(objects, ({ folder }) => folder)]
     .map(([folder, all]) => ({ folder, end: findEnd(all) }))
-    .filter(({ folder, end }) => folder !== ownFolder && end > began + SKEW_MS);
+    .filter(({ folder, end }) => folder !== ownFolder && end > began + OVERLAP_MS);
 }
 
 /** The folders that another writer still continues, such as a cluster of the same name in another Kubernetes cluster. */

@@ -24,7 +24,9 @@ export function parseMoment(
 
 export function parseHints(given: JobFlags): HistoryHints & Pick<ClusterArchives, 'safe'> {
   const [folder, revision, time] = given.safe?.split(',') ?? [];
+  const [id, createdAt] = given.running?.split(',') ?? [];
   return {
+    running: id === undefined ? undefined : { id, createdAt: Number(createdAt) },
     clusterId: given['cluster-id'],
     restores: parseRestores(given.restores ?? ''),
     createdAt: timeOf(given['created-at'])?.getTime(),

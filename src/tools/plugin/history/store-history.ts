@@ -1,7 +1,9 @@
 /** Gets the history of a cluster from its snapshots and archived changes. This machine reads the store, with the user's own rights to its Secrets. */
 import zlib from 'node:zlib';
+import type { AnyCluster } from '../../../api/cluster.ts';
 import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { expectEngine } from '../../../archives/format/check.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
 import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
@@ -30,6 +32,7 @@ export async function readStoreHistory(
   storeName: string,
   span: Span,
   verb: string,
+  found?: AnyCluster,
 ): Promise<StoreHistory> {
   const { screen, signal, namespace } = session;
   const { 'cluster-id': clusterId } = session.flags;
@@ -37,7 +40,7 @@ export async function readStoreHistory(
   try {
     const access = await openWithSecrets(session, storeName);
     store = access.store;
-    const options = { clusterId, keys: access.keys, signal };
+    const options = { clusterId, running: describeRunning(found), keys: access.keys, signal };
     const step = `Reading store ${storeName}`;
     screen.progress(step, '');
     const plan = await planSpan(store, `${namespace}/${cluster}/`, span, options);

@@ -39,7 +39,7 @@ export async function openWholeHistory(
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
   const readStore = async (store: string) =>
-    (await import('./store-history.ts')).readStoreHistory(session, name, store, span, verb);
+    (await import('./store-history.ts')).readStoreHistory(session, name, store, span, verb, found);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
   if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
     const store = changesStore ?? (await storeFor(session, name));

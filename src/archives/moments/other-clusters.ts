@@ -1,0 +1,37 @@
+/** Distinguishes the histories of clusters that back up under one name at the same time, as production and a rehearsal may. Pure. */
+
+import { parseRestores } from '../../base/given-up.ts';
+import { OVERLAP_MS } from '../contract/found-backups.ts';
+import type { RunningCluster } from '../contract/running-cluster.ts';
+import { type ClusterHistory, clusterIdIn } from './histories.ts';
+
+export const haveOverlapped = (a: ClusterHistory, b: ClusterHistory): boolean =>
+  a !== b && a.first.time + OVERLAP_MS < b.last.time && b.first.time + OVERLAP_MS < a.last.time;
+
+/** When its RaftCluster was created. The first history of a cluster that began empty does not record that. */
+function readCreation({ snapshots, origin }: ClusterHistory): number | undefined {
+  const since = snapshots.find(({ descent }) => descent)?.descent?.since;
+  return since === undefined ? parseRestores(origin?.restores ?? '')?.since : Date.parse(since);
+}
+
+/**
+ * Leaves out the clusters that were created after the running one, unless it has restored their data. With `isForNewest`, also an earlier
+ * cluster that has continued beside it: that one still has the moments before their fork.
+ */
+export function withoutOtherClusters(
+  all: readonly ClusterHistory[],
+  { id, createdAt }: RunningCluster,
+  isForNewest: boolean,
+): readonly ClusterHistory[] {
+  const own = all.filter((one) => clusterIdIn(one) === id || readCreation(one) === createdAt);
+  const [present] = own;
+  const isLater = (one: ClusterHistory) =>
+    !own.some(({ origin }) => origin?.from?.id === one.id) &&
+    ((readCreation(one) ?? 0) > createdAt || (present !== undefined && one.first.time > present.first.time));
+  const hasData = present !== undefined && present.snapshots.length > 0 && present.last.revision > 1;
+  const hasContinued = (one: ClusterHistory) =>
+    hasData && (one.last.time > present.last.time || haveOverlapped(one, present));
+  const left = all.filter((one) => own.includes(one) || !(isLater(one) || (isForNewest && hasContinued(one))));
+  // A store that has nothing of this cluster was named for the data of another.
+  return own.length > 0 || left.some(({ snapshots }) => snapshots.length > 0) ? left : all;
+}
