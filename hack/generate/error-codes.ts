@@ -87,7 +87,7 @@ export const families: Vocabulary['families'] = [
       STORE_UNREACHABLE:
         'There is no connection to the store, or it broke. If this lasts, check endpoint, proxy, CA and NetworkPolicies.',
       STORE_NOT_WRITABLE:
-        'The store can be read, but not written to. Check the owner of the folder, and how the volume is mounted.',
+        'The store can be read, but not written to. Check `spec.readOnly`, the owner of the folder, and how the volume is mounted.',
       STORE_NOT_LOCKABLE:
         'The store cannot lock archives. Turn on [locks](../back-up/copies.md) for the bucket, or remove `lockDays`.',
       STORE_FULL:

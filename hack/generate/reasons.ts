@@ -195,6 +195,7 @@ export const reasons: Vocabulary['reasons'] = {
       'The program that answers is not the one in `spec.external.engine`. Correct the field, or the endpoints. kine sends no snapshots: back up its SQL database.',
   },
   'RaftSnapshotStore: `Ready`': {
+    ReadOnly: 'The store can be read. With `spec.readOnly`, nothing is written or deleted there.',
     Reachable: 'The store can be used.',
     Checking:
       'A Job is testing a volume, or a store without credentials. If its pod cannot start, the message says why.',
@@ -226,6 +227,8 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'any object that names a store': {
     StoreNotFound: 'The RaftSnapshotStore does not exist in this namespace. Create it, or correct the name.',
+    StoreReadOnly:
+      'The store has `spec.readOnly`, so policies rest and snapshots wait. Name another store, or remove that field.',
     StoreNotReady: 'The store cannot be used. Its own condition `Ready` says why.',
   },
   'any object that names a cluster': {

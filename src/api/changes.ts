@@ -43,6 +43,9 @@ export const STATUS_EVERY_SECONDS = { busy: 60, atRest: 600 } as const;
 /** The length of `status.changes.lastGaps`. */
 export const MAX_GAPS = 5;
 
+/** The length of `status.changes.earlier`. */
+export const MAX_EARLIER_PERIODS = 20;
+
 const gap = Type.Object(
   {
     afterRevision: count('The last revision before the gap.'),
@@ -71,6 +74,19 @@ export const changesStatus = Type.Object(
     anyMomentSince: Type.Optional(
       time(
         'The earliest moment that can be restored. Every later one can be too, unless it lies in a gap. It counts from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays.',
+      ),
+    ),
+    earlier: Type.Optional(
+      listOf(
+        Type.Object(
+          { from: time('The first moment.'), until: time('The last moment.') },
+          { description: 'A period whose moments can be restored.' },
+        ),
+        {
+          description:
+            'The moments from before the last restore or recovery, oldest first. Absent while no Job archives changes.',
+          maxItems: MAX_EARLIER_PERIODS,
+        },
       ),
     ),
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),

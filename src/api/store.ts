@@ -65,7 +65,13 @@ type EncryptionSpec = NonNullable<Type.Static<typeof encryption>>;
 const earlierArchives = Type.Optional(
   choice(
     ['Kept', 'Owned', 'Ignored'],
-    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 30 of each cluster get a RaftSnapshot again. When it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
+    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again. When it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
+  ),
+);
+
+const readOnly = Type.Optional(
+  flag(
+    'If true, Raftsman neither writes nor deletes in this store, and policies that would write to it rest. Restores work as usual. Use it to rehearse a rebuild with the backups of production. Default: false.',
   ),
 );
 
@@ -83,6 +89,7 @@ export const storeSpec = Type.Unsafe<
     readonly compression?: Type.Static<typeof compression>;
     readonly encryption?: EncryptionSpec;
     readonly earlierArchives?: Type.Static<typeof earlierArchives>;
+    readonly readOnly?: boolean;
     readonly podTemplate?: PodTemplate;
   }
 >({
@@ -93,6 +100,7 @@ export const storeSpec = Type.Unsafe<
     compression,
     encryption,
     earlierArchives,
+    readOnly,
     podTemplate: pods,
   },
 });
@@ -133,6 +141,34 @@ const trial = Type.Object(
   },
 );
 
+const earlierSearch = Type.Object(
+  {
+    place: text('A hash of the place. Another place is searched again.', 64),
+    request: Type.Optional(text('A hash of the annotation raftsman.dev/find-archives.', 64)),
+    owned: Type.Optional(flag('Whether spec.earlierArchives was Owned.')),
+    moved: Type.Optional(flag('The place has changed after Owned was set, so the archives that were found are kept.')),
+    left: Type.Optional(count('The number of archives that further Jobs have yet to report.')),
+  },
+  { description: 'The last search for archives that are older than this RaftSnapshotStore.' },
+);
+
+/** The result of a Job has little room. */
+export const MAX_UNRECORDED = 20;
+
+const unrecorded = Type.Object(
+  {
+    clusterName: text('The name of the cluster.', 253),
+    earlier: count('The number of those that are older than this RaftSnapshotStore. No retention deletes them.'),
+    otherWriter: Type.Optional(
+      Type.Object(
+        { clusterId: text('The ID of that cluster.', 64), time: time('The time of its newest snapshot.') },
+        { description: 'Another cluster with this name that has written here while this one existed.' },
+      ),
+    ),
+  },
+  { description: "The archives under one cluster's name that have no RaftSnapshot." },
+);
+
 export type StoreTrial = Type.Static<typeof trial>;
 
 export const storeStatus = Type.Object(
@@ -163,6 +199,14 @@ export const storeStatus = Type.Object(
         ['Awaited', 'Returned'],
         'Whether archives that are older than this RaftSnapshotStore got their RaftSnapshots back. Awaited: not yet. Returned: yes. Empty: they get none.',
       ),
+    ),
+    earlierSearch: Type.Optional(earlierSearch),
+    unrecorded: Type.Optional(
+      listOf(unrecorded, {
+        description: `Archives without a RaftSnapshot, as of the last count, for up to ${MAX_UNRECORDED} clusters.`,
+        maxItems: MAX_UNRECORDED,
+        keys: ['clusterName'],
+      }),
     ),
     earlierChanges: Type.Optional(
       listOf(earlierChanges, {

@@ -77,6 +77,8 @@ const clusterSchema = Type.Object({
   /** Since `safeUntil`. Without one: since the pod began. */
   atRiskSeconds: Type.Number({ minimum: 0 }),
   anyMomentSince: Type.Optional(time),
+  /** The newest periods that can be restored from earlier histories, the oldest first. */
+  earlier: Type.Optional(Type.Array(Type.Object({ from: time, until: time }))),
   gapCount: count,
   /** The newest few. */
   gaps: Type.Array(gapSchema),

@@ -1,5 +1,5 @@
 /** Finds out what a store's credentials may do, before it is needed and without leaving anything in the store. */
-import { type StoredObject, StoreError } from './store.ts';
+import { type CheckOptions, type StoredObject, StoreError } from './store.ts';
 
 /**
  * Requests for objects that do not exist. Credentials without the right are refused. With the right, the server says that the object is
@@ -28,21 +28,21 @@ export interface Probes {
  */
 export async function checkRights(
   probes: Probes,
-  { within = '', thorough = false }: { readonly within?: string; readonly thorough?: boolean },
+  { within = '', thorough = false, readOnly = false }: CheckOptions,
 ): Promise<readonly string[]> {
   const { list, write, unlessWrites = '' } = probes.rights;
   const key = `${within}raftsman-looks-for-its-rights`;
   let refusal = await refusalOf(probes.list(''));
   if (refusal !== undefined && within !== '') refusal = await refusalOf(probes.list(within));
   if (refusal !== undefined) {
-    if (await isAllowed(probes.write(key)))
+    if (!readOnly && (await isAllowed(probes.write(key))))
       return [
         `its credentials may not list it (${list}): a RaftSnapshot that is created again does not find its archive, and a missing archive looks like a forbidden one`,
       ];
     throw refusal;
   }
   if (!thorough) return [];
-  const writes = await isAllowed(probes.write(key));
+  const writes = readOnly || (await isAllowed(probes.write(key)));
   const reads = await isAllowed(probes.read(key));
   return [
     ...(writes

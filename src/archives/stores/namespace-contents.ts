@@ -11,10 +11,11 @@ import {
   survey,
   withFacts,
 } from './survey-archives.ts';
+import { type Unrecorded, UnrecordedArchives } from './unrecorded-archives.ts';
 
 /** How many earlier archives are returned at most: of one cluster, and of all clusters together. Each cluster gets at least one. */
-const MAX_OF_EACH = 30;
-const MAX_OF_ALL = 1000;
+const MAX_OF_EACH = 500;
+const MAX_OF_ALL = 2000;
 
 export interface Earlier extends KnownArchive {
   /** How far archived changes go on after it. `safeUntil`: in milliseconds; 0 if it is not known. */
@@ -32,6 +33,10 @@ export interface Contents {
   readonly pages: number;
   /** The newest archives of each cluster from before `before`, in the order of their age, oldest first. Absent without `before`. */
   readonly earlier?: readonly Earlier[];
+  /** How many of the oldest of these had no room in the result of a Job. */
+  readonly earlierLeft?: number;
+  /** Absent without `storeCreatedAt`. */
+  readonly unrecorded?: readonly Unrecorded[];
 }
 
 interface ContentsOptions extends Pick<SurveyOptions, 'only' | 'signal'> {
@@ -51,16 +56,23 @@ export async function takeInventory(
   store: Store,
   namespace: string,
   expected: readonly ExpectedArchive[],
-  { only = () => true, ...options }: ContentsOptions,
+  { only = () => true, storeCreatedAt, ...options }: ContentsOptions & { readonly storeCreatedAt?: Date | undefined },
 ): Promise<Inventory> {
   const listed = new Map(expected.map(({ key }): [string, Presence] => [key, 'Missing']));
+  const unexpected = storeCreatedAt && new UnrecordedArchives(storeCreatedAt);
   const note = (held: HeldArchive) => {
     if (listed.has(held.key)) listed.set(held.key, readPresence(held));
+    else if (only(held)) unexpected?.add(held);
     return only(held);
   };
   try {
     const contents = await contentsOf(store, namespace, { ...options, only: note });
-    return { contents, presence: await confirmPresence(store, expected, listed, { signal: options.signal }) };
+    const returned = (contents.earlier ?? []).map(({ held }) => held).filter(({ key }) => !listed.has(key));
+    const unrecorded = await unexpected?.sumUp(store, returned, { signal: options.signal });
+    return {
+      contents: { ...contents, ...(unrecorded && { unrecorded }) },
+      presence: await confirmPresence(store, expected, listed, { signal: options.signal }),
+    };
   } catch (error) {
     if (!isDenied(error)) throw error;
     return { presence: expected.map(() => 'Unknown') };

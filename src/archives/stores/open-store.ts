@@ -2,6 +2,7 @@ import { byPlace } from '../../api/store.ts';
 import type { TokenSource } from './access-token.ts';
 import { AzureStore } from './azure/azure.ts';
 import { GcsStore } from './gcs/gcs.ts';
+import { forbidChanges } from './read-only-store.ts';
 import { S3Store } from './s3/s3.ts';
 import { patience } from './s3/s3-exchange.ts';
 import { type Environment, type S3Credentials, type Store, StoreError, type StoreSpec } from './store.ts';
@@ -23,6 +24,11 @@ export interface OpenOptions {
 
 /** Opens without touching the store: `check` tells whether it is there. */
 export function openStore(spec: StoreSpec, options: OpenOptions = {}): Store {
+  const store = openPlace(spec, options);
+  return spec.readOnly ? forbidChanges(store) : store;
+}
+
+function openPlace(spec: StoreSpec, options: OpenOptions): Store {
   const { namespace } = spec;
   const { environment = {}, authorities, isNewPod, tokens } = options;
   const waiting = { awayMs: patienceIn(environment), isNewPod };

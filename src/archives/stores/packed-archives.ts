@@ -5,6 +5,7 @@ import { type Presence, presences } from './archive-presence.ts';
 import type { Contents, Earlier } from './namespace-contents.ts';
 import { timeOf } from './parse-answers.ts';
 import { heldAs } from './survey-archives.ts';
+import { isUnrecorded } from './unrecorded-archives.ts';
 
 /** Characters for archives: the whole message can have 4096 bytes. */
 const room = 3000;
@@ -17,26 +18,33 @@ export interface PackedContents {
   /** RFC 3339. */
   readonly newest?: string;
   readonly earlier?: string;
+  readonly earlierLeft?: number;
+  readonly unrecorded?: string;
 }
 
 /** `taken`: how many characters of the room the message needs for other archives. */
 export function packContents(
-  { count, bytes, changesBytes, pages, newest, earlier }: Contents,
+  { count, bytes, changesBytes, pages, newest, earlier, unrecorded }: Contents,
   taken = 0,
 ): PackedContents {
+  const others = unrecorded && packFirst(unrecorded, (room - taken) / 3);
+  const packed = earlier && pack(earlier, room - taken - (others?.length ?? 0));
+  const earlierLeft = earlier && packed ? earlier.length - inflate(packed).length : 0;
   return {
     count,
     bytes,
     changesBytes,
     pages,
     ...(newest ? { newest: newest.toISOString() } : {}),
-    ...(earlier ? { earlier: pack(earlier, room - taken) } : {}),
+    ...(packed && { earlier: packed }),
+    ...(earlierLeft > 0 && { earlierLeft }),
+    ...(others && { unrecorded: others }),
   };
 }
 
 /** Undefined for anything that `packContents` does not write. */
 export function unpacked(contents: Partial<PackedContents> | undefined): Contents | undefined {
-  const { count, bytes, changesBytes, pages, newest, earlier } = contents ?? {};
+  const { count, bytes, changesBytes, pages, newest, earlier, earlierLeft, unrecorded } = contents ?? {};
   if (!isCount(count) || !isCount(bytes) || !isCount(pages)) return undefined;
   const at = timeOf(typeof newest === 'string' ? newest : undefined);
   return {
@@ -46,6 +54,8 @@ export function unpacked(contents: Partial<PackedContents> | undefined): Content
     ...(isCount(changesBytes) && { changesBytes }),
     ...(at ? { newest: at } : {}),
     ...(typeof earlier === 'string' ? { earlier: unpack(earlier) } : {}),
+    ...(isCount(earlierLeft) && { earlierLeft }),
+    ...(typeof unrecorded === 'string' && { unrecorded: inflate(unrecorded).filter(isUnrecorded) }),
   };
 }
 
@@ -73,6 +83,11 @@ function inflate(text: string): readonly unknown[] {
   } catch {
     return [];
   }
+}
+
+function packFirst(list: readonly unknown[], room: number): string {
+  const text = deflate(list);
+  return text.length <= room || list.length === 0 ? text : packFirst(list.slice(0, -1), room);
 }
 
 /** Packs as many of the first keys as one Job can look for. */

@@ -54,6 +54,8 @@ export interface CheckOptions extends StoreCallOptions {
   readonly within?: string;
   /** Also looks for things that will not work, which takes more requests. */
   readonly thorough?: boolean;
+  /** Does not probe the right to write. */
+  readonly readOnly?: boolean;
 }
 
 export interface Store {

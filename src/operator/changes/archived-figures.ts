@@ -1,5 +1,5 @@
 /** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
-import { type ChangesStatus, MAX_GAPS } from '../../api/changes.ts';
+import { type ChangesStatus, MAX_EARLIER_PERIODS, MAX_GAPS } from '../../api/changes.ts';
 import { upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -7,6 +7,7 @@ import { parseFolder } from '../../archives/changes/change-keys.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { keyOf } from '../../kube/objects.ts';
+import { isRestored } from '../resources/cluster-backups.ts';
 import { limitMoments } from '../resources/restorable.ts';
 import type { Recorded } from '../resources/stores/archived-changes.ts';
 import type { ChangesObserved } from './changes-types.ts';
@@ -112,6 +113,16 @@ function readFigures(report: ClusterReport): Figures {
     gaps: report.gapCount,
     lastGaps: gaps.length === 0 ? undefined : gaps,
   };
+}
+
+/** A cluster that was created again, empty, continues no earlier history. */
+export function readEarlier({ cluster }: WantedArchiving, report: ClusterReport | undefined): ChangesStatus['earlier'] {
+  if (!isRestored(cluster) && cluster.status?.lineage === undefined) return undefined;
+  const periods = (report?.earlier ?? []).slice(-MAX_EARLIER_PERIODS).flatMap((one) => {
+    const [from, until] = [formatTime(one.from, Math.ceil), formatTime(one.until)];
+    return from && until && from <= until ? [{ from, until }] : [];
+  });
+  return periods.length === 0 ? undefined : periods;
 }
 
 /** A status has whole seconds. Each time is rounded to the side on which a restore succeeds. */

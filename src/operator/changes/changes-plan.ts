@@ -4,11 +4,11 @@ import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
 import { limitMoments } from '../resources/restorable.ts';
 import { measureRisk, type Recorded } from '../resources/stores/archived-changes.ts';
 import { isFull, storeFor, whyUnprotected } from '../resources/stores/store-readiness.ts';
-import { chooseFollower, pickFigures, readOwnStatus, recordCluster } from './archived-figures.ts';
+import { chooseFollower, pickFigures, readEarlier, readOwnStatus, recordCluster } from './archived-figures.ts';
 import { planRemoval, planStatus } from './changes-status.ts';
 import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
 import { judgeCluster } from './changes-verdict.ts';
-import { makeFollowJob, makeNetworkPolicy, readClusterNames } from './follow-job.ts';
+import { makeFollowJob, makeNetworkPolicy, readClusterNames, readCopyStoreNames } from './follow-job.ts';
 import { type Follower, listFollowers, needsNewCredentials, planJobs } from './followers.ts';
 import { findReasonToRest, listWanted, type WantedArchiving } from './wanted-changes.ts';
 
@@ -36,6 +36,10 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
     key: keyOf(one.cluster),
     ...planCluster(observed, one, job, followers, now),
   }));
+  // An outdated Job usually stays until it has stored what it holds, but its pod does not know that a store has become read-only.
+  const forbidden = followers.filter((one) =>
+    [storeName, ...readCopyStoreNames(one.job)].some((name) => stores.get(name)?.spec.readOnly),
+  );
   const isNameTaken = observed.jobs.some(
     ({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp,
   );
@@ -47,8 +51,11 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
     actions: [
       ...clusters.flatMap(({ actions }) => actions),
       ...planResting(observed, now),
+      ...forbidden.map(
+        ({ job: { metadata } }) => ({ kind: 'deleteJob', name: metadata.name, uid: metadata.uid }) as const,
+      ),
       ...planJobs(
-        followers,
+        followers.filter((one) => !forbidden.includes(one)),
         job,
         possible.map(({ name }) => name),
         now,
@@ -82,7 +89,12 @@ function planCluster(
   const needed = verdict.reason === 'NeedsSnapshot' ? (recorded.report?.needsSnapshotAfter ?? 0) : undefined;
   const following = recorded.report?.state === 'Following' ? recorded.report : undefined;
   const wantsSnapshotFor = following?.wantsSnapshotFor ?? (following?.isOutgrown ? 'Size' : undefined);
-  const facts = { ...pickFigures(recorded), job: recorded.job, atRiskSeconds };
+  const facts = {
+    ...pickFigures(recorded),
+    earlier: readEarlier(wanted, recorded.report),
+    job: recorded.job,
+    atRiskSeconds,
+  };
   const actions = policies.flatMap((policy) =>
     planStatus(
       policy,
@@ -96,14 +108,14 @@ function planCluster(
 
 /** The status of policies that have nothing to archive now. Their last figures stay, since their changes do. */
 function planResting(
-  { namespace, policies, clusters, recorded, snapshotsOf }: ChangesObserved,
+  { namespace, policies, clusters, stores, recorded, snapshotsOf }: ChangesObserved,
   now: Date,
 ): readonly ChangesAction[] {
   return policies.flatMap((policy) => {
     const { metadata, spec } = policy;
     if (metadata.deletionTimestamp !== undefined) return [];
     if (spec.changes === undefined) return planRemoval(policy);
-    const verdict = findReasonToRest(policy, clusters.get(spec.clusterName));
+    const verdict = findReasonToRest(policy, { clusters, stores });
     const last = recorded.get(keyOf({ namespace, name: spec.clusterName })) ?? readOwnStatus(policy);
     return verdict
       ? planStatus(policy, verdict, limitMoments(pickFigures(last), snapshotsOf(spec.clusterName)), now)

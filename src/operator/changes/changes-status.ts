@@ -54,6 +54,7 @@ function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): 
   const has = [needsSnapshotAfter, atRiskSeconds].map((one) => one !== undefined);
   const offered = [
     changes.historyId,
+    changes.earlier,
     anyMomentSince,
     changes.wantsSnapshotFor,
     changes.undated?.map(({ from }) => from),

@@ -138,7 +138,7 @@ function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly Want
   return [...names]
     .sort()
     .flatMap((name) => stores.get(name) ?? [])
-    .filter((store) => store.metadata.deletionTimestamp === undefined)
+    .filter((store) => store.metadata.deletionTimestamp === undefined && !store.spec.readOnly)
     .filter((store) => isUsable(store) || known.includes(formatVersion(store)));
 }
 

@@ -5,6 +5,7 @@ import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/pol
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
+import { BASE } from '../resources/labels.ts';
 import { isSound } from '../resources/restorable.ts';
 
 const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
@@ -22,6 +23,8 @@ export interface SnapshotForChanges {
   readonly why: string;
   /** It only makes restores shorter. */
   readonly isInterim?: boolean;
+  /** The snapshot after a restore has served for it, so only `status` is written. */
+  readonly isTaken?: boolean;
   /** Written once it has started. */
   readonly status: Pick<RaftSnapshotPolicyStatus, 'snapshotsForChanges'>;
 }
@@ -49,7 +52,8 @@ export function planSnapshotForChanges(
     const own = (series?.historyId ?? historyId) === historyId ? series : undefined;
     const { notBefore, next } = continueSeries(own, unnoticed, now);
     const why = 'the archived changes need a snapshot to build on';
-    return { notBefore, why, status: { snapshotsForChanges: { ...own, ...next, historyId } } };
+    const isTaken = needsSnapshotAfter === undefined && hasBase(runs, status?.restoredClusterId);
+    return { notBefore, why, isTaken, status: { snapshotsForChanges: { ...own, ...next, historyId } } };
   }
   if (wantsSnapshotFor === undefined || series === undefined) return undefined;
   if (wantsSnapshotFor === 'Size') return planInterim({ spec, status }, runs, now);
@@ -59,6 +63,10 @@ export function planSnapshotForChanges(
   const why = wantsSnapshotFor === 'Users' ? 'users or roles have changed' : 'some archived changes lack their times';
   return { notBefore, why, status: { snapshotsForChanges: { ...series, wanted: next } } };
 }
+
+const hasBase = (runs: readonly RaftSnapshot[], clusterId: string | undefined): boolean =>
+  clusterId !== undefined &&
+  runs.some((run) => isSound(run) && run.status?.clusterId === clusterId && run.metadata.annotations?.[BASE]);
 
 /** The pauses do not grow: a cluster that stays busy needs these snapshots all day. */
 function planInterim(

@@ -5,6 +5,7 @@ import type { Observation } from '../../api/conditions.ts';
 import { CLUSTER_CREDENTIALS } from '../../api/external.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { Live } from '../../kube/objects.ts';
+import { explainReadOnly } from '../resources/stores/store-readiness.ts';
 import type { ChangesObserved, ObservedCluster } from './changes-types.ts';
 
 export type ChangesVerdict = Omit<Observation, 'type' | 'observedGeneration'>;
@@ -30,8 +31,9 @@ export function byAge({ metadata: a }: Live, { metadata: b }: Live): number {
 /** Why a policy with `spec.changes` has nothing to archive now. */
 export function findReasonToRest(
   { spec }: RaftSnapshotPolicy,
-  seen: ObservedCluster | undefined,
+  { clusters, stores }: Pick<ChangesObserved, 'clusters' | 'stores'>,
 ): ChangesVerdict | undefined {
+  const seen = clusters.get(spec.clusterName);
   const name = `RaftCluster "${spec.clusterName}"`;
   const product = productOf(seen?.cluster);
   if (product !== undefined) {
@@ -40,6 +42,8 @@ export function findReasonToRest(
   }
   if (spec.suspend)
     return { status: 'Unknown', reason: 'Suspended', message: 'spec.suspend is true: no changes are archived' };
+  const readOnly = explainReadOnly(stores.get(spec.storeName));
+  if (readOnly) return { status: 'Unknown', ...readOnly };
   // Members that are about to be deleted may still take writes.
   if (!seen || (seen.cluster.metadata.deletionTimestamp !== undefined && !seen.hasPods)) {
     const message = `spec.clusterName: ${name} does not exist: changes are archived once it does. Archived changes stay in the store`;
@@ -55,11 +59,11 @@ export function findReasonToRest(
 }
 
 /** The oldest cluster comes first. Several policies for one cluster share its changes, with settings that fulfil each of them. */
-export function listWanted({ policies, clusters }: ChangesObserved): readonly WantedArchiving[] {
+export function listWanted({ policies, clusters, stores }: ChangesObserved): readonly WantedArchiving[] {
   const asking = policies.filter(({ metadata, spec }) => spec.changes && metadata.deletionTimestamp === undefined);
   const wanted = [...Map.groupBy(asking, ({ spec }) => spec.clusterName)].flatMap(([name, all]): WantedArchiving[] => {
     const seen = clusters.get(name);
-    const inForce = all.filter((policy) => findReasonToRest(policy, seen) === undefined).sort(byAge);
+    const inForce = all.filter((policy) => findReasonToRest(policy, { clusters, stores }) === undefined).sort(byAge);
     if (!seen || inForce.length === 0) return [];
     // A store that gets the changes from a Job of its own needs no copies, and has its own keepDays.
     const copies = inForce

@@ -9,6 +9,7 @@ import type { ChangesRow } from './shown.ts';
 /** Reasons of the condition for which no changes are expected. */
 const PAUSES: Readonly<Record<string, string>> = {
   Suspended: 'the policy is suspended',
+  StoreReadOnly: 'the store is read-only',
   ClusterHibernated: 'the cluster hibernates',
   ClusterNotFound: 'the cluster does not exist',
 };
@@ -47,6 +48,7 @@ export function changesRow(
     archivedRevision,
     safeUntil,
     anyMomentSince,
+    earlier: status?.changes?.earlier,
     gapCount,
     gaps,
     undated: (live ?? status?.changes)?.undated,

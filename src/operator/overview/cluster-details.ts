@@ -21,6 +21,7 @@ import { namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-s
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { listLostHistories, markLost } from './lost-histories.ts';
 import { findCrowdedNode } from './majority.ts';
+import { describeRestore, listOtherWriters } from './past-words.ts';
 import { formatPutBacks } from './put-back-words.ts';
 import { listRestorableSpans } from './restorable-spans.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
@@ -76,12 +77,16 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const health = judgeCluster(cluster, around, now);
   const changes = chooseChanges(archiving, now, around.archived);
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
+  const stores = around.stores.filter(({ metadata }) => used.has(metadata.name));
+  const otherWriters = listOtherWriters(metadata.name, stores, archiving);
   const crowded = findCrowdedNode(cluster);
   const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
     changes,
     ...(keyDrops.length > 0 && { keyDrops }),
+    restored: describeRestore(cluster, around.runs),
+    ...(otherWriters.length > 0 && { otherWriters }),
     lostHistories: listLostHistories(cluster, taken, changes?.store),
     version: status?.version,
     release: describeRelease(cluster),
@@ -127,7 +132,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
     policies,
-    stores: around.stores.filter(({ metadata }) => used.has(metadata.name)).map(storeRow),
+    stores: stores.map(storeRow),
   };
 }
 

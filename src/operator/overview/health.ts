@@ -11,6 +11,7 @@ import { allowTimeFor } from '../../base/time-for-data.ts';
 import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
+import { STORE_READ_ONLY } from '../resources/stores/store-readiness.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { findMissedData } from './first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, isBelowQuota } from './member-troubles.ts';
@@ -302,6 +303,12 @@ function judgeBackups(
       lastSnapshot ? 'The newest backup cannot be restored' : 'No backup can be restored',
       backedUp.message,
       pluginCommand('snapshots', named),
+    );
+  if (backedUp?.reason === STORE_READ_ONLY)
+    return warning(
+      'No new backups: the store is read-only',
+      `${backedUp.message}. Unless this is a rehearsal, remove that field, or name another store`,
+      `kubectl get raftsnapshotstores -n ${named.namespace}`,
     );
   // A policy needs a moment to see that the cluster has formed.
   if (backedUp?.status === 'False' && backedUp.reason !== 'ClusterNotReady')

@@ -4,7 +4,12 @@ import { findLastMoment } from './changes-words.ts';
 import type { ChangesRow, TimeSpan } from './shown.ts';
 
 /** The oldest first. */
-export function listRestorableSpans(changes: ChangesRow): TimeSpan[] {
+export const listRestorableSpans = (changes: ChangesRow): TimeSpan[] => [
+  ...(changes.earlier ?? []),
+  ...listPresentSpans(changes),
+];
+
+function listPresentSpans(changes: ChangesRow): TimeSpan[] {
   const { anyMomentSince, gaps, gapCount = 0, undated = [] } = changes;
   const last = findLastMoment(changes);
   if (anyMomentSince === undefined || last === undefined) return [];

@@ -49,6 +49,7 @@ const waitsMs: Readonly<Record<string, number>> = {
   SnapshotNotFound: settling,
   StoreNotFound: settling,
   StoreNotReady: settling,
+  StoreReadOnly: settling,
 };
 
 export interface RunState {
@@ -94,7 +95,7 @@ function chooseCommand(run: Run, reason: string): string {
   // No command here accepts a loss: the user has to read the question first.
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRestore' && isPutBack(run)) return formatResume(run);
-  if (reason === 'StoreNotReady' && store !== undefined)
+  if ((reason === 'StoreNotReady' || reason === 'StoreReadOnly') && store !== undefined)
     return kubectlCommand('describe', 'RaftSnapshotStore', { ...own, name: store });
   if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
     return kubectlCommand('edit', 'RaftCluster', cluster);

@@ -65,6 +65,8 @@ export interface ChangesRow {
   readonly safeUntil?: string;
   /** Absent until there is a snapshot that the changes build on. */
   readonly anyMomentSince?: string;
+  /** The periods from before the last restore or recovery, the oldest first. */
+  readonly earlier?: readonly TimeSpan[];
   readonly gapCount?: number;
   /** The newest few, the newest first. */
   readonly gaps: readonly GapRow[];
@@ -288,6 +290,10 @@ export interface ClusterDetails extends ClusterRow {
     readonly diffCommand: string;
     readonly acceptCommand: string;
   }[];
+  /** When the last restore was, and which data it gave. */
+  readonly restored?: string;
+  /** One message for each store in which another cluster has written under this name. */
+  readonly otherWriters?: readonly string[];
   readonly lostHistories: readonly LostHistoryRow[];
   /** What the operator is doing to the members, or why it does nothing. */
   readonly notes: readonly string[];

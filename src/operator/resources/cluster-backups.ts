@@ -8,6 +8,7 @@ import { givenUpBy, restoresOf } from '../../base/given-up.ts';
 import type { Live } from '../../kube/objects.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../schedule/index.ts';
 import { findRestorable, judgeArchive, newestFirst, usesOf } from './restorable.ts';
+import { STORE_READ_ONLY } from './stores/store-readiness.ts';
 
 interface Observed {
   readonly cluster: Live<AnyCluster>;
@@ -147,7 +148,7 @@ export function troubleOf({ status }: RaftSnapshotPolicy): Explanation | undefin
   const degraded = findCondition(status?.conditions, 'Degraded');
   if (degraded?.status === 'True' && degraded.reason === 'RunsFail') return degraded;
   const ready = findCondition(status?.conditions, 'Ready');
-  if (ready?.status === 'False') return ready;
+  if (ready?.status === 'False' || ready?.reason === STORE_READ_ONLY) return ready;
   if (status?.lastSuccessfulTime !== undefined) return undefined;
   return {
     reason: NONE_YET,

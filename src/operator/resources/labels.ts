@@ -44,6 +44,8 @@ export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 export const VERIFY = 'raftsman.dev/verify';
 /** Set by users on a RaftSnapshotStore: whenever the value changes, the operator checks the store and its archives. */
 export const CHECK = 'raftsman.dev/check';
+/** Set by users on a RaftSnapshotStore: with each new value, its earlier archives get their RaftSnapshots again. */
+export const FIND_ARCHIVES = 'raftsman.dev/find-archives';
 /** On a cluster that a RaftRestore created: the UID of that restore. No restore has created a cluster without it. */
 export const RESTORE_UID = 'raftsman.dev/restore-uid';
 /** On disks and the configuration: the initial-cluster token under which the data on them was first written. */
@@ -158,3 +160,5 @@ export const IMAGE = 'raftsman.dev/image';
 export const RESTORE_REVISION = 'raftsman.dev/restore-revision';
 /** On a snapshot that was taken before a change of version: the version that members run after it. */
 export const BEFORE_VERSION = 'raftsman.dev/before-version';
+/** On a RaftSnapshot that was created for an existing archive: the UID of the RaftSnapshotStore that had it. */
+export const FOUND_BY = 'raftsman.dev/found-by-store';

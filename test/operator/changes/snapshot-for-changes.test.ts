@@ -145,3 +145,21 @@ test('users that change all the time cause pauses that double, which do not hold
   expect(minutes).toEqual([0, 1, 2, 4, 8, 16, 32, 64, 124]);
   expect(plan({ ...status, ...needs }, {}, [], new Date(now.getTime() + 130 * 60_000)).made).toBe('base');
 });
+
+test('a rebuilt cluster takes one snapshot, once the pod follows its changes', () => {
+  const starting = {
+    conditions: [{ ...condition('ChangesArchived', 'False', 'Starting'), status: 'Unknown' as const }],
+  };
+  expect(plan(starting, {}, [], now, 'cafe').made).toBeUndefined();
+  expect(plan(says('False', 'JobNotStarting'), {}, [], now, 'cafe').made).toBe('base');
+  expect(plan(needs, {}, [], now, 'cafe').made).toBe('base');
+});
+
+test.each([says('True', 'Archiving'), says('False', 'PodNotAnswering')])(
+  'the snapshot after a rebuild is the first base, also once it has expired: %#',
+  (archived) => {
+    const next = plan({ ...archived, restoredClusterId: 'cafe' }, {}, [taken(90, {}, { [BASE]: 'true' })], now, 'cafe');
+    expect(next.made).toBeUndefined();
+    expect(plan(next.status, {}, [], now, 'cafe').made).toBeUndefined();
+  },
+);

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "165"
+    raftsman.dev/extent: "169"
 spec:
   group: raftsman.dev
   names:
@@ -966,6 +966,26 @@ spec:
                         from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays."
                       type: string
                       format: date-time
+                    earlier:
+                      description: The moments from before the last restore or recovery, oldest first. Absent while no Job archives changes.
+                      type: array
+                      maxItems: 20
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A period whose moments can be restored.
+                        type: object
+                        required:
+                          - from
+                          - until
+                        properties:
+                          from:
+                            description: The first moment.
+                            type: string
+                            format: date-time
+                          until:
+                            description: The last moment.
+                            type: string
+                            format: date-time
                     gaps:
                       description: The number of periods since then whose changes are missing.
                       type: integer

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "477"
+    raftsman.dev/extent: "490"
 spec:
   group: raftsman.dev
   names:
@@ -495,9 +495,9 @@ spec:
                             "."'
                 earlierArchives:
                   description: "What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after
-                    the loss of a Kubernetes cluster. Kept: the newest 30 of each cluster get a RaftSnapshot again. When
-                    it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived
-                    changes from that time stay too. Owned: as Kept, but an archive can be deleted with its
+                    the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again.
+                    When it is deleted, the archive stays, because the old Kubernetes cluster may still need it.
+                    Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its
                     RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old
                     Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept."
                   type: string
@@ -2291,6 +2291,71 @@ spec:
                   enum:
                     - Awaited
                     - Returned
+                earlierSearch:
+                  description: The last search for archives that are older than this RaftSnapshotStore.
+                  type: object
+                  required:
+                    - place
+                  properties:
+                    place:
+                      description: A hash of the place. Another place is searched again.
+                      type: string
+                      maxLength: 64
+                    request:
+                      description: A hash of the annotation raftsman.dev/find-archives.
+                      type: string
+                      maxLength: 64
+                    owned:
+                      description: Whether spec.earlierArchives was Owned.
+                      type: boolean
+                    moved:
+                      description: The place has changed after Owned was set, so the archives that were found are kept.
+                      type: boolean
+                    left:
+                      description: The number of archives that further Jobs have yet to report.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                unrecorded:
+                  description: Archives without a RaftSnapshot, as of the last count, for up to 20 clusters.
+                  type: array
+                  maxItems: 20
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - clusterName
+                  items:
+                    description: The archives under one cluster's name that have no RaftSnapshot.
+                    type: object
+                    required:
+                      - clusterName
+                      - earlier
+                    properties:
+                      clusterName:
+                        description: The name of the cluster.
+                        type: string
+                        maxLength: 253
+                      earlier:
+                        description: The number of those that are older than this RaftSnapshotStore. No retention deletes them.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      otherWriter:
+                        description: Another cluster with this name that has written here while this one existed.
+                        type: object
+                        required:
+                          - clusterId
+                          - time
+                        properties:
+                          clusterId:
+                            description: The ID of that cluster.
+                            type: string
+                            maxLength: 64
+                          time:
+                            description: The time of its newest snapshot.
+                            type: string
+                            format: date-time
                 earlierChanges:
                   description: The clusters whose archived changes go on after their newest earlier archive, as found when this
                     RaftSnapshotStore was new. A RaftRestore with spec.source.moment.last restores them.

@@ -12,6 +12,7 @@ import type { Live } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { BASE, CLUSTER, COPIED_BY, INTERIM, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../resources/labels.ts';
 import { isSound, judgeArchive } from '../../resources/restorable.ts';
+import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { listHeld } from './holds-plan.ts';
@@ -66,6 +67,8 @@ function planStore(
   const own = made.filter(({ spec }) => spec.storeName === storeName);
   const rules = readRules(policy, entry);
   const isThere = own.some(good);
+  const obstacle = obstacles.get(storeName);
+  if (obstacle?.reason === STORE_READ_ONLY) return { actions: [], trouble: obstacle, isThere, missing: 0 };
   if (rules instanceof ScheduleError)
     return { actions: [], trouble: reportFailure(`spec.timeZone: ${rules.message}`), isThere, missing: 0 };
   const named = new Map(own.map((copy) => [copy.metadata.name, copy]));
@@ -87,10 +90,7 @@ function planStore(
   const running = own.find((copy) => !hasEnded(copy) && copy.metadata.deletionTimestamp === undefined);
   const failed = due.map(copyOf).find((copy) => copy !== undefined);
   let trouble =
-    obstacles.get(storeName) ??
-    troubleWith(running) ??
-    troubleWith(failed) ??
-    describeLoss(runs.filter(isSound).map(copyOf));
+    obstacle ?? troubleWith(running) ?? troubleWith(failed) ?? describeLoss(runs.filter(isSound).map(copyOf));
   const missing = due.length + (running ? 1 : 0);
   // One at a time: the newest is worth most, and a store that has just come back is not overloaded.
   if (running) return { actions, trouble, isThere, missing };

@@ -11,6 +11,7 @@ import { sumUpChanges } from '../../changes/fleet-changes.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY } from '../../resources/labels.ts';
 import { isSelected } from '../../resources/selected-clusters.ts';
+import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';
 import { hasSlept, no, type PolicyVerdict, policyStatus, yes } from './policy-status.ts';
@@ -152,6 +153,8 @@ function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live
   const stopped = readiness.every((ready) => ready?.status === 'False') ? readiness[0] : undefined;
   const obstacle = invalid ?? stopped;
   if (obstacle) return no(obstacle.reason, obstacle.message);
+  const resting = readiness.find((ready) => ready?.reason === STORE_READ_ONLY);
+  if (resting) return yes(resting.reason, resting.message);
   return yes('Scheduled', `it takes snapshots of ${counted(matching, 'cluster')}`);
 }
 

@@ -4,6 +4,7 @@ import type { ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../..
 import { timestamp } from '../../../api/timestamp.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -54,6 +55,12 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
   if (policy.metadata.deletionTimestamp !== undefined) return { actions: [] };
   const delayMs = delayMsOf(policy);
   const last = lastOf(policy, new Date(now.getTime() - delayMs));
+  // Retention, copies and verification rest too: the archives may be those of a cluster that runs elsewhere.
+  if (observed.obstacle?.reason === STORE_READ_ONLY)
+    return completePlan(
+      { kind, observed, now, last, steps: [{ status: { retention: undefined } }] },
+      observed.obstacle,
+    );
   /** `coming`: the schedule of further runs, if any follow. */
   const look = (coming?: Schedule): PolicyView<P, R> => {
     const retired = retire(kind, { ...observed, full: coming !== undefined && observed.full }, coming, now);

@@ -18,11 +18,12 @@ import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED
 import { findDifference } from '../../resources/odd-members.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
 import { findRestorable, isSound, judgeArchive, newestFirst, usesOf } from '../../resources/restorable.ts';
-import { isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
+import { explainReadOnly, isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';
 import { holdForArchive } from '../store/archive-ownership.ts';
+import { listOfOtherWriters } from '../store/other-writers.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
@@ -31,7 +32,7 @@ import { keptOf, rulesOf } from './kept-runs.ts';
 import { listRestoreTimes } from './key-drops.ts';
 import { listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
-import { no, type PolicyVerdict } from './policy-status.ts';
+import { no, type PolicyVerdict, yes } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
@@ -106,6 +107,8 @@ export function snapshotObstacle(
   store: Live<RaftSnapshotStore> | undefined,
   others?: readonly KubeObject[],
 ): PolicyVerdict | undefined {
+  const readOnly = explainReadOnly(store);
+  if (readOnly) return yes(readOnly.reason, `the policy rests: ${readOnly.message}`);
   const missing = findPolicyObstacle(policy, cluster, 'snapshots', others);
   if (missing) return missing;
   const found = storeFor('write', store, { ...policy.metadata, name: policy.spec.storeName }, others);
@@ -121,6 +124,8 @@ const RESTORED_ID = 'raftsman.dev/restored-cluster-id';
 function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>): ExtraRun | undefined {
   const { policy, runs, restoredClusterId } = observed;
   if (restoredClusterId === undefined || restoredClusterId === policy.status?.restoredClusterId) return undefined;
+  // Changes cannot build on a snapshot from before their pod began, so a second one would follow. A late pod gets another reason.
+  if (findCondition(policy.status?.conditions, CHANGES_ARCHIVED)?.reason === 'Starting') return undefined;
   const isTaken = runs.some(({ metadata, status }) =>
     [metadata.annotations?.[RESTORED_ID], status?.clusterId].includes(restoredClusterId),
   );
@@ -138,12 +143,12 @@ function snapshotForChanges(
   now: Date,
 ): ExtraRun | undefined {
   const due = planSnapshotForChanges(policy, runs, now);
-  return due && { ...due, isDue: true, annotations: { [due.isInterim ? INTERIM : BASE]: 'true' } };
+  return due && { ...due, isDue: !due.isTaken, annotations: { [due.isInterim ? INTERIM : BASE]: 'true' } };
 }
 
 /** One snapshot serves both needs, so the earlier one is taken. But an interim one does not make up for a scheduled one. */
 function chooseExtra(makeUp: ExtraRun | undefined, forChanges: ExtraRun | undefined): ExtraRun | undefined {
-  if (!makeUp || !forChanges) return makeUp ?? forChanges;
+  if (!makeUp || !forChanges?.isDue) return makeUp ?? forChanges;
   const isEarlier = (forChanges.notBefore?.getTime() ?? 0) <= (makeUp.notBefore?.getTime() ?? 0);
   return isEarlier && !(INTERIM in forChanges.annotations) ? forChanges : makeUp;
 }
@@ -212,7 +217,7 @@ function copiesObstacle(
     return { reason: found.reason, message: `spec.copies: ${found.message}: copies continue once it exists` };
   // A new store has not been checked yet.
   const isChecked = findCondition(store?.status?.conditions, 'Ready')?.status === 'False';
-  return found.reason && isChecked ? found : undefined;
+  return found.reason && isChecked ? found : explainReadOnly(store);
 }
 
 function stageOfCopy({ metadata, status }: Live<RaftSnapshot>): string {
@@ -342,7 +347,9 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       const ofCluster = views.snapshots.byIndex('cluster', clusterKey);
       // While members differ, only an earlier snapshot may have the right data.
       const agreedTime = (cluster && findDifference(cluster) && cluster.status?.comparison?.agreedTime) ?? '';
+      const full = wantsRoom(policy, store, made, obstacle);
       const needed = [
+        ...listOfOtherWriters(policy, store, made, deps.clock.now(), full),
         ...made.filter((one) => isSound(one) && (one.status?.completionTime ?? '') <= agreedTime),
         ...[...made, ...copies.made].filter(isNeeded),
         ...listBasesOfOthers(policy, views.policies.byIndex('cluster', clusterKey), ofCluster, deps.clock.now()),
@@ -352,7 +359,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         ofCluster,
         copies,
         needed: new Set(needed.map(({ metadata }) => metadata.name)),
-        full: wantsRoom(policy, store, made, obstacle),
+        full,
         restoredClusterId: restoredIdOf(cluster),
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };

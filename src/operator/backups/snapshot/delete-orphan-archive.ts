@@ -56,6 +56,10 @@ export class Departed {
       log.info('an archive stays: its RaftSnapshotStore is gone', { archive: snapshot.status?.key });
       return next();
     }
+    if (store.spec.readOnly) {
+      log.info('an archive stays: its RaftSnapshotStore is read-only', { archive: snapshot.status?.key });
+      return next();
+    }
     // The store would refuse the deletion until the lock ends, and nothing remembers the archive for that long.
     if (Date.parse(snapshot.status?.lockedUntil ?? '') > this.#deps.clock.now()) {
       log.info('an archive stays: a lock protects it', { archive: snapshot.status?.key });

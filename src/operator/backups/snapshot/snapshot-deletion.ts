@@ -49,6 +49,7 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
     const message = `archive "${key}" is deleted once RaftSnapshot ${copiedBy.join(', ')} has been copied from it`;
     return stuck(observed, 'BeingCopied', message, now);
   }
+  if (store?.spec.readOnly) return leave(observed, `spec.readOnly of its store protects archive "${key}"`);
   // An archive that another object wrote stays: that object may still exist, as when this one was created from a copy of it.
   if (!ownsArchive(snapshot, store)) return leave(observed, `archive "${key}" was written by another object`);
   const lockedMs = Date.parse(snapshot.status?.lockedUntil ?? '') - now.getTime();

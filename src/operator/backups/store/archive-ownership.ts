@@ -6,6 +6,7 @@ import { heldAs } from '../../../archives/stores/survey-archives.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { FOUND_BY } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 
@@ -15,9 +16,6 @@ export function keyOfArchive({ metadata, spec }: Live<RaftSnapshot>): string {
   return archiveKey({ namespace, cluster: spec.clusterName, name, uid });
 }
 
-/** On a RaftSnapshot that was created for an existing archive: the UID of the RaftSnapshotStore that had it. */
-export const FOUND_BY = 'raftsman.dev/found-by-store';
-
 /**
  * Whether the archive may be deleted with this object. Either the object has written it. Or the object was created for an
  * archive in the store, and the store's owner says that the object that wrote it is gone (`earlierArchives: Owned`). A copy
@@ -26,7 +24,7 @@ export const FOUND_BY = 'raftsman.dev/found-by-store';
 export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore> | undefined): boolean {
   const { metadata, spec, status } = snapshot;
   const key = status?.key;
-  if (key === undefined) return false;
+  if (key === undefined || store?.spec.readOnly) return false;
   if (key === keyOfArchive(snapshot)) return true;
   if (store?.spec.earlierArchives !== 'Owned' || metadata.annotations?.[FOUND_BY] !== store.metadata.uid) return false;
   const held = heldAs({ key, sizeBytes: 0 });

@@ -16,20 +16,17 @@ import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
+import { FOUND_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
 import { counted } from '../../resources/units.ts';
 import { runName } from '../../schedule/index.ts';
-import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack } from './archive-ownership.ts';
-
-/** Whether no operator has checked the store yet: the API server fills in generation 0. */
-export function isNew(status: RaftSnapshotStore['status']): boolean {
-  return status?.conditions === undefined && (status?.observedGeneration ?? 0) === 0;
-}
+import { ARCHIVE_FINALIZER, isHeldBack } from './archive-ownership.ts';
+import { planSearch } from './earlier-search.ts';
 
 /** Archives from before this time get their RaftSnapshots; undefined if none do. */
-export function awaitedSince({ metadata, spec, status }: Live<RaftSnapshotStore>): Date | undefined {
-  const awaits = isNew(status) || status?.earlierArchives === 'Awaited';
+export function awaitedSince(store: Live<RaftSnapshotStore>): Date | undefined {
+  const { metadata, spec } = store;
+  const awaits = planSearch(store).earlierArchives === 'Awaited';
   return awaits && spec.earlierArchives !== 'Ignored' ? new Date(metadata.creationTimestamp) : undefined;
 }
 
@@ -103,8 +100,12 @@ export function buildSnapshotRecord(
         ...(scheduled ? { [SCHEDULED_AT]: scheduled, [MADE_AT]: scheduled } : {}),
       },
     },
-    // The store decides whether the archive is deleted with this object, at the time of the deletion.
-    spec: { clusterName: cluster, storeName: store.metadata.name, deletionPolicy: 'Delete' },
+    // Unless it has moved, the store decides whether the archive is deleted with this object, at the time of the deletion.
+    spec: {
+      clusterName: cluster,
+      storeName: store.metadata.name,
+      deletionPolicy: store.status?.earlierSearch?.moved ? 'Retain' : 'Delete',
+    },
   } as unknown as Live<RaftSnapshot>;
   const known = withOutcome(bare, statusOf(store, held, facts));
   // Facts that fit into no status were written by another program.

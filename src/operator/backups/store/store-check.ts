@@ -11,8 +11,10 @@ import { controllerOf, type Key, type KubeObject, keyOf, type Live, ownedBy } fr
 import type { JobManifest, JobSpec } from '../../../kube/shapes.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { argumentsOf, type JobState } from '../../resources/jobs/job-state.ts';
+import { FIND_ARCHIVES } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';
+import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { StoreFinding } from './store-plan.ts';
 
@@ -27,10 +29,12 @@ const ARCHIVES_FLAG = '--archives=';
 /** Raise it when the trial makes new requests, so that the results of earlier releases do not count. */
 const TRIAL_EDITION = 2;
 
-/** Changes with the spec, and with `versions`, which are those of the objects that the store names. */
+/** Changes with the spec, with a request for a search, and with `versions`, which are those of the objects that the store names. */
 export function hashStore({ metadata, spec }: Live<RaftSnapshotStore>, versions: string): string {
   return createHash('sha256')
-    .update(`${TRIAL_EDITION} ${metadata.uid} ${JSON.stringify(spec)}${versions}`)
+    .update(
+      `${TRIAL_EDITION} ${metadata.uid} ${JSON.stringify(spec)}${versions}${metadata.annotations?.[FIND_ARCHIVES] ?? ''}`,
+    )
     .digest('hex')
     .slice(0, 16);
 }
@@ -45,9 +49,9 @@ const hashIn = (name: string) => name.slice(NAME_PREFIX.length);
 export const isSettled = (trial: StoreTrial | undefined, id: string): boolean =>
   trial?.id === id && trial.fault === undefined;
 
-/** Whether the Job of this name must also try how the server behaves. A volume has no server. */
+/** Whether the Job of this name must also try how the server behaves. A volume has no server, and a trial writes. */
 export const needsTrial = ({ spec, status }: RaftSnapshotStore, name: string): boolean =>
-  spec.volume === undefined && !isSettled(status?.trial, hashIn(name));
+  spec.volume === undefined && !spec.readOnly && !isSettled(status?.trial, hashIn(name));
 
 /** `snapshots`: those of this store. */
 export function checkJob(
@@ -58,6 +62,8 @@ export function checkJob(
 ): JobManifest {
   const keys = listExpected(snapshots).map(({ key }) => key);
   const before = awaitedSince(store);
+  const left = before && planSearch(store).earlierSearch?.left;
+  const packed = packKeys(keys);
   const manifest = jobManifest({
     name,
     namespace: store.metadata.namespace ?? 'default',
@@ -69,7 +75,10 @@ export function checkJob(
     args: [
       `--prefix=${store.metadata.namespace}/`,
       ...(before ? [`--earlier-than=${before.toISOString()}`] : []),
-      ...(keys.length > 0 ? [ARCHIVES_FLAG + packKeys(keys)] : []),
+      ...(left ? [`--oldest=${left}`] : []),
+      ...(keys.length > 0 ? [ARCHIVES_FLAG + packed] : []),
+      // Only a Job that knows all records can tell which archives have none.
+      ...(unpackKeys(packed).length === keys.length ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
       ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
     ],
     store: store.spec,

@@ -91,6 +91,7 @@ export class ContentsPolls {
       const expected = listExpected(this.#deps.views.snapshots.byIndex('store', key));
       const { contents, presence } = await takeInventory(opened, store.metadata.namespace ?? '', expected, {
         before,
+        storeCreatedAt: new Date(store.metadata.creationTimestamp),
         only,
         signal,
       });

@@ -7,8 +7,8 @@ import { locationOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { isNotFound } from '../../../kube/errors.ts';
 import { jobs } from '../../../kube/kinds.ts';
-import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
-import { type Dependencies, selections } from '../../resources/dependencies.ts';
+import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CHECK } from '../../resources/labels.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
 import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
@@ -26,8 +26,10 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 import { listExpected, planMarks, type Sightings } from './archive-marks.ts';
+import { advanceSearch } from './earlier-search.ts';
 import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
+import { planUnrecorded } from './other-writers.ts';
 import { type Counted, HeldByStores } from './own-archives.ts';
 import { type Reference, References } from './secret-references.ts';
 import { checkedStore, hashStore } from './store-check.ts';
@@ -47,6 +49,8 @@ const LOOK_TIMEOUT_MS = 30_000;
 const UNKNOWN_RETRY_MS = 5_000;
 /** Each archive that is written or deleted changes what a store holds, and all archives are summed up again. */
 const SUMS_WAIT_MS = 1_000;
+
+type FoundContents = NonNullable<Extract<StoreFinding, { readonly kind: 'ready' }>['contents']>;
 
 export interface StoreControllerOptions {
   /** Default: `Any`. */
@@ -193,7 +197,34 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       else deps.events.record(written, action.event);
     }
     await markSnapshots(store, finding, new Date(now));
-    const { earlier, elsewhere = [] } = (finding.kind === 'ready' && finding.contents) || {};
+    if (finding.kind !== 'ready' || finding.contents === undefined) return;
+    await reportEarlier(await reportUnrecorded(written, finding.contents), finding.contents, log);
+  }
+
+  async function reportUnrecorded(
+    store: Live<RaftSnapshotStore>,
+    found: FoundContents,
+  ): Promise<Live<RaftSnapshotStore>> {
+    if (found.unrecorded === undefined) return store;
+    const findCluster = (name: string) => anyCluster(views, keyBeside(store, name));
+    const { unrecorded, events } = planUnrecorded(
+      store,
+      found.unrecorded,
+      findCluster,
+      views.snapshots.byIndex('store', keyOf(store)),
+    );
+    const status: RaftSnapshotStoreStatus = { ...store.status, unrecorded };
+    if (same(status, store.status)) return store;
+    const written = await writeStatus(client, raftSnapshotStore, views.stores, store, status);
+    for (const event of events) deps.events.record(written, event);
+    return written;
+  }
+
+  async function reportEarlier(
+    written: Live<RaftSnapshotStore>,
+    { earlier, earlierLeft, elsewhere = [] }: FoundContents,
+    log: ReconcileContext['log'],
+  ): Promise<void> {
     if (!earlier || awaitedSince(written) === undefined) return;
     const made = await returnRecords(deps, written, earlier, log);
     if (made > 0) {
@@ -201,7 +232,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       deps.events.record(written, note('ArchivesFound', 'ReturnRecords', text));
     }
     if (elsewhere.length > 0) {
-      const text = `there are no archives of namespace "${store.metadata.namespace}", but there are some of ${elsewhere.join(', ')}: to get those back, create the store there`;
+      const text = `there are no archives of namespace "${written.metadata.namespace}", but there are some of ${elsewhere.join(', ')}: to get those back, create the store there`;
       deps.events.record(written, note('ArchivesElsewhere', 'ReturnRecords', text));
     }
     const earlierChanges = listEarlierChanges(earlier);
@@ -209,11 +240,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       const text = `found archived changes of ${counted(earlierChanges.length, 'cluster')} after the newest archive: status.earlierChanges says how far they go. A RaftRestore with spec.source.moment.last restores them`;
       deps.events.record(written, note('ChangesFound', 'ReturnRecords', text));
     }
-    const status: RaftSnapshotStoreStatus = {
-      ...written.status,
-      earlierArchives: 'Returned',
-      ...(earlierChanges.length > 0 && { earlierChanges }),
-    };
+    // A Job that had room for no archive would be followed by another like it.
+    const left = earlier.length > 0 ? earlierLeft : undefined;
+    const status: RaftSnapshotStoreStatus = { ...written.status, ...advanceSearch(written, earlierChanges, left) };
+    if (status.earlierSearch?.left) byJob.doubt(keyOf(written));
     await writeStatus(client, raftSnapshotStore, views.stores, written, status);
   }
 

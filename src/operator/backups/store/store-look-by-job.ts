@@ -12,6 +12,8 @@ import { messageOf } from '../../runtime/event-words.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading } from '../../runtime/writes.ts';
+import { planSearch } from './earlier-search.ts';
+import { awaitedSince } from './existing-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
 import { notesOn } from './store-look.ts';
 import { jobPace, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
@@ -165,7 +167,8 @@ export class LooksByJob {
   #remembered(store: Live<RaftSnapshotStore>, of: string): LookedByJob | undefined {
     const ready = findCondition(store.status?.conditions, 'Ready');
     if (ready?.status !== 'True' || ready.observedGeneration !== store.metadata.generation) return undefined;
-    if (needsTrial(store, of)) return undefined;
+    const { left, request } = planSearch(store).earlierSearch ?? {};
+    if (needsTrial(store, of) || (awaitedSince(store) && (left || request))) return undefined;
     const { clock } = this.#deps;
     const finding = { kind: 'ready', location: locationOf(store), notes: notesOn(store) } as const;
     // Each store keeps its own times, so that an operator that restarts often still gets to look.

@@ -68,7 +68,7 @@ export async function addTrial(
   signal: AbortSignal,
   { finding, id }: { readonly finding: StoreFinding; readonly id: string },
 ): Promise<StoreFinding> {
-  if (finding.kind !== 'ready') return finding;
+  if (finding.kind !== 'ready' || store.spec.readOnly) return finding;
   // A routine check brings the last trial along. It repeats only one that has failed before its large upload, which costs traffic.
   if (finding.trial && finding.trial.fault !== 'Saves') return finding;
   const known = deps.views.stores.get(keyOf(store))?.status?.trial;

@@ -18,7 +18,7 @@ import { describeFault, describeVersions } from '../../resources/stores/trial-wo
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Sightings } from './archive-marks.ts';
-import { isNew } from './existing-archives.ts';
+import { planSearch } from './earlier-search.ts';
 import type { SecretVerdict } from './store-credentials.ts';
 
 /** Distinguishes a volume from another one, and from itself before it grew. */
@@ -101,7 +101,7 @@ export function planStore(
   // Another spec may name another server.
   const kept = store.status?.observedGeneration === generation ? earlier : undefined;
   const trial = (finding.kind === 'ready' && finding.trial) || kept;
-  const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, `spec.${placeOf(store.spec)}`, trial);
+  const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, store, trial);
   const { status, reason } = found;
   const message =
     status === 'False' && next.afterMs >= WORTH_TELLING_MS
@@ -113,9 +113,8 @@ export function planStore(
   const type = unprotected || isRefused(finding) ? 'Stalled' : 'Reconciling';
   const contents = finding.kind === 'ready' ? finding.contents : undefined;
   const wanted: RaftSnapshotStoreStatus = {
-    // A store that was never checked is new here: its archives may be all that is left of a cluster.
-    ...(isNew(store.status) ? { earlierArchives: 'Awaited' } : {}),
     ...untried,
+    ...planSearch(store),
     ...(trial && { trial }),
     ...(contents ? { archives: archivesOf(contents, store) } : {}),
     observedGeneration: generation,
@@ -208,11 +207,16 @@ function judgeReached(
   return { status: 'True', reason: 'Reachable', message: sentences.filter(Boolean).join('. ') };
 }
 
-/** `field`: the field of the spec that describes the place of the store. */
-function verdict(finding: StoreFinding, field: string, trial: StoreTrial | undefined): Verdict {
+function judgeReadOnly({ location, notes }: Extract<StoreFinding, { readonly kind: 'ready' }>): Verdict {
+  const sentences = [`${location} can be read. With spec.readOnly, nothing is written or deleted there`, ...notes];
+  return { status: 'True', reason: 'ReadOnly', message: sentences.join('. ') };
+}
+
+function verdict(finding: StoreFinding, { spec }: RaftSnapshotStore, trial: StoreTrial | undefined): Verdict {
+  const field = `spec.${placeOf(spec)}`;
   switch (finding.kind) {
     case 'ready':
-      return judgeReached(finding, trial);
+      return spec.readOnly ? judgeReadOnly(finding) : judgeReached(finding, trial);
     case 'checking':
       return { status: 'Unknown', reason: finding.stuck ? 'NotChecked' : 'Checking', message: finding.message };
     case 'unseen':

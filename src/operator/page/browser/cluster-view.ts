@@ -88,8 +88,10 @@ export function clusterView(
       <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
     </div>
     ${facts(cluster, now)}
+    ${cluster.restored ? html`<p class="faint">${sentence(cluster.restored)}</p>` : nothing}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
     ${drops ? section('Many keys are gone', html`${drops}`) : nothing}
+    ${cluster.otherWriters ? section('A second cluster', html`${cluster.otherWriters.map((one) => html`<p class="notice warn">${sentence(one)}</p>`)}`) : nothing}
     ${lost.length === 0 ? nothing : section('Lost histories', html`${lost}`)}
     ${
       runs.length + notes.length === 0
@@ -229,6 +231,7 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
     },
   ]);
   return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
+    ${(changes.earlier ?? []).map(({ from, until }) => html`<p>From before a restore, it has ${exact(from)} to ${exact(until)}.</p>`)}
     ${rows.length === 0 ? nothing : gapTable}
     ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed and drawn.` : undefined)}
     <p>Find the time of a mistake with this command. Then choose a point before it on the timeline.</p>

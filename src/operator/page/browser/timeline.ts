@@ -34,10 +34,19 @@ interface Period {
 function listPeriods(changes: ChangesRow, now: number): Period[] {
   const { anyMomentSince, safeUntil, atRiskSeconds, gaps } = changes;
   const age = (time: string) => Math.max(0, now - Date.parse(time));
-  if (anyMomentSince === undefined) return [];
+  const earlier = (changes.earlier ?? []).map(
+    ({ from, until }): Period => ({
+      kind: 'archived',
+      title: `Before a restore: any moment from ${formatUtc(from)} to ${formatUtc(until)}`,
+      fromMs: age(from),
+      untilMs: age(until),
+    }),
+  );
+  if (anyMomentSince === undefined) return earlier;
   // The clock of the pod, by which `safeUntil` is, may differ from the operator's.
   const riskMs = atRiskSeconds === undefined ? age(safeUntil ?? anyMomentSince) : atRiskSeconds * 1000;
   const periods: Period[] = [
+    ...earlier,
     {
       kind: 'archived',
       title: `Any moment since ${formatUtc(anyMomentSince)}`,

@@ -142,7 +142,7 @@ export function jobManifest(input: JobInput): JobManifest {
   const credentials = speaksWith && memberCredentials(speaksWith);
   const unseals = server?.unsealSecretName !== undefined;
   const { deadlineSeconds } = jobVerbs[verb];
-  const isReadOnly = !writesStore(verb, input.args);
+  const isReadOnly = store?.readOnly === true || !writesStore(verb, input.args);
   const resources = jobResources(server?.resources ?? template.resources, members);
   const container = withTemplateSettings<Container>(
     {

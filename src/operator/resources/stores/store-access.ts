@@ -54,10 +54,10 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
  */
 export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = false): EnvVar[] {
   // Settings for new archives are left out for pods that only read: such pods are not replaced when these settings change.
-  const { compression, encryption, ...place } = plainSpec(spec);
+  const { compression, encryption, readOnly, ...place } = plainSpec(spec);
   const passed = optionalSecret
     ? { ...place, encryption: encryption && { secretName: encryption.secretName } }
-    : { ...place, compression, encryption };
+    : { ...place, compression, encryption, readOnly };
   const environment: EnvVar[] =
     spec.archives === 'OwnNamespace'
       ? [

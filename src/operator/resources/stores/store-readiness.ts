@@ -4,15 +4,25 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { KubeObject, Live, ObjectRef } from '../../../kube/objects.ts';
 import { notFound } from '../not-found.ts';
 
-export type StoreFound =
+export type StoreFound<More = typeof STORE_READ_ONLY> =
   | { readonly store: Live<RaftSnapshotStore>; readonly reason?: undefined }
-  | { readonly store: Live<RaftSnapshotStore>; readonly reason: 'StoreNotReady'; readonly message: string }
+  | {
+      readonly store: Live<RaftSnapshotStore>;
+      readonly reason: 'StoreNotReady' | More;
+      readonly message: string;
+    }
   | { readonly reason: 'StoreNotFound'; readonly message: string };
 
 /**
  * The store that an object names, and why archives cannot be written to it or read from it, if so. The caller adds to the message
  * what happens once that has changed. `others`: existing stores, one of which may be meant.
  */
+export function storeFor<Use extends 'write' | 'read'>(
+  use: Use,
+  store: Live<RaftSnapshotStore> | undefined,
+  named: ObjectRef,
+  others?: readonly KubeObject[],
+): Use extends 'read' ? StoreFound<never> : StoreFound;
 export function storeFor(
   use: 'write' | 'read',
   store: Live<RaftSnapshotStore> | undefined,
@@ -21,9 +31,21 @@ export function storeFor(
 ): StoreFound {
   if (!store || store.metadata.deletionTimestamp !== undefined)
     return { reason: 'StoreNotFound', message: notFound('RaftSnapshotStore', named, others) };
+  const readOnly = use === 'write' && explainReadOnly(store);
+  if (readOnly) return { store, ...readOnly };
   if ((use === 'write' ? isUsable : isReadable)(store)) return { store };
   const message = `RaftSnapshotStore "${store.metadata.name}" is not ready: ${whyNotReady(store)}`;
   return { store, reason: 'StoreNotReady', message };
+}
+
+/** The reason of a policy or a snapshot that would write to a read-only store. */
+export const STORE_READ_ONLY = 'StoreReadOnly';
+
+/** Undefined unless the store is read-only. */
+export function explainReadOnly(store: RaftSnapshotStore | undefined) {
+  if (!store?.spec.readOnly) return undefined;
+  const message = `RaftSnapshotStore "${store.metadata.name}" has spec.readOnly, so nothing is written or deleted there`;
+  return { reason: STORE_READ_ONLY, message } as const;
 }
 
 /** The reason of a store that accepts no archive because of unknown fields in its spec. */
@@ -55,7 +77,7 @@ const takesNone = new Set(['Full', 'NotWritable', 'FolderTaken', SPEC_NOT_KNOWN]
 
 /** Whether archives can be written, as far as is known. If the store could not be checked, the Jobs that use it find out. */
 export function isUsable(store: RaftSnapshotStore): boolean {
-  return whyUnprotected(store) === undefined && works(store);
+  return !store.spec.readOnly && whyUnprotected(store) === undefined && works(store);
 }
 
 /** Whether archives can be read, even if none can be written. */

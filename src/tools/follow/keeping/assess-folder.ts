@@ -2,6 +2,7 @@
 import { findRunFrom, findRuns, type Link, type Run } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
+import type { Stretch } from '../history-notes.ts';
 import type { Base } from './list-bases.ts';
 
 /** Times are in milliseconds. */
@@ -72,6 +73,32 @@ export function assessFolder(
     gaps: [...gaps.filter(({ nextRevision }) => nextRevision > past), ...open],
     needsSnapshotAfter: hasBase ? undefined : Math.max(1, lastRun.first - 1),
   };
+}
+
+/** The periods that can be restored from the folders that had ended when this one began, the oldest first. */
+export function listEarlierPeriods(
+  folder: string,
+  folders: ReadonlyMap<string, readonly Link[]>,
+  bases: readonly Base[],
+  originTimes: ReadonlyMap<string, number | undefined>,
+): Stretch[] {
+  const listTimes = (name: string) => (folders.get(name) ?? []).flatMap(({ safeUntil }) => safeUntil || []);
+  const began = Math.min(...listTimes(folder));
+  return [...folders]
+    .filter(([name, links]) => name !== folder && links.some(({ last }) => last > 1))
+    .flatMap(([name]) => {
+      const end = Math.max(...listTimes(name));
+      const { anyMomentSince, gaps, needsSnapshotAfter } = assessFolder(name, folders, bases, 0, originTimes.get(name));
+      if (anyMomentSince === undefined || end > began) return [];
+      const periods = [anyMomentSince, ...gaps.map(({ until }) => until)].map((from, at) => ({
+        from: Math.max(from, anyMomentSince),
+        until: gaps[at]?.from ?? end,
+      }));
+      // No snapshot will close the last gap of a history that has ended.
+      return needsSnapshotAfter === undefined ? periods : periods.slice(0, -1);
+    })
+    .filter(({ from, until }) => from <= until)
+    .sort((a, b) => a.from - b.from);
 }
 
 /** The gap before a snapshot that the follower has not caught up with, and whose history does not reach back to the changes. */

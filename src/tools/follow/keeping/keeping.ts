@@ -1,5 +1,5 @@
 /** Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore. */
-import { MAX_GAPS } from '../../../api/changes.ts';
+import { MAX_EARLIER_PERIODS, MAX_GAPS } from '../../../api/changes.ts';
 import type { Link } from '../../../archives/changes/change-chain.ts';
 import { isMarker, parseChangeKey, parseFolder } from '../../../archives/changes/change-keys.ts';
 import { findReach } from '../../../archives/changes/find-reach.ts';
@@ -12,7 +12,7 @@ import type { Log } from '../../../base/log.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
 import { hasOutgrown } from '../growth.ts';
 import type { HistoryNotes, Stretch } from '../history-notes.ts';
-import { type Assessment, assessFolder, condenseLinks, selectBases } from './assess-folder.ts';
+import { type Assessment, assessFolder, condenseLinks, listEarlierPeriods, selectBases } from './assess-folder.ts';
 import { assessNotes } from './assess-notes.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
 import type { KeptStore } from './kept-store.ts';
@@ -38,6 +38,7 @@ export interface KeepingOptions {
 export type KeepingReport = Pick<
   ClusterReport,
   | 'anyMomentSince'
+  | 'earlier'
   | 'gapCount'
   | 'gaps'
   | 'needsSnapshotAfter'
@@ -88,6 +89,7 @@ export class Keeping {
   /** A stored revision that the list behind the newest snapshot lacks. */
   #unlisted: { readonly folder: string; readonly revision: number } | undefined;
   #assessment: Assessment = { gaps: [] };
+  #earlier: readonly Stretch[] = [];
   /** The need for a snapshot that a list of the archives has confirmed, and since when it has. */
   #need: { readonly revision: number; readonly since: number } | undefined;
 
@@ -174,6 +176,9 @@ export class Keeping {
       }),
       ...(anyMomentSince !== undefined && { anyMomentSince: format(anyMomentSince) }),
       ...(this.#foreignFolder !== undefined && { foreignFolder: this.#foreignFolder }),
+      ...(this.#earlier.length > 0 && {
+        earlier: this.#earlier.map(({ from, until }) => ({ from: format(from), until: format(until) })),
+      }),
       gapCount: gaps.length,
       gaps: gaps.slice(-MAX_GAPS).map((gap) => ({ ...gap, from: format(gap.from), until: format(gap.until) })),
       ...(needsSnapshotAfter !== undefined && needsSnapshotAfter === this.#need?.revision && { needsSnapshotAfter }),
@@ -293,6 +298,9 @@ export class Keeping {
     const originTime = this.#originTimes.get(this.#folder);
     this.#ownBases = selectBases(this.#folder, this.#folders, usable, originTime);
     this.#assessment = assessFolder(this.#folder, this.#folders, usable, this.#findKeptSince(), originTime);
+    this.#earlier = listEarlierPeriods(this.#folder, this.#folders, usable, this.#originTimes).slice(
+      -MAX_EARLIER_PERIODS,
+    );
     const unlisted = this.#unlisted;
     if (unlisted?.folder === this.#folder && this.#ownBases.every(({ revision }) => revision < unlisted.revision)) {
       const needsSnapshotAfter = Math.max(unlisted.revision, this.#assessment.needsSnapshotAfter ?? 0);

@@ -18,7 +18,15 @@ export const run: RunVerb = (job) =>
     });
     const { prefix = '' } = given;
     const archives = unpackKeys(given.archives ?? '');
-    const result = await check({ ...work, prefix, archives, before: timeOf(given['earlier-than']), log });
+    const result = await check({
+      ...work,
+      prefix,
+      archives,
+      before: timeOf(given['earlier-than']),
+      oldest: given.oldest === undefined ? undefined : Number(given.oldest),
+      storeCreatedAt: timeOf(given['created-at']),
+      log,
+    });
     const trial = given.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), given.trial, work.signal));
     return trial ? { ...result, trial } : result;
   });
@@ -28,6 +36,8 @@ interface CheckWork extends Omit<ArchiveWork, 'key'> {
   /** The archives that the store should have. */
   readonly archives: readonly string[];
   readonly before: Date | undefined;
+  readonly oldest: number | undefined;
+  readonly storeCreatedAt: Date | undefined;
   readonly log: Log;
 }
 
@@ -45,14 +55,15 @@ async function check(work: CheckWork): Promise<DeleteResult> {
 }
 
 async function count(
-  { store, archives, before, signal }: CheckWork,
+  { store, archives, before, oldest, storeCreatedAt, signal }: CheckWork,
   namespace: string,
 ): Promise<Pick<DeleteResult, 'contents' | 'presence'>> {
   const expected = archives.map((key) => ({ key }));
-  const found = await takeInventory(store, namespace, expected, { before, signal });
+  const found = await takeInventory(store, namespace, expected, { before, storeCreatedAt, signal });
   const presence = archives.length === 0 ? undefined : packPresence(found.presence);
   if (found.contents === undefined) return { presence };
   const contents = await addEarlierChanges(store, found.contents, { signal });
   const changes = await measureChanges(store, namespace, { signal });
-  return { contents: packContents({ ...contents, changesBytes: changes?.bytes }, presence?.length), presence };
+  const earlier = contents.earlier?.slice(0, oldest);
+  return { contents: packContents({ ...contents, earlier, changesBytes: changes?.bytes }, presence?.length), presence };
 }

@@ -6,6 +6,7 @@ import { type Screen, type Tone, wrapped } from '../screen.ts';
 import { checkAgreement } from './agreement.ts';
 import { checkClocks } from './clocks.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
+import { checkLeftArchives } from './left-archives.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
 import { checkRebuild } from './rebuild.ts';
@@ -36,6 +37,7 @@ export const checkLines = [
   { id: 'size', part: FITNESS, label: 'memory, volume', check: ifOwn(checkSize) },
   { id: 'compaction', part: FITNESS, label: 'compaction', check: checkCompaction },
   { id: 'store', part: FITNESS, label: 'store', check: checkStores },
+  { id: 'archives', part: FITNESS, label: 'other archives', check: checkLeftArchives },
   { id: 'clocks', part: FITNESS, label: 'clocks', check: checkClocks },
   { id: 'agreement', part: FITNESS, label: 'equal data', check: ifOwn(checkAgreement) },
 ] as const;

@@ -176,6 +176,7 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
   if (ready?.status === 'False' && ready.reason !== 'NotChecked')
     return { result: 'Problem', message: whyNotReady(store), command };
   if (ready?.status !== 'True') return { result: 'Unknown', message: whyNotReady(store) };
+  if (store.spec.readOnly) return { result: 'Note', message: 'it has spec.readOnly, and gets no new backups' };
   if (store.spec.volume) return { result: 'Good', message: 'a Job has written to its volume' };
   return checkTrial(store.status?.trial ?? {}, isWritten);
 }

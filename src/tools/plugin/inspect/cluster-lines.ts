@@ -95,6 +95,7 @@ export function clusterLines(
   const lines = [
     `${screen.toned('bold', title)}  ${screen.toned(tones[state], fits ? first : describeState(state))}`,
     ...wrapped(facts.join(', '), columns),
+    ...(cluster.restored ? wrapped(cluster.restored, columns) : []),
     ...troubles.flatMap(({ isOutage, title, message, command }) => [
       '',
       ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
@@ -182,6 +183,7 @@ export function clusterLines(
         ...toType(acceptCommand),
       ]),
     ),
+    ...part('A second cluster', (cluster.otherWriters ?? []).flatMap(text)),
     ...cluster.lostHistories.flatMap(({ clusterId, message, command }) =>
       part(plain(`Lost history ${clusterId}`), [...text(message), ...toType(command)]),
     ),
@@ -194,7 +196,8 @@ export function clusterLines(
 }
 
 function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'columns' | 'toned'>): string[] {
-  const { anyMomentSince, gapCount = 0, gaps } = changes;
+  const { anyMomentSince, earlier = [], gapCount = 0, gaps } = changes;
+  const earliest = earlier[0]?.from ?? anyMomentSince;
   const at = (time: string) => formatTime(Date.parse(time));
   const lines = (...rows: string[][]) =>
     explained(
@@ -209,10 +212,17 @@ function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'co
     ...lines(
       [
         EARLIEST,
-        anyMomentSince
-          ? `${at(anyMomentSince)} (${fromNow(anyMomentSince, now)})`
-          : 'none yet: changes need a snapshot to build on',
+        earliest ? `${at(earliest)} (${fromNow(earliest, now)})` : 'none yet: changes need a snapshot to build on',
       ],
+      ...(earlier.length === 0
+        ? []
+        : [
+            [
+              'Before restore',
+              `until ${at(earlier.at(-1)!.until)}${earlier.length > 1 ? `, in ${earlier.length} periods` : ''}`,
+            ],
+            ['After restore', anyMomentSince ? `since ${at(anyMomentSince)}` : 'none yet'],
+          ]),
       [
         'Gaps',
         gapCount === 0

@@ -57,8 +57,10 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
   if (changes?.anyMomentSince === undefined || lost.length > 0) return;
   const gaps = changes.gapCount ? `, with ${counted(changes.gapCount, 'gap')}` : '';
+  const [earlier] = changes.earlier ?? [];
+  const before = earlier ? `, and from before a restore back to ${formatTime(Date.parse(earlier.from))}` : '';
   screen.tell(
-    `Store ${changes.store} also has the changes since ${formatTime(Date.parse(changes.anyMomentSince))}${gaps}. Name a time, or for the newest data:`,
+    `Store ${changes.store} also has the changes since ${formatTime(Date.parse(changes.anyMomentSince))}${gaps}${before}. Name a time, or for the newest data:`,
     pluginCommand('restore', example, 'last moment'),
   );
 }

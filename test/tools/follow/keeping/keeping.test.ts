@@ -26,7 +26,12 @@ test('a snapshot is asked for at first, after a gap and in a new folder, and is 
   await clock.pass(20_000);
   expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
   await store(1001, 1000, 0, `${prefix}c2/`);
-  expect(report()).toEqual({ gapCount: 0, gaps: [], needsSnapshotAfter: 1000 });
+  expect(report()).toEqual({
+    gapCount: 0,
+    gaps: [],
+    needsSnapshotAfter: 1000,
+    earlier: [{ from: minute(0), until: minute(2) }],
+  });
 });
 
 test('no snapshot is asked for that exists already, or while the store does not answer', async () => {

@@ -1,0 +1,51 @@
+/** What the screens say of where a cluster's data came from, and of other clusters that write under its name. Pure. */
+import { CHANGES_ARCHIVED } from '../../api/changes.ts';
+import type { AnyCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { RESTORE_UID, TAKEN_AT } from '../resources/labels.ts';
+import { describeOtherWriter, findUnrecorded } from '../resources/stores/unrecorded.ts';
+import type { Run } from './run-state.ts';
+import { formatUtc } from './time-words.ts';
+
+/** Without its RaftRestore, the time of the data may be unknown, and their revision has to do. */
+export function describeRestore({ metadata, status }: AnyCluster, runs: readonly Run[]): string | undefined {
+  const { pastRestores, restoredFrom, autoRestore, firstStart, formed } = status ?? {};
+  const last = pastRestores?.at(-1);
+  const source = last ?? restoredFrom;
+  if (source === undefined || !formed) return undefined;
+  const uid = last?.uid ?? autoRestore?.from?.restoreUid ?? metadata.annotations?.[RESTORE_UID];
+  const restore = runs.filter((run) => run.kind === 'RaftRestore').find((run) => run.metadata.uid === uid);
+  const automatic = last === undefined && firstStart?.taken ? firstStart : undefined;
+  const time = last?.time ?? restore?.status?.completionTime ?? automatic?.time ?? metadata.creationTimestamp ?? '';
+  const dataTime = (restore && findDataTime(restore, runs)) ?? automatic?.taken?.time;
+  const data = dataTime ? formatUtc(dataTime) : source.revision && `revision ${source.revision}`;
+  return `restored at ${formatUtc(time)}${data ? ` with the data of ${data}` : ''}`;
+}
+
+function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]): string | undefined {
+  const [key, time] = [status?.archive?.key, status?.moment?.time];
+  if (spec.source.moment || key === undefined) return time ?? spec.source.moment?.time;
+  const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((one) => one.status?.key === key);
+  return time ?? snapshot?.metadata.annotations?.[TAKEN_AT] ?? snapshot?.status?.startTime;
+}
+
+/** The count of a store notices snapshots, and the pod of a policy notices changes. Either may be first. */
+export function listOtherWriters(
+  cluster: string,
+  stores: readonly RaftSnapshotStore[],
+  policies: readonly RaftSnapshotPolicy[],
+): string[] {
+  return stores.flatMap((store) => {
+    const { otherWriter } = findUnrecorded(store, cluster) ?? {};
+    if (otherWriter) return describeOtherWriter(store, cluster, otherWriter);
+    return (
+      policies
+        .filter(({ spec }) => spec.storeName === store.metadata.name)
+        .map(({ status }) => findCondition(status?.conditions, CHANGES_ARCHIVED))
+        .find((one) => one?.reason === 'PrefixShared')?.message ?? []
+    );
+  });
+}

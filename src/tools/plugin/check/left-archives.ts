@@ -1,0 +1,69 @@
+/** Archives under the cluster's name that no retention will delete. Pure. */
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
+import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { COPIED_BY, FIND_ARCHIVES, FOUND_BY, POLICY } from '../../../operator/resources/labels.ts';
+import { newestFirst } from '../../../operator/resources/restorable.ts';
+import { describeOtherWriter, findUnrecorded } from '../../../operator/resources/stores/unrecorded.ts';
+import { counted } from '../../../operator/resources/units.ts';
+import { type CheckFacts, type CheckFinding, joinNames, pickWorst } from './finding.ts';
+
+const MAX_NAMED = 3;
+
+export function checkLeftArchives({ around, details, now }: CheckFacts): CheckFinding | undefined {
+  const snapshots = around.runs.filter((run) => run.kind === 'RaftSnapshot').sort(newestFirst);
+  const policies = details.policies.filter(({ kind }) => kind === 'RaftSnapshotPolicy').map(({ name }) => name);
+  const used = around.stores.filter(({ metadata }) => details.stores.some(({ name }) => name === metadata.name));
+  return pickWorst(
+    used.flatMap((store) => {
+      const own = snapshots.filter(({ spec }) => spec.storeName === store.metadata.name);
+      return checkStore(store, details.name, own, policies, now);
+    }),
+  );
+}
+
+/** `snapshots`: those of the cluster in this store, the newest first. `policies`: the names of the cluster's. */
+function checkStore(
+  store: RaftSnapshotStore,
+  cluster: string,
+  snapshots: readonly RaftSnapshot[],
+  policies: readonly string[],
+  now: number,
+): CheckFinding[] {
+  if (store.spec.readOnly) return [];
+  const { earlier = 0, otherWriter } = findUnrecorded(store, cluster) ?? {};
+  // Owned would be the wrong advice beside another writer.
+  if (otherWriter) return [{ result: 'Problem', message: describeOtherWriter(store, cluster, otherWriter) }];
+  const found = snapshots.filter(({ metadata }) => metadata.annotations?.[FOUND_BY] === store.metadata.uid);
+  const kept = earlier + (store.spec.earlierArchives === 'Owned' ? 0 : found.length);
+  if (kept > 0) return [adviseOwning(store, cluster, kept, now)];
+  const unruled = found.filter(
+    ({ metadata: { labels } }) => !policies.includes(labels?.[POLICY] ?? labels?.[COPIED_BY] ?? ''),
+  );
+  return unruled.length === 0 ? [] : [adviseDeleting(unruled.toReversed())];
+}
+
+function adviseOwning(store: RaftSnapshotStore, cluster: string, count: number, now: number): CheckFinding {
+  const patch = {
+    metadata: { annotations: { [FIND_ARCHIVES]: timestamp(new Date(now)) } },
+    spec: { earlierArchives: 'Owned' },
+  };
+  return {
+    result: 'Note',
+    message: `no retention will delete ${counted(count, 'archive')} in ${store.metadata.namespace}/${cluster}/ from before store ${store.metadata.name} was created`,
+    advice: 'if the clusters that wrote to it before are gone for good:',
+    command: `${kubectlCommand('patch', store.kind, namedAs(store))} --type=merge -p '${JSON.stringify(patch)}'`,
+  };
+}
+
+function adviseDeleting(oldestFirst: readonly RaftSnapshot[]): CheckFinding {
+  const names = oldestFirst.slice(0, MAX_NAMED).map(({ metadata }) => metadata.name);
+  const more = oldestFirst.length > MAX_NAMED ? [`${oldestFirst.length - MAX_NAMED} more`] : [];
+  return {
+    result: 'Note',
+    message: `no retention will delete ${joinNames([...names, ...more])}, which no policy has adopted`,
+    advice: 'delete those that you no longer need, such as the oldest:',
+    command: kubectlCommand('delete', 'RaftSnapshot', namedAs(oldestFirst[0]!)),
+  };
+}

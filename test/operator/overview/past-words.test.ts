@@ -1,0 +1,62 @@
+import { expect, test } from '@jest/globals';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { formatUtc } from '../../../src/operator/overview/time-words.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
+import { backup, hoursAgo } from '../resources/backups.ts';
+import { clusterOf, formedStatus, now, policyOf, restoreOf } from '../resources/objects.ts';
+
+const at = (hours: number) => formatUtc(hoursAgo(hours));
+const snapshot = backup('n', 9);
+const archive = { storeName: 's', key: snapshot.status!.key! };
+const inPlace = {
+  pastRestores: [
+    {
+      name: 'r',
+      uid: 'uid-of-r',
+      time: hoursAgo(1),
+      source: '',
+      lineage: 2,
+      revision: 7,
+      from: { lineage: 1, revision: 9 },
+    },
+  ],
+};
+const automatic = {
+  restoredFrom: archive,
+  firstStart: { time: hoursAgo(2), stores: [], taken: { storeName: 's', time: hoursAgo(3) } },
+};
+const ofMoment = restoreOf(
+  { moment: { clusterName: 'c', last: true } },
+  { archive, moment: { revision: 7, time: hoursAgo(5) } },
+);
+
+function show(status: object, runs: ReturnType<typeof restoreOf>[], policies: ReturnType<typeof policyOf>[] = []) {
+  const details = clusterDetails(
+    clusterOf('c', {}, { ...formedStatus, ...status }),
+    { runs: [snapshot, ...runs], policies, stores: [] },
+    now.getTime(),
+  );
+  return clusterLines(details, now.getTime(), { columns: 100, toned: (_, text) => text, formatCommand: String }, []);
+}
+
+test.each([
+  ['no restore', {}, [], undefined],
+  ['a moment', inPlace, [ofMoment], `restored at ${at(1)} with the data of ${at(5)}`],
+  [
+    'a snapshot',
+    inPlace,
+    [restoreOf({ snapshotName: 'n' }, { archive })],
+    `restored at ${at(1)} with the data of ${at(9)}`,
+  ],
+  ['a rebuild', automatic, [], `restored at ${at(2)} with the data of ${at(3)}`],
+  ['a deleted RaftRestore', { ...automatic, ...inPlace }, [], `restored at ${at(1)} with the data of revision 7`],
+])('what status says after %s', (_, status, runs, line) => {
+  expect(show(status, runs).find((one) => one.startsWith('restored'))).toBe(line);
+});
+
+test('the earliest moment is from before the restore', () => {
+  const changes = { anyMomentSince: hoursAgo(1), earlier: [{ from: hoursAgo(72), until: hoursAgo(3) }] };
+  expect(show(inPlace, [], [policyOf({ changes: {} }, { changes })]).join('\n')).toMatch(
+    /Earliest moment .*\(3 days ago\)\n +Before restore +until .*\n +After restore +since /,
+  );
+});
