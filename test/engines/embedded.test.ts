@@ -130,7 +130,11 @@ describe('the embedded engine', () => {
     const hashing = jest.spyOn(snapshot, 'fingerprint');
     jest.spyOn(engine, 'openSnapshot').mockResolvedValueOnce({ ...snapshot, sizeBytes });
     (await snapshotArchive(engine, [{ url: member.url }], { cluster: '', now: new Date() })).close();
-    expect(hashing).toHaveBeenCalledWith({ timeoutMs: minutes * 60_000, onHashed: expect.any(Function) });
+    expect(hashing).toHaveBeenCalledWith({
+      timeoutMs: minutes * 60_000,
+      onHashed: expect.any(Function),
+      onLeased: expect.any(Function),
+    });
   });
 
   test('shows progress while its state is read, and while that is hashed', async () => {

@@ -5,13 +5,11 @@ import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { DAY_MS } from '../../base/time-units.ts';
-import { CLUSTER } from './labels.ts';
+import { ACCEPT_KEY_DROP, CLUSTER } from './labels.ts';
 
 /** On snapshots and their copies: the drop as JSON, or `ended`. Unlike a field, an annotation outlasts older CRDs. */
 const HOLD = 'raftsman.dev/hold';
 const ENDED = 'ended';
-/** Set by users on a RaftSnapshotPolicy: a time. All drops up to then are accepted. */
-export const ACCEPT_KEY_DROP = 'raftsman.dev/accept-key-drop';
 /** The type of a policy's condition, which it has only while a drop is reported. */
 export const KEYS_DROPPED = 'KeysDropped';
 export const HOLD_OVERRIDDEN = 'HoldOverridden';

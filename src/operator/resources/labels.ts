@@ -46,6 +46,8 @@ export const VERIFY = 'raftsman.dev/verify';
 export const CHECK = 'raftsman.dev/check';
 /** Set by users on a RaftSnapshotStore: with each new value, its earlier archives get their RaftSnapshots again. */
 export const FIND_ARCHIVES = 'raftsman.dev/find-archives';
+/** Set by users on a RaftSnapshotPolicy: a time. All drops in the number of keys up to then are accepted. */
+export const ACCEPT_KEY_DROP = 'raftsman.dev/accept-key-drop';
 /** On a cluster that a RaftRestore created: the UID of that restore. No restore has created a cluster without it. */
 export const RESTORE_UID = 'raftsman.dev/restore-uid';
 /** On disks and the configuration: the initial-cluster token under which the data on them was first written. */
