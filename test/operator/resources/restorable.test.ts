@@ -136,6 +136,10 @@ test('`snapshots` says how to accept a loss, and how to hand over the snapshots 
     'kubectl label raftsnapshots -n default -l raftsman.dev/policy=p raftsman.dev/policy=q --overwrite',
     'kubectl label raftsnapshots -n default -l raftsman.dev/copied-by=p raftsman.dev/copied-by=q --overwrite',
   ]);
+  expect(commands([copyOf(old, 3)], [policyOf({ copies: [{ storeName: 'far' }] }, undefined, { name: 'q' })])).toEqual([
+    'kubectl label raftsnapshots -n default -l raftsman.dev/copied-by=p raftsman.dev/copied-by=q --overwrite',
+  ]);
+  expect(commands([copyOf(old, 3)], [])).toEqual([]);
   expect(commands([old], [policyOf()])).toEqual([]);
   expect(commands([backup('a', 1, { status: { keptFor: 'last' } })], [])).toEqual([]);
 });

@@ -36,16 +36,21 @@ function adviseOnOrphans(snapshots: readonly RaftSnapshot[], policies: readonly 
   const existing = new Set(policies.map((one) => keyOf(one)));
   // `keptFor` shows a policy that the user may not list.
   const unkept = snapshots.filter((one) => isSound(one) && one.status?.keptFor === undefined);
-  return [...new Set(unkept.flatMap(({ metadata }) => metadata.labels?.[POLICY] ?? []))].flatMap((former) => {
-    const own = unkept.filter(({ metadata }) => metadata.labels?.[POLICY] === former);
+  // Copies can outlive all their originals. They have no `keptFor`, so they count only if policies are visible.
+  const marks = policies.length === 0 ? [POLICY] : [POLICY, COPIED_BY];
+  const formers = marks.flatMap((label) => unkept.flatMap(({ metadata }) => metadata.labels?.[label] ?? []));
+  return [...new Set(formers)].flatMap((former) => {
+    const own = marks
+      .map((label) => unkept.filter(({ metadata }) => metadata.labels?.[label] === former))
+      .find((some) => some.length > 0)!;
     const first = own[0]!;
     if (existing.has(keyBeside(first, former))) return [];
-    const { clusterName, storeName } = first.spec;
+    const { clusterName, storeName, copyOf } = first.spec;
     const heir = policies.find(
       ({ metadata, spec }) =>
         metadata.namespace === first.metadata.namespace &&
         spec.clusterName === clusterName &&
-        spec.storeName === storeName,
+        (copyOf === undefined ? [spec] : (spec.copies ?? [])).some((one) => one.storeName === storeName),
     )?.metadata.name;
     const labels = [POLICY, COPIED_BY].filter((label) =>
       snapshots.some(({ metadata }) => metadata.labels?.[label] === former),
