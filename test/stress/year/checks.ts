@@ -1,8 +1,10 @@
 /** What must hold at the end of each day. The message of a violation begins with the name of its check. */
+
 import { isTrue } from '../../../src/api/conditions.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import { MAX_MISSING } from '../../../src/operator/schedule/retention.ts';
 import { LONGEST_DAYS } from './accidents.ts';
+import { checkHolds, checkReplaced } from './lost-data.ts';
 import type { ModelStore } from './model-store.ts';
 import { show } from './operator.ts';
 import { selectRestorable, type Write } from './oracle.ts';
@@ -18,6 +20,8 @@ export async function checkDay(state: State, isCalm: boolean): Promise<void> {
   checkOfferedSnapshots(state, shown);
   await checkOfferedMoments(state, shown);
   checkKept(state);
+  checkHolds(state);
+  checkReplaced(state);
   if (isCalm) checkRecovered(state, shown);
   for (const store of state.stores) checkBounded(state, store);
 }
@@ -31,7 +35,9 @@ const findLost = (writes: readonly Write[], { objects }: ModelStore) => {
 function checkOfferedSnapshots(state: State, shown: Shown): void {
   if (state.stores.some(({ unseen }) => unseen.archives)) return;
   const readable = state.snapshots.filter(({ spec, status }) =>
-    state.findStore(spec.storeName).archives.some(({ key, isCold }) => key === status?.key && !isCold),
+    state
+      .findStore(spec.storeName)
+      .archives.some(({ key, isCold, isBroken }) => key === status?.key && !isCold && !isBroken),
   );
   for (const { name, restoreCommand, restoresFrom = [], archive } of shown.snapshots) {
     const sources = readable.filter(({ metadata, spec }) => metadata.name === name || spec.copyOf === name);
@@ -82,7 +88,9 @@ function checkRecovered(state: State, shown: Shown): void {
   if (shown.state !== 'Healthy') throw new Violation(`recovered: no step has helped. ${says}`);
   // A new policy begins at its first scheduled time.
   const due = lastDue > Date.parse(policy.metadata.creationTimestamp) ? lastDue : 0;
-  if (![...home.archives, ...far.archives].some(({ takenAt, isCold }) => takenAt >= due && !isCold))
+  if (
+    ![...home.archives, ...far.archives].some(({ takenAt, isCold, isBroken }) => takenAt >= due && !isCold && !isBroken)
+  )
     throw new Violation(`recovered: no archive is as new as the schedule asks. ${says}`);
   if (keepDays && findLost(state.writes.slice(-1), home))
     throw new Violation(`recovered: the last moment does not restore. ${says}`);

@@ -22,7 +22,9 @@ const nameFolder = ({ clusterId }: State) => `default.changes/c/${clusterId}/`;
 const formatTime = (time: number) => timestamp(new Date(time));
 
 const listBases = ({ archives }: ModelStore): Base[] =>
-  archives.map((one) => ({ ...one, oldest: one.revision, writtenAt: one.modifiedAt.getTime(), opens: !one.isCold }));
+  archives
+    .filter(({ damaged }) => !damaged)
+    .map((one) => ({ ...one, oldest: one.revision, writtenAt: one.modifiedAt.getTime(), opens: !one.isCold }));
 
 const listHoldings = ({ changes }: ModelStore): ClusterHoldings => ({
   objects: changes,

@@ -1,13 +1,16 @@
 /** Stands in for the controller of snapshots and its Jobs, which take no time here. */
+
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { noteJob, readNotes } from '../../../src/operator/backups/snapshot/snapshot-jobs.ts';
 import { keyOfArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
-import { INTERIM } from '../../../src/operator/resources/labels.ts';
+import { INTERIM, POLICY } from '../../../src/operator/resources/labels.ts';
 import { isMarkedMissing } from '../../../src/operator/resources/restorable.ts';
 import { isUsable } from '../../../src/operator/resources/stores/store-readiness.ts';
-import { condition } from '../../operator/resources/objects.ts';
+import { condition, settings } from '../../operator/resources/objects.ts';
+import { noteCount } from './lost-data.ts';
 import { BYTES, type State } from './state.ts';
 
 export function createRecord(state: State, manifest: RaftSnapshot): void {
@@ -23,10 +26,20 @@ export function deleteRecord({ records, time }: State, name: string): void {
 
 /** Returns whether a record has changed. */
 export function runJobs(state: State): boolean {
+  noteDamage(state);
   const results = state.snapshots.map((one) =>
     one.metadata.deletionTimestamp ? remove(state, one) : !one.status?.completionTime && save(state, one),
   );
   return results.includes(true);
+}
+
+/** Writes what the real Job would be told to note. */
+function noteDamage({ home, snapshots }: State): void {
+  for (const one of home.archives.filter(({ isBroken, damaged }) => isBroken && !damaged)) {
+    const snapshot = snapshots.find(({ status }) => status?.key === one.key);
+    const job = snapshot && noteJob({ snapshot, settings } as never, home.resource);
+    if (job) home.objects.set(one.key, { ...one, damaged: readNotes(job as never).damaged });
+  }
 }
 
 function remove(state: State, record: Live<RaftSnapshot>): boolean {
@@ -44,8 +57,10 @@ function save(state: State, record: Live<RaftSnapshot>): boolean {
   if (!isUsable(store.resource) || (spec.copyOf && home.isAway)) return false;
   const descent = { since: state.createdAt, isRestored: state.restores > 0 };
   const source = spec.copyOf
-    ? home.archives.find(({ key, isCold }) => !isCold && key === state.records.get(spec.copyOf!)?.status?.key)
-    : { clusterId: state.clusterId, revision: state.revision, takenAt: now, descent };
+    ? home.archives.find(
+        ({ key, isCold, isBroken }) => !isCold && !isBroken && key === state.records.get(spec.copyOf!)?.status?.key,
+      )
+    : { clusterId: state.clusterId, revision: state.revision, takenAt: now, keys: state.keys, descent };
   const object = { key: keyOfArchive(record), sizeBytes: BYTES.archive };
   const lockedUntil = now + (spec.lockDays ?? 0) * DAY_MS;
   const failureCode = source
@@ -57,11 +72,12 @@ function save(state: State, record: Live<RaftSnapshot>): boolean {
         ...object,
         clusterId: source!.clusterId,
         revision: source!.revision,
-        keys: 1,
+        keys: source!.keys,
         ...(spec.lockDays && { lockedUntil: timestamp(new Date(lockedUntil)) }),
         conditions: [condition('Complete', 'True', 'Succeeded')],
       };
   state.records.set(metadata.name, { ...record, status: { startTime: time, completionTime: time, ...outcome } });
+  if (!failureCode && metadata.labels?.[POLICY]) noteCount(state, metadata.name);
   const kind = metadata.annotations?.[INTERIM] ? ' (interim)' : '';
   state.tell(
     `${metadata.name}${kind} ${failureCode ? `fails with ${failureCode}` : `has revision ${source!.revision}`}`,

@@ -1,6 +1,8 @@
 /** A store that has only what the names and facts of its objects tell. */
+
 import { Readable } from 'node:stream';
 import type { StoredChanges } from '../../../src/archives/changes/list-changes.ts';
+import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { type Descent, factsText } from '../../../src/archives/stores/archive-facts.ts';
 import { type Store, type StoredObject, StoreError } from '../../../src/archives/stores/store.ts';
 import { storeOf } from '../../operator/resources/objects.ts';
@@ -9,8 +11,16 @@ interface Written extends StoredObject {
   readonly clusterId: string;
   readonly modifiedAt: Date;
   readonly lockedUntil: number;
+  /** Its bytes are damaged. Only `damaged`, the note beside an archive, tells that without reading it. */
+  readonly isBroken?: boolean;
 }
-export type Archive = Written & { readonly revision: number; readonly takenAt: number; readonly descent: Descent };
+export type Archive = Written & {
+  readonly revision: number;
+  readonly takenAt: number;
+  readonly descent: Descent;
+  readonly keys?: number;
+  readonly damaged?: boolean;
+};
 export type Changes = Written & StoredChanges;
 
 export class ModelStore {
@@ -61,6 +71,12 @@ export class ModelStore {
   }
 
   read(key: string): Archive | Changes {
+    const object = this.#find(key);
+    if (object.isBroken) throw new ArchiveError('ARCHIVE_HASH_MISMATCH', key);
+    return object;
+  }
+
+  #find(key: string): Archive | Changes {
     const object = this.objects.get(key);
     if (!object || object.isCold) throw new StoreError(object ? 'STORE_KEY_COLD' : 'STORE_KEY_MISSING', key);
     return object;
@@ -73,7 +89,7 @@ export class ModelStore {
       location: name,
       head: async (key) => objects.get(key),
       get: async (key) => {
-        const archive = this.read(key.replace(/json$/, 'snap')) as Archive;
+        const archive = this.#find(key.replace(/json$/, 'snap')) as Archive;
         const facts = Buffer.from(factsText({ ...archive, createdAt: new Date(archive.takenAt).toISOString() }));
         return { key, sizeBytes: facts.length, chunks: Readable.from([facts]) };
       },

@@ -1,4 +1,5 @@
 /** Carries out the operator's real plans for stores, the policy and the cluster's status. */
+
 import { setCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
@@ -10,8 +11,10 @@ import { clusterDetails } from '../../../src/operator/overview/cluster-details.t
 import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
 import { COPIED_BY, POLICY } from '../../../src/operator/resources/labels.ts';
 import { readySince, storeFor } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { patched } from '../../operator/resources/backups.ts';
 import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
 import { createRecord, deleteRecord } from './jobs.ts';
+import { checkExpiry } from './lost-data.ts';
 import type { ModelStore } from './model-store.ts';
 import type { State } from './state.ts';
 
@@ -64,8 +67,11 @@ export function reconcilePolicy(state: State): number {
   };
   const { actions, requeueAfterMs = Number.POSITIVE_INFINITY } = planPolicy(snapshotRuns, observed, state.date);
   for (const action of actions) {
+    if (action.kind === 'delete') checkExpiry(state, action.name);
     if (action.kind === 'create' || action.kind === 'copy') createRecord(state, action.run as unknown as RaftSnapshot);
     else if (action.kind === 'delete') deleteRecord(state, action.name);
+    else if (action.kind === 'patch')
+      state.records.set(action.name, patched(state.records.get(action.name)!, action.patch));
     else if (action.kind === 'status') state.policy = { ...policy, status: action.status };
   }
   // A plan asks for a look every ten minutes, which would make a year slow. Longer pauses end a little late instead.

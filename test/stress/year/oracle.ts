@@ -10,7 +10,7 @@ export interface Write {
 
 /** The writes that a readable archive has, or leads to through readable changes. Archives have no history of their own. */
 export function selectRestorable(writes: Iterable<Write>, objects: Iterable<Archive | Changes>): Set<Write> {
-  const readable = [...objects].filter(({ isCold }) => !isCold);
+  const readable = [...objects].filter(({ isCold, isBroken }) => !isCold && !isBroken);
   const reached = new Map(readable.map(({ clusterId }) => [clusterId, new Set<number>()]));
   for (const one of readable) if ('takenAt' in one) reached.get(one.clusterId)!.add(one.revision);
   const changes = readable.filter((one) => 'folder' in one).sort((a, b) => a.first - b.first);

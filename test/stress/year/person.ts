@@ -1,4 +1,5 @@
 /** A person who does only what the screens say. Reading a log repairs nothing. */
+import { findFailedProof } from '../../../src/api/verification.ts';
 import { adviseOnSnapshots } from '../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { snapshotOf } from '../../operator/resources/objects.ts';
 import { createRecord, deleteRecord } from './jobs.ts';
@@ -26,6 +27,13 @@ export function followAdvice(state: State): boolean {
     for (const { commands } of adviseOnSnapshots(state.snapshots, [state.policy]))
       for (const command of commands) run(state, command);
   return story.length > told;
+}
+
+/** As the runbook says, but only once a newer snapshot exists: to take that one is the policy's task. */
+export function deleteDamaged(state: State): void {
+  const taken = state.snapshots.filter(({ spec, status }) => !spec.copyOf && status?.key);
+  for (const { metadata, status } of taken.slice(0, -1))
+    if (findFailedProof(status?.conditions)) run(state, `kubectl delete raftsnapshot ${metadata.name} -n default`);
 }
 
 function run(state: State, command: string): void {

@@ -17,6 +17,17 @@ const rules: Readonly<Record<string, Change>> = {
   'all-stores': { file: 'operator/rebuild/asked-stores.ts', from: 'const policies = all', to: 'const policies = []' },
   'missed-data': { file: 'operator/rebuild/missed-data.ts', from: 'return hasWrites(span);', to: 'return false;' },
   'last-changes': { file: 'archives/moments/plan-last.ts', from: '!continuesAfter(base, reach)', to: 'noOlder' },
+  'replacing-damaged': {
+    file: 'operator/resources/restorable.ts',
+    from: 'Bad: { restores: false, isBase: false, isReplaced: true,',
+    to: 'Bad: { restores: false, isBase: false, isReplaced: false,',
+  },
+  'noting-damage': {
+    file: 'operator/backups/snapshot/snapshot-jobs.ts',
+    from: 'isDamaged(observed.snapshot) ||',
+    to: '',
+  },
+  holds: { file: 'operator/schedule/retention.ts', from: "keep(one, 'held');", to: ';' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };
 

@@ -12,6 +12,8 @@ import type { Write } from './oracle.ts';
 export const START = Date.parse('2027-01-03T00:00:00Z');
 export const BYTES = { archive: 100, write: 10 } as const;
 
+export const FULL_KEYS = 1000;
+
 /** Each is first due at 02:00 on the first day, so the checks know its times without the product's parser. */
 const schedules = [
   ['0 2,14 * * *', 0.5],
@@ -27,6 +29,8 @@ export class State {
   readonly periodDays: number;
   /** One seed in four. No chance is drawn for this, so the other seeds keep their years. */
   readonly hasAutoRestore: boolean;
+  /** Another seed in four: archives are damaged, and keys deleted. */
+  readonly losesData: boolean;
   readonly story: string[] = [];
   readonly home = new ModelStore('s');
   readonly far = new ModelStore('far');
@@ -42,6 +46,11 @@ export class State {
   revision = 1;
   /** The follower has stored or lost all revisions up to this one. */
   followed = 1;
+  keys = FULL_KEYS;
+  /** The name of the last snapshot that a policy has saved. */
+  lastCounted: string | undefined;
+  /** The snapshot before the newest drop in the number of keys. */
+  drop: { readonly name: string; readonly policy: string; readonly time: number } | undefined;
   isAsleep = false;
   /** The revision after the last burst of writes. */
   burst = 0;
@@ -67,6 +76,7 @@ export class State {
     };
     this.chance = chance;
     this.hasAutoRestore = seed % 4 === 1;
+    this.losesData = seed % 4 === 0;
     this.periodDays = periodDays;
     this.policy = policyOf(spec, undefined, { creationTimestamp: this.time });
     this.tell(`the policy is ${JSON.stringify(spec)}`);

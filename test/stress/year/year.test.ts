@@ -1,16 +1,5 @@
-/** Each run has a process of its own, since a rule is switched off while Node loads the source. */
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { compiled } from '../../setup/program.ts';
-
-const run = (...args: string[]) =>
-  new Promise<string>((resolve) => {
-    const env = { ...process.env, ...compiled };
-    execFile(process.execPath, [join(import.meta.dirname, 'main.ts'), ...args], { env }, (_, out, errors) =>
-      resolve(out + errors),
-    );
-  });
+import { run } from './run.ts';
 
 test.each([2, 3, 5])('all checks hold on each day of the year of seed %i', async (seed) => {
   expect(await run(`--first=${seed}`)).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);

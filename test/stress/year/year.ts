@@ -1,4 +1,5 @@
 /** Runs the year of one seed, from event to event. */
+
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { isFull } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { type Accident, accidents, shortOutage } from './accidents.ts';
@@ -6,8 +7,9 @@ import { applyAgain } from './apply-again.ts';
 import { checkDay } from './checks.ts';
 import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
 import { runJobs } from './jobs.ts';
+import { dataAccidents } from './lost-data.ts';
 import { checkStore, reconcilePolicy } from './operator.ts';
-import { followAdvice } from './person.ts';
+import { deleteDamaged, followAdvice } from './person.ts';
 import { START, State, Violation } from './state.ts';
 
 const MAX_ROUNDS = 100;
@@ -49,6 +51,11 @@ export class Year {
       this.#begin(chance.pick(accidents)(state));
       await this.#settle();
     }
+    if (state.losesData && chance.below(6) === 0) {
+      await this.#runUntil(midnight + 705 * MINUTE_MS);
+      this.#begin(chance.pick(dataAccidents)(state));
+      await this.#settle();
+    }
     if (state.hasAutoRestore && chance.below(10) === 0) {
       await this.#runUntil(midnight + 710 * MINUTE_MS);
       await this.#settle();
@@ -66,6 +73,7 @@ export class Year {
       this.counts.calmDays++;
     }
     await this.#runUntil(midnight + 23 * HOUR_MS);
+    if (isCalm) deleteDamaged(state);
     await this.#settle();
     await checkDay(state, isCalm);
   }

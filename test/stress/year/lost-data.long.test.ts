@@ -1,0 +1,14 @@
+import { expect, test } from '@jest/globals';
+import { run } from './run.ts';
+
+test.each([4, 24, 72])('all checks hold with the damage and the mass deletions of seed %i', async (seed) => {
+  expect(await run(`--first=${seed}`)).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
+});
+
+test.each([
+  ['replacing-damaged', 4, /replaced: .* is damaged, and no other follows/],
+  ['noting-damage', 24, /offered: revision .* does not restore/],
+  ['holds', 24, /held: retention deletes/],
+])('the checks notice a product without %s', async (rule, seed, violation) => {
+  expect(await run(`--first=${seed}`, `--without=${rule}`)).toMatch(violation);
+});
