@@ -123,6 +123,7 @@ const quorumLoss = Type.Object(
         'What members ran out of. They return with their data once they have more of it.',
       ),
     ),
+    allDataLost: Type.Optional(flag('Whether every member has started without its data. Only a restore helps then.')),
     message: text('Which members are missing, and what to do.', 4096),
     members: listOf(memberWithoutQuorum, { description: 'The voting members.', maxItems: 32, keys: ['name'] }),
   },

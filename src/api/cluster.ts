@@ -346,3 +346,5 @@ export const firstArchiveOf = ({ spec, status }: RaftCluster) => spec.bootstrap?
 /** Whether `spec.autoRestore` keeps the members from starting, until it is decided which data they get. */
 export const awaitsData = ({ status }: AnyCluster): boolean =>
   status?.autoRestore !== undefined && status.autoRestore.from === undefined;
+
+export const hasLostAllData = ({ status }: AnyCluster): boolean => status?.quorumLoss?.allDataLost === true;

@@ -43,6 +43,8 @@ export type LineageOrigin =
 
 /** The variable that tells a member its cluster's lineage, as JSON. */
 export const lineageVariable = 'RAFTSMAN_LINEAGE';
+/** The variable with the number of the lineage that members may begin on empty disks. */
+export const emptyBeginVariable = 'RAFTSMAN_EMPTY_BEGIN';
 /** The variable that tells a member until when it keeps the data of older lineages, as RFC 3339. */
 export const keepAsideVariable = 'RAFTSMAN_KEEP_ASIDE_UNTIL';
 /** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. With it, the time above has no effect. */

@@ -1,6 +1,6 @@
 /** What the containers of members have in common, whatever the engine. Pure. */
 import { inBase64 } from '../archives/format/checksum.ts';
-import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../base/lineage.ts';
+import { emptyBeginVariable, keepAsideListVariable, keepAsideVariable, lineageVariable } from '../base/lineage.ts';
 import { encodeTimes } from '../base/revision-times.ts';
 import { ROOT_PASSWORD_VARIABLE } from '../etcd/root-password.ts';
 import type { Container, ContainerPort, EnvVar, Probe, SecretKeySelector } from '../kube/shapes.ts';
@@ -111,6 +111,12 @@ export function keepAsideEnv({ lineage, config }: LineageInput): EnvVar[] {
 export const keepAsideKey = 'keep-aside-until';
 export const keepAsideListKey = 'keep-aside';
 
+export const emptyBeginKey = 'empty-begin';
+
+/** From the ConfigMap, since a pod outlives the restore, and the permission must not. */
+export const emptyBeginEnv = (archive: MemberArchive | undefined, config: string): EnvVar[] =>
+  archive?.isForEmptyDisks ? [fromConfig(emptyBeginVariable, config, emptyBeginKey, true)] : [];
+
 /** For the container that makes data from the archive. It is optional: a deleted Secret must not keep members from starting. */
 export function rootPasswordEnv(archive: MemberArchive | undefined): EnvVar[] {
   if (archive?.rootSecret === undefined) return [];
@@ -140,7 +146,11 @@ export function fetching(input: MemberInput, flags: readonly string[]): Containe
         ...checksumFlag(archive.checksum),
         ...(archive.changes === undefined ? [] : [...changesFlag(archive.changes), `--until=${archive.until}`]),
       ],
-      env: [...(input.lineage ? [podName, joining, ...lineageEnv(input)] : []), ...archive.env],
+      env: [
+        ...(input.lineage ? [podName, joining, ...lineageEnv(input)] : []),
+        ...emptyBeginEnv(archive, input.config),
+        ...archive.env,
+      ],
       ports: [progress],
       resources: smallResources,
       ...base,

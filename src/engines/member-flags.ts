@@ -1,7 +1,7 @@
 /** The flags and variables that tell members of both engines who and where they are. Both engines use etcd's names. Pure. */
 import { keepAsideFrom, lineageFrom, tokenOf } from '../base/lineage.ts';
 import type { Container } from '../kube/shapes.ts';
-import { keepAsideKey, keepAsideListKey } from './member-containers.ts';
+import { emptyBeginKey, keepAsideKey, keepAsideListKey } from './member-containers.ts';
 import type { ClusterConfig, EngineProfile, MemberInput } from './profile.ts';
 
 export const ports = { client: 2379, peer: 2380, metrics: 2381 } as const;
@@ -56,6 +56,7 @@ export function writeConfig({
   joining,
   secured,
   lineage,
+  mayBeginEmpty,
   keepAsideUntil,
   keepAside,
 }: ClusterConfig): Readonly<Record<string, string>> {
@@ -67,6 +68,7 @@ export function writeConfig({
     // Pods of restored clusters that 0.1.0 made read this at every start.
     formed: String(formed),
     ...(lineage === undefined ? {} : { lineage: JSON.stringify(lineage) }),
+    ...(lineage && mayBeginEmpty && { [emptyBeginKey]: String(lineage.number) }),
     ...(keepAsideUntil === undefined ? {} : { [keepAsideKey]: keepAsideUntil }),
     ...(keepAside === undefined ? {} : { [keepAsideListKey]: JSON.stringify(keepAside) }),
   };

@@ -23,6 +23,8 @@ export interface MemberArchive {
   readonly changes?: string;
   /** The Secret whose password root gets in the restored data. Absent: root keeps its own. */
   readonly rootSecret?: string | undefined;
+  /** It is restored after the loss of all disks. */
+  readonly isForEmptyDisks?: boolean | undefined;
   readonly env: readonly EnvVar[];
   readonly volumeMounts: readonly VolumeMount[];
   readonly volumes: readonly Volume[];
@@ -67,6 +69,8 @@ export interface ClusterConfig {
   /** Members speak TLS. */
   readonly secured: boolean;
   readonly lineage?: Lineage;
+  /** Members may begin that lineage on empty disks. */
+  readonly mayBeginEmpty?: boolean | undefined;
   /** From then on, members delete the data of earlier lineages when they start. RFC 3339. Absent: they keep them. */
   readonly keepAsideUntil?: string;
   /** Which of these data members keep. Members that know this record ignore `keepAsideUntil`. */

@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../src/api/cluster.ts';
+import { findBackups } from '../../src/archives/moments/find-backups.ts';
+import { S3Store } from '../../src/archives/stores/s3/s3.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
@@ -9,6 +11,7 @@ import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
+import { newPluginUser } from './plugin-user.ts';
 import { clientTls, onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
@@ -19,14 +22,15 @@ beforeAll(async () => {
 afterAll(() => bucket.close());
 
 /** The Secret, the cluster, the store and the two policies. */
-function listObjects(type: string): string[] {
-  const { accessKeyId, secretAccessKey } = bucket.credentials;
+function listObjects(type: string, { credentials, endpoint } = bucket, more = {}): string[] {
+  const { accessKeyId, secretAccessKey } = credentials;
   const stringData = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
   const file = productionOnOneNode({
     'mycompany-backups': bucket.bucket,
-    '# endpoint: https://s3.example.com': `endpoint: ${bucket.endpoint}`,
+    '# endpoint: https://s3.example.com': `endpoint: ${endpoint}`,
     '# forcePathStyle': 'forcePathStyle',
     'replicas: 3': `replicas: 3\n  engine: ${JSON.stringify({ type, [type.toLowerCase()]: { users: { enabled: true } } })}`,
+    ...more,
   });
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'archive-credentials' }, stringData };
   return [JSON.stringify(secret), ...file.split('---\n')];
@@ -136,3 +140,80 @@ test.each(['Embedded', 'Etcd'])(
     await removeNamespace(there);
   },
 );
+
+test('the first bucket is lost with the namespace, and the copy brings the data back. Then all disks are lost', async () => {
+  const address = localNode(kubeconfig()).addresses.host;
+  const [lost, empty] = await Promise.all([startS3({ address }), startS3({ address })]);
+  const [secret, , store] = listObjects('Etcd');
+  const offsite = [secret!, store!].map((one) =>
+    one.replace('archive-credentials', 'offsite').replace('name: backups', 'name: offsite'),
+  );
+  const withCopies = {
+    'replicas: 3': 'replicas: 3\n  engine: {type: Etcd}',
+    '  verification: {mode: Restore}': '  copies: [{storeName: offsite}]',
+  };
+  const there = await newNamespace('e2e-same-file-copy');
+  const { type, reader } = await newPluginUser(there);
+  const apply = (first: S3Server) =>
+    there.apply([...listObjects('Etcd', first, withCopies), ...offsite].join('\n---\n'));
+  const read = async () => (await until('the data', () => onCluster(there, 'demo', readData))).items;
+  const statusOf = async () => ((await there.get('raftcluster', 'demo')) as unknown as RaftCluster).status!;
+  const healthIs = (wanted: string) =>
+    until(
+      wanted,
+      async () => {
+        const { state, summary = state } = (await statusOf()).health!;
+        return summary === wanted;
+      },
+      { everyMs: 2_000, withinMs: 300_000 },
+    );
+  const forecast = async () => JSON.parse(await type('check demo -o json || true')).lines.rebuild;
+  try {
+    await apply(lost);
+    await ready(there, 'demo');
+    await reportDelay(there, 'statefulset', 'demo');
+    await untilArchived(there, 'demo');
+    await onCluster(there, 'demo', (target) => writeData(target, '/first', 100));
+    const { items, revision } = await onCluster(there, 'demo', readData);
+    const copy = new S3Store(
+      { bucket: bucket.bucket, endpoint: bucket.endpoint, prefix: 'raftsman', forcePathStyle: true },
+      bucket,
+    );
+    await until(
+      'the copy of the last write',
+      async () => {
+        const found = await findBackups(copy, `${there.namespace}/demo/`, { signal: AbortSignal.timeout(patienceMs) });
+        return found.kind === 'One' && found.spans[0]!.revision >= revision;
+      },
+      { everyMs: 2_000, withinMs: 400_000 },
+    ).finally(() => copy.close());
+    expect(await forecast()).toEqual({
+      result: 'Good',
+      message: expect.stringMatching(/^it would restore .* from store backups$/),
+    });
+
+    await removeNamespace(there);
+    await newNamespace(there.namespace);
+    await apply(empty);
+    await ready(there, 'demo');
+    expect([(await statusOf()).restoredFrom?.storeName, await read()]).toEqual(['offsite', items]);
+    await untilArchived(there, 'demo');
+    await healthIs('Healthy');
+    expect(await forecast()).toMatchObject({ result: 'Good' });
+
+    await there.run([
+      'delete',
+      ...['pvc/data-demo', 'pod/demo'].flatMap((name) => [0, 1, 2].map((at) => `${name}-${at}`)),
+    ]);
+    await healthIs('All disks are lost');
+    await type(`${(await statusOf()).health!.command!.replace('kubectl raftsman ', '')} --yes`);
+    await ready(there, 'demo');
+    expect(await read()).toEqual(items);
+    await untilArchived(there, 'demo');
+    await healthIs('Healthy');
+    await removeNamespace(there);
+  } finally {
+    reader.leave();
+    await Promise.all([lost.close(), empty.close()]);
+  }
+});

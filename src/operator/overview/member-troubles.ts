@@ -41,7 +41,17 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Show
     // A recovery needs new pods too, and these members return with their data.
     if (obstacle?.kind === 'PodRefused')
       return { isOutage: true, title: 'The majority is lost: Kubernetes refuses pods', message, command };
-    const { lack, members, message: ways } = status.quorumLoss;
+    const { lack, members, message: ways, allDataLost } = status.quorumLoss;
+    if (allDataLost) {
+      const why =
+        'no member has its data any more. Bring their volumes back, or restore its backup under the same name:';
+      return {
+        isOutage: true,
+        title: 'All disks are lost',
+        message: why,
+        command: pluginCommand('restore', named, 'last moment'),
+      };
+    }
     if (lack) {
       const title = `Members ran out of ${lack === 'Memory' ? 'memory' : 'disk space'}`;
       const [cure, next] =

@@ -31,6 +31,7 @@ interface Container {
   readonly command?: readonly string[];
   readonly args: readonly string[];
   readonly image: string;
+  readonly terminationMessagePolicy?: string;
   readonly env?: readonly {
     readonly name: string;
     readonly value?: string;
@@ -238,7 +239,13 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     });
     const finishedAt = new Date().toISOString().replace(/\.\d+Z/, 'Z');
     const reason = exitCode === 0 ? 'Completed' : 'Error';
-    const terminated = { exitCode, message: readMessage(log), reason, finishedAt };
+    const fallsBack = exitCode !== 0 && container.terminationMessagePolicy === 'FallbackToLogsOnError';
+    const terminated = {
+      exitCode,
+      message: fallsBack ? state.output.slice(-2048) : readMessage(log),
+      reason,
+      finishedAt,
+    };
     return { exitCode, statuses: { [statuses]: [containerStatus(container, { terminated })] } };
   };
 
@@ -260,21 +267,25 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     const startTime = new Date().toISOString().replace(/\.\d+Z/, 'Z');
     const alive = { podIP: state.ip, podIPs: [{ ip: state.ip }], startTime } as Pod['status'];
     for (const init of spec.initContainers ?? []) {
-      for (;;) {
+      let earlier: object = {};
+      for (let restartCount = 0; ; restartCount++) {
         await report(pod, {
           ...alive,
           phase: 'Pending',
-          initContainerStatuses: [containerStatus(init, { running: { startedAt: startTime } })],
+          initContainerStatuses: [{ ...containerStatus(init, { running: { startedAt: startTime } }), ...earlier }],
         } as Pod['status']);
         const { exitCode, statuses } = await asJob(pod, init, state, 'init');
         if (state.stopped) return;
-        if (exitCode === 0) break;
-        const terminated = statuses['init']![0]!.state.terminated!;
+        if (exitCode === 0) {
+          if (restartCount > 0) await report(pod, { initContainerStatuses: statuses['init'] } as Pod['status']);
+          break;
+        }
+        earlier = { lastState: statuses['init']![0]!.state, restartCount };
         const waiting = { reason: 'CrashLoopBackOff', message: 'back-off' };
         await report(pod, {
           ...alive,
           phase: 'Pending',
-          initContainerStatuses: [{ ...containerStatus(init, { waiting }), lastState: { terminated } }],
+          initContainerStatuses: [{ ...containerStatus(init, { waiting }), ...earlier }],
         } as Pod['status']);
         await new Promise((done) => setTimeout(done, 300));
       }

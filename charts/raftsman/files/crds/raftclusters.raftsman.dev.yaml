@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "753"
+    raftsman.dev/extent: "754"
 spec:
   group: raftsman.dev
   names:
@@ -3319,6 +3319,9 @@ spec:
                       enum:
                         - Memory
                         - DiskSpace
+                    allDataLost:
+                      description: Whether every member has started without its data. Only a restore helps then.
+                      type: boolean
                     message:
                       description: Which members are missing, and what to do.
                       type: string

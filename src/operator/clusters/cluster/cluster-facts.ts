@@ -146,6 +146,8 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     bootstrap: start.archive,
     before: beforeOf(cluster, children),
     lineage: facts.lineage,
+    isForEmptyDisks: observed.replacement?.isForEmptyDisks,
+    mayBeginEmpty: observed.replacement?.isForEmptyDisks && observed.replacement.step === 'Replacing',
     onlyApplies: observed.replacement?.step === 'Applying',
     isFollowed: observed.policies.some(({ spec }) => spec.changes !== undefined),
   };

@@ -19,7 +19,7 @@ import { hashOf } from '../../runtime/manifests.ts';
 import type { Views } from '../dependencies.ts';
 import { CONFIRMED } from '../labels.ts';
 import { holderName, holdsLock } from './lock.ts';
-import { decodeRestoreState } from './restore-state.ts';
+import { decodeRestoreState, hadNoData } from './restore-state.ts';
 
 /** The RaftRestores and RaftRecoveries that name a cluster. */
 export interface Replacers {
@@ -103,7 +103,7 @@ function withNewEntries(
       entries.push({
         ...findFirstSpan(before!.lineage, left, last),
         ...factsOf(record),
-        ...(sizeBytes !== undefined && { sizeBytes }),
+        ...(sizeBytes !== undefined && !hadNoData({ before }) && { sizeBytes }),
       });
     else
       entries.push({

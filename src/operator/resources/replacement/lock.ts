@@ -12,7 +12,7 @@ import type { Dependencies, Views } from '../dependencies.ts';
 import { writeClusterStatus } from '../dependencies.ts';
 import { isCure } from '../space.ts';
 import { OWN_DEADLINE_MS, STANDSTILL_MS } from './deadlines.ts';
-import { decodeRestoreState } from './restore-state.ts';
+import { decodeRestoreState, hadNoData } from './restore-state.ts';
 
 type Holders = Pick<Views, 'compactions' | 'restores' | 'recoveries'>;
 
@@ -26,6 +26,7 @@ export interface WantedData extends Pick<Replacement, 'lineage'> {
   readonly step: string;
   /** Otherwise it is a RaftRecovery. */
   readonly isRestore?: boolean;
+  readonly isForEmptyDisks?: boolean;
 }
 
 /** Version 0.3 finds no holder with such a name, and releases the lock. It might never end a restore whose target it does not know. */
@@ -154,7 +155,12 @@ export function replacementOf(cluster: Live<AnyCluster>, views: Holders): Wanted
   if (!replacement) return undefined;
   const { step, lineage } = replacement;
   const { kind } = decodeRestoreState(replacement);
-  return { step, isRestore: true, ...(lineage && kind !== 'abandoned' && { lineage }) };
+  return {
+    step,
+    isRestore: true,
+    ...(hadNoData(replacement) && { isForEmptyDisks: true }),
+    ...(lineage && kind !== 'abandoned' && { lineage }),
+  };
 }
 
 function holderOf({ metadata, status }: Live<AnyCluster>, { compactions, restores, recoveries }: Holders) {

@@ -9,6 +9,9 @@ import type { Live } from '../../../kube/objects.ts';
 const HOW = ' To go on: ';
 const GIVEN = ' spec.acknowledge is "';
 
+/** The value begins with this if the only question is whether to restore a cluster that has lost all disks. */
+export const REBUILD = 'rebuild-';
+
 /** `facts`: whole sentences. `value`: what `spec.acknowledge` must be. */
 export function formatRestoreQuestion(restore: Live<RaftRestore>, facts: string, value: string): string {
   const given = restore.spec.acknowledge;

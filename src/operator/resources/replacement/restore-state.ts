@@ -54,6 +54,9 @@ export function decodeRestoreState(replacement: Replacement): RestoreState {
   return { kind: lineage?.origin?.untouched === undefined ? 'rollingBack' : 'fallingBack', ...backward };
 }
 
+/** Whether the restore began after all members had lost their data. */
+export const hadNoData = ({ before }: Pick<Replacement, 'before'>): boolean => before?.members?.length === 0;
+
 function stepOf({ step, failure, lineage }: Replacement): RestoreStep {
   if (step === 'Saving' || step === 'Verifying') return 'Shutting';
   if (step === 'Comparing' && failure !== undefined) return 'Rechecking';

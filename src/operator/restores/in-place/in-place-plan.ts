@@ -3,7 +3,7 @@
  * ending is asked, and a snapshot is taken of what the cluster holds. Until then clients notice nothing, and nothing has changed. Pure.
  */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { hasLostAllData, type RaftCluster } from '../../../api/cluster.ts';
 import { storeNameOf, targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -17,10 +17,11 @@ import { phrasesOfExisting } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { goalOf } from './goal.ts';
+import { beginWithoutData } from './lost-disks.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
 import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
 import { outdatedOrder, questionOf, withoutCluster } from './order.ts';
-import { planReplacement } from './replacing-data.ts';
+import { acquireLock, planReplacement } from './replacing-data.ts';
 
 /** No watch reports that an operation of the cluster is overdue. */
 const RECHECK_MS = 30_000;
@@ -46,8 +47,10 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
   const goal = goalOf(seen);
   if (goal === undefined) return readSource(seen, now);
   if (observed.volumes?.isPending) return { actions: [] };
-  const late = isObstacle(goal) ? goal : goalObstacle(seen, goal);
+  if (isObstacle(goal)) return stop(observed, goal, now);
+  const late = goalObstacle(seen, goal);
   if (late) return stop(observed, late, now);
+  if (hasLostAllData(target)) return acquireLock(seen, now) ?? beginWithoutData(seen, goal, now);
   return planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ?? planReplacement(seen, now);
 }
 

@@ -9,7 +9,7 @@ import { currentJob, expiries } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
-import type { Backward, RestoreState } from '../../resources/replacement/restore-state.ts';
+import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
@@ -64,6 +64,13 @@ const describeOldData = ({ kind }: RestoreState & Backward): string =>
 export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
   const { restore, state, replaced, now } = underway;
   const name = targetName(restore);
+  if (state.data === 'old' && hadNoData(underway.replacement))
+    return planEnd(
+      underway,
+      'Failed',
+      `${state.failure}. RaftCluster "${name}" still has no data: remove the cause, and restore again`,
+      now,
+    );
   const cure =
     findCure(replaced, name) ??
     `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
@@ -100,6 +107,7 @@ function failWithRestoredData(underway: Underway, flaw: string): RestorePlan {
 }
 
 function describeUndo({ restore, replacement }: Underway, undoUntil: string): string {
+  if (hadNoData(replacement)) return 'No member had data before, so there is no undo';
   return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;
 }
 

@@ -1,6 +1,6 @@
 /** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. Pure. */
 
-import { isExternal, quotaOf } from '../../../api/cluster.ts';
+import { hasLostAllData, isExternal, quotaOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -16,6 +16,7 @@ import { wantsUsers } from '../../resources/users-state.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Goal } from './goal.ts';
+import { findSourceObstacle } from './lost-disks.ts';
 
 /** Reasons of `Progressing` with which the operator cannot give the members new pods, or cannot ask them. */
 const CANNOT_ACT: ReadonlySet<string> = new Set([
@@ -53,6 +54,7 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
       reason: 'WaitingForOperation',
       message: `${operation.holder ?? cluster} is in progress (${operation.type}): the restore goes on after that`,
     };
+  if (hasLostAllData(target)) return findSourceObstacle(observed);
   const available = findCondition(status.conditions, 'Available');
   if (available?.status !== 'True')
     return {
@@ -141,6 +143,7 @@ function freeBytesOf(
   member: string,
   capacity: number | undefined,
 ): number | undefined {
+  if (hasLostAllData(target)) return capacity;
   const { keptAside = [], sizeBytes = 0 } = target.status ?? {};
   const sum = (all: readonly number[]) => all.reduce((total, one) => total + one, 0);
   const report = volumes?.reports.get(member);

@@ -3,6 +3,7 @@
  * tool may have created it once more. Pure.
  */
 
+import { hasLostAllData } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
@@ -11,7 +12,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { isOfRecovery } from '../../resources/replacement/kept-aside.ts';
 import { holderName } from '../../resources/replacement/lock.ts';
-import { formatRestoreQuestion } from '../../resources/replacement/question.ts';
+import { formatRestoreQuestion, REBUILD } from '../../resources/replacement/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 
@@ -66,12 +67,24 @@ export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | unde
 /** Asks the user, if the restore may not be what they want any more. */
 export function questionOf(observed: WithCluster): Obstacle | undefined {
   const { restore, target } = observed;
-  const doubt = doubtOf(observed);
-  const acknowledge = `replace-${hashOf([restore.metadata.uid, target.metadata.uid, target.status?.lineage]).slice(0, 6)}`;
+  const [ofOrder, isLost] = [doubtOf(observed), hasLostAllData(target)];
+  const doubt = [ofOrder, doubtOfDisks(observed)].filter(Boolean).join('. Also, ') || undefined;
+  // An answer from before the loss does not accept it.
+  const facts = [restore.metadata.uid, target.metadata.uid, target.status?.lineage, ...(isLost ? [REBUILD] : [])];
+  const acknowledge = `${isLost && !ofOrder ? REBUILD : 'replace-'}${hashOf(facts).slice(0, 6)}`;
   if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;
-  const facts = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it.`;
-  const message = formatRestoreQuestion(restore, facts, acknowledge);
+  const words = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it.`;
+  const message = formatRestoreQuestion(restore, words, acknowledge);
   return { reason: 'NeedsAcknowledgement', message, acknowledge };
+}
+
+function doubtOfDisks({ restore, target }: WithCluster): string | undefined {
+  const cluster = `RaftCluster "${target.metadata.name}"`;
+  if (hasLostAllData(target))
+    return `no member of ${cluster} has its data any more. This restore starts them with a backup, so later writes are lost, also if a volume comes back`;
+  return restore.spec.acknowledge?.startsWith(REBUILD)
+    ? `${cluster} has its data again, which this restore would replace`
+    : undefined;
 }
 
 function doubtOf(observed: WithCluster): string | undefined {

@@ -5,7 +5,8 @@ import type { Replacement } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
-import type { RestoreState } from '../../resources/replacement/restore-state.ts';
+import { profileOf } from '../../../engines/register.ts';
+import { hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
@@ -13,6 +14,7 @@ import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import type { Goal } from './goal.ts';
 /** A restore that has begun. */
 export interface Underway extends WithCluster {
   readonly replacement: Replacement;
@@ -51,6 +53,27 @@ export function recordStep(
   };
 }
 
+/** `members`: those that start with the goal's data. */
+export function beginReplacing(
+  observed: WithCluster & { readonly now: Date },
+  goal: Goal,
+  members: string[],
+  before: NonNullable<Replacement['before']>,
+): RestorePlan {
+  const { status } = observed.restore;
+  const raised = raisedAbove(goal.revision, before.revision);
+  const lineage = { number: before.lineage + 1, ...beginningAt(raised), members, origin: goal.origin };
+  const { recordsHash } = status?.moment ?? status?.archive ?? {};
+  const profile = profileOf(observed.target.spec.engine.type);
+  const expected = recordsHash === undefined ? {} : { expectedHash: profile.raisedHash(recordsHash, raised) };
+  return recordStep(
+    observed,
+    { ...status?.replacement, step: 'Replacing', lineage, before, ...expected },
+    `${members.join(', ')} start with the data of revision ${goal.revision}`,
+    status?.archive ? {} : { archive: { revision: goal.revision } },
+  );
+}
+
 /** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */
 export function abandon(underway: Underway, failure: string): RestorePlan {
   return recordStep(
@@ -62,6 +85,7 @@ export function abandon(underway: Underway, failure: string): RestorePlan {
 
 /** One more replacement, by the data that each member has put aside. Their revision is raised above that of the failed attempt. */
 export function rollBack(underway: Underway, failure: string): RestorePlan {
+  if (hadNoData(underway.replacement)) return revive(underway, failure);
   const { lineage, before } = underway.replacement;
   const { number = 1, revision = 0 } = lineage ?? {};
   const { lineage: aside, revision: until, members = lineage?.members } = before!;

@@ -8,18 +8,15 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { type RaftRestore, storeNameOf, targetName } from '../../../api/restore.ts';
-import { raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
-import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { extendDeadline, restoreDeadlines } from '../../resources/replacement/deadlines.ts';
 import { holdsLock, lockedAgainst, takeLock } from '../../resources/replacement/lock.ts';
-import { decodeRestoreState, type RestoreStep } from '../../resources/replacement/restore-state.ts';
+import { decodeRestoreState, hadNoData, type RestoreStep } from '../../resources/replacement/restore-state.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { isObstacle, suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
-import { beginningAt } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { compareMembers } from './comparing-members.ts';
@@ -29,6 +26,7 @@ import type { Pending, Underway } from './replacement-steps.ts';
 import {
   ABSENT_MS,
   abandon,
+  beginReplacing,
   hasTakenWrites,
   listBeginners,
   namesOf,
@@ -78,7 +76,7 @@ export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
   if (standstill)
     return { ...planWait(observed, standstill.reason, standstill.message, now), requeueAfterMs: LOOK_AGAIN_MS };
   const isLate = (limitMs: number) => ageMs >= limitMs && askedMs >= START_MS;
-  const yieldsLock = isLate(START_MS) && isRecoveryDue(underway);
+  const yieldsLock = isLate(START_MS) && !hadNoData(replacement) && isRecoveryDue(underway);
   const moreMs = extendDeadline(step, observed.target.status?.sizeBytes, restore.status?.archive?.stateBytes);
   if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs + moreMs))
     return takeExit(underway, outcome.failure, yieldsLock);
@@ -104,7 +102,7 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
 }
 
 /** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
-function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined {
+export function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined {
   const { restore, target } = observed;
   if (holdsLock(target, restore)) return undefined;
   const operation = lockedAgainst(target, restore, now);
@@ -164,7 +162,7 @@ function isRecoveryDue(underway: Underway): boolean {
 
 /** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */
 function shutClientsOut(underway: Underway): RestorePlan | Pending {
-  const { restore, target, replaced, replacement, ageMs } = underway;
+  const { target, replaced, ageMs } = underway;
   const goal = goalOf(underway);
   if (goal === undefined || isObstacle(goal))
     return abandon(underway, goal?.message ?? 'what the cluster was to hold is not known any more');
@@ -190,20 +188,7 @@ function shutClientsOut(underway: Underway): RestorePlan | Pending {
   if (begin.length === 0)
     return abandon(underway, `only ${goal.members?.join(', ')} can give the data, and did not answer`);
   const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
-  const raised = raisedAbove(goal.revision, revision);
-  const lineage = { number: present + 1, ...beginningAt(raised), members: begin, origin: goal.origin };
-  const before = { lineage: present, revision, members: namesOf(shut) };
-  const { recordsHash } = restore.status?.moment ?? restore.status?.archive ?? {};
-  const expected =
-    recordsHash === undefined
-      ? {}
-      : { expectedHash: profileOf(target.spec.engine.type).raisedHash(recordsHash, raised) };
-  return recordStep(
-    underway,
-    { ...replacement, step: 'Replacing', lineage, before, ...expected },
-    `${begin.join(', ')} start with the data of revision ${goal.revision}`,
-    restore.status?.archive ? {} : { archive: { revision: goal.revision } },
-  );
+  return beginReplacing(underway, goal, begin, { lineage: present, revision, members: namesOf(shut) });
 }
 
 /** Members compact their history at the request of clients, too, until they keep them out. */
@@ -268,6 +253,7 @@ function awaitOldData(underway: Underway): RestorePlan | Pending {
   return {
     message: `the members start with ${describeData(underway)} as they left them${why}`,
     failure: `no majority of its members runs${why}`,
+    isHopeless: hadNoData(underway.replacement) && members.length > 0,
   };
 }
 

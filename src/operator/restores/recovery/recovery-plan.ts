@@ -240,7 +240,7 @@ function waitsFor(
   if (survivors.length > 0) return undefined;
   return {
     reason: 'NoSurvivor',
-    message: `no member of ${name} has its data any more. ${restoreInstead(observed)}. ${COMES_BACK}`,
+    message: `no member of ${name} has its data any more. ${restoreInstead(observed)}. Once every member has started on an empty volume, a restore can also keep the name, with spec.target.cluster. ${COMES_BACK}`,
   };
 }
 

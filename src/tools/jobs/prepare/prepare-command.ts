@@ -15,6 +15,7 @@ import { findGivenUp } from '../../../member/storage/given-up-data.ts';
 import type { Made, MemberFolders } from '../../../member/storage/lineage-folders.ts';
 import { measureVolume } from '../../../member/storage/volume-report.ts';
 import type { Env, Output } from '../command-io.ts';
+import { admitEmptyDisk } from './empty-disk.ts';
 import type { NewMember } from './new-member.ts';
 import { prepare } from './prepare.ts';
 import { type PrepareMachine, realMachine } from './prepare-machine.ts';
@@ -85,6 +86,7 @@ export async function runPrepare(
       keepAside: keepAsideIn(env[keepAsideListVariable]),
       keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),
     } as const;
+    await admitEmptyDisk(folders, env, machine.disk);
     const { done, warning } = await prepare(preparation, machine, log);
     if (warning !== undefined) log.warn(warning);
     await report(folders, warning, machine, env, log);

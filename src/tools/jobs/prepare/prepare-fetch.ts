@@ -3,6 +3,7 @@ import { keepAsideIn, keepAsideListVariable, wantedLineage } from '../../../base
 import { describeFailure, embeddedFolders, isRenewalDue } from '../../../member/storage/lineage-folders.ts';
 import { freeRoom, type StartPlace } from '../../../member/storage/settle-data.ts';
 import type { Env } from '../command-io.ts';
+import { admitEmptyDisk } from './empty-disk.ts';
 
 /**
  * Calls `fetch` if the member in `root` needs the archive. If that fails, this resolves to the container's last words: the member's own
@@ -21,6 +22,7 @@ export async function fetchIfDue(
     lineage: wantedLineage(env),
     keepAside: keepAsideIn(env[keepAsideListVariable]),
   };
+  await admitEmptyDisk(order.folders, env, place.disk);
   const isJoining = (env['RAFTSMAN_JOINING'] ?? '').split(',').includes(name);
   if (isJoining || !(await isRenewalDue(order.folders, order.lineage, name, place.disk))) return undefined;
   await freeRoom(order, place);

@@ -4,6 +4,7 @@ import {
   awaitsData,
   clusterNamePattern,
   engineTypeOf,
+  hasLostAllData,
   isExternal,
   maxClusterName,
   productOf,
@@ -20,6 +21,7 @@ import { outcomeOf, runRow } from '../../../operator/overview/rows.ts';
 import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
+import { REBUILD } from '../../../operator/resources/replacement/question.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
@@ -59,6 +61,8 @@ export async function restore(
   } else if (keys) return restoreKeys(session, name, moment, keys);
   const isNew = flags.into !== undefined || cluster === undefined;
   const isFirstStart = !isNew && awaitsData(cluster);
+  const isRebuild = !isNew && hasLostAllData(cluster);
+  const hasNoData = isFirstStart || isRebuild;
   if (!isNew && (flags.size ?? flags.engine) !== undefined)
     throw new UsageError('--size and --engine are for a new cluster: add --into');
   if (!isNew && isExternal(cluster) && !productOf(cluster))
@@ -71,20 +75,20 @@ export async function restore(
   const found =
     'undo' in moment
       ? await undoOf(session, isNew ? undefined : cluster, moment.of)
-      : await findSource(session, name, moment, isNew || isFirstStart ? undefined : cluster);
+      : await findSource(session, name, moment, isNew || hasNoData ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
   await expectRights(session, raftRestore, productOf(cluster) !== undefined);
   // The living cluster's times and revisions say nothing about another history.
-  const isOwnHistory = (flags['cluster-id'] ?? from) === undefined && !isFirstStart;
+  const isOwnHistory = (flags['cluster-id'] ?? from) === undefined && !hasNoData;
   const known = { ...found, ...(cluster && isOwnHistory && (await lookUpMoment(session, cluster, moment, found))) };
   const facts = describeSource(known);
   if (isNew) {
     const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
     const heading = `This creates a cluster with the data of ${from === undefined ? '' : `${from}/`}${name}. No existing cluster changes.`;
     tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
-  } else if (isFirstStart) {
-    tellFacts(session, STARTS, name, facts);
+  } else if (hasNoData) {
+    tellFacts(session, isRebuild ? REBUILDS : STARTS, name, facts);
     if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
@@ -97,10 +101,10 @@ export async function restore(
   const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
   run = await follow(session, raftRestore, run, asks);
   while (outcomeOf(run) === 'Running')
-    run = await follow(session, raftRestore, await passOnConsent(session, run, facts), asks);
+    run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
   report(session, run);
   const { undoUntil } = run.status?.replacement ?? {};
-  if (undoUntil !== undefined)
+  if (undoUntil !== undefined && !isRebuild)
     screen.tell(
       `To undo this, until ${formatTime(Date.parse(undoUntil))}:`,
       pluginCommand('restore', session.ref(name), 'undo'),
@@ -108,6 +112,8 @@ export async function restore(
 }
 
 const REPLACES = 'This replaces all data of a cluster.';
+const REBUILDS =
+  'No member has its data any more. This starts them with a backup. Later writes are lost, and there is no undo.';
 const STARTS = 'This gives a cluster the data that it waits for. If it starts meanwhile, this replaces its data.';
 
 function adviseGentleWay(
@@ -163,8 +169,13 @@ async function passOnConsent(
   session: Session,
   run: Live<RaftRestore>,
   facts: readonly Fact[],
+  hasAcceptedRebuild: boolean,
 ): Promise<Live<RaftRestore>> {
   const ref = session.ref(run.metadata.name);
+  const acknowledge = awaitedValue(run);
+  const answer = () =>
+    session.client.patch(raftRestore, ref, { spec: { acknowledge } }).catch(explainLeftOver(run, 'answer'));
+  if (hasAcceptedRebuild && acknowledge?.startsWith(REBUILD)) return answer();
   // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has agreed to.
   const isUsual = run.status?.sending !== undefined;
   if (!isUsual && !session.screen.canAsk)
@@ -177,9 +188,7 @@ async function passOnConsent(
     await session.client.delete(raftRestore, ref).catch(explainLeftOver(run, 'delete'));
     throw error;
   }
-  return session.client
-    .patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } })
-    .catch(explainLeftOver(run, 'answer'));
+  return answer();
 }
 
 /** The API server would refuse these with the path of a field that the user has not written. */

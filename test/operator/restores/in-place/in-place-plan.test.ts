@@ -562,3 +562,40 @@ describe('an undo', () => {
     expect(actionsOf(undo(more)).map(({ kind }) => kind)).not.toContain('lock');
   });
 });
+
+describe('after the loss of all disks', () => {
+  const down = (allDataLost?: true) =>
+    target(
+      {},
+      {
+        ...serving,
+        conditions: [condition('Available', 'False', 'QuorumLost')],
+        quorumLoss: { message: '', members: [], allDataLost },
+      },
+    );
+  const fromStore = (acknowledge?: string) => {
+    const made = restoreInto({ moment: { clusterName: 'c', storeName: 's', last: true } });
+    return { restore: { ...made, spec: { ...made.spec, acknowledge } } };
+  };
+  const asked = () =>
+    actionsOf(look({ ...down(true), ...fromStore() })).find((one) => one.kind === 'status')!.status.acknowledge;
+
+  test.each<[string, () => Partial<AnyRestoreObserved>, string, RegExp]>([
+    [
+      'a restore asks first',
+      () => ({ ...down(true), ...fromStore() }),
+      'NeedsAcknowledgement',
+      /later writes are lost/,
+    ],
+    ['its source must be a store', () => down(true), 'QuorumLost', /only a store/],
+    [
+      'members that are only silent may have their data',
+      () => ({ ...down(), ...fromStore(asked()) }),
+      'QuorumLost',
+      /does not serve/,
+    ],
+    ['it asks again if the volumes come back', () => fromStore(asked()), 'NeedsAcknowledgement', /has its data again/],
+  ])('%s', (_, scene, reason, words) => {
+    expect(completeIn(look(scene()))).toMatchObject({ reason, message: expect.stringMatching(words) });
+  });
+});

@@ -53,6 +53,8 @@ export interface MemberObserved {
   readonly ready: boolean;
   /** It is `Lost` because its disk is empty, and not because its data cannot be used. */
   readonly isEmpty?: boolean;
+  /** Its last start has found no data. Without the others, it takes several more starts to count as `Lost`. */
+  readonly lacksData?: boolean;
   readonly state: MemberState;
   /** It is up to date, and counts as slow only because its answers take long. */
   readonly late?: boolean;
@@ -110,6 +112,7 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       state: found.state,
       late: found.late,
       isEmpty: found.isEmpty,
+      lacksData: (pod && !heard && lacksData(input, pod, view)) || undefined,
       status: heard ? view.status : undefined,
       message,
       alarmVerdict: parseAlarmVerdict(message),
@@ -117,6 +120,13 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       unseenMs: found.state === 'Unseen' ? (view?.silentMs ?? 0) : undefined,
     };
   });
+}
+
+function lacksData({ crash }: MembersInput, pod: Live<Pod>, view: MemberView | undefined): boolean {
+  // An empty member passes its startup probe while it asks the others who it is, but it answers no call.
+  const { message } = endOf(pod, view?.status === undefined) ?? {};
+  const { verdict } = message === undefined ? {} : crash(message);
+  return (verdict === 'lost' || verdict === 'empty') && parseAlarmVerdict(message) === undefined;
 }
 
 function refusalOf(view: MemberView | undefined): Pick<MemberObserved, 'refusal' | 'refusedCertificate'> {
@@ -358,14 +368,14 @@ interface End {
 }
 
 /** How the member's container, or one that prepares its disk, last ended. Undefined if all containers have started well since. */
-function endOf(pod: Live<Pod>): End | undefined {
+function endOf(pod: Live<Pod>, evenIfStarted = false): End | undefined {
   if (podReady(pod)) return undefined;
   const { initContainerStatuses: inits = [], containerStatuses: mains = [] } = pod.status ?? {};
   // An init container that has ended with success is done; the member's own container never is. If that one has started again, its last end
   // no longer matters.
   const unwell = [
     ...inits.filter(({ state }) => state?.terminated?.exitCode !== 0),
-    ...mains.filter((main) => !hasStarted(main)),
+    ...mains.filter((main) => evenIfStarted || !hasStarted(main)),
   ];
   for (const { state, lastState, restartCount } of unwell) {
     const ended = state?.terminated ?? lastState?.terminated;

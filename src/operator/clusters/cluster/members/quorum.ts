@@ -192,7 +192,8 @@ function lossOf(
   const what = `no majority since ${since ?? 'before the operator started'}: ${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
   const lack = findCurableLack(voters, before?.lack, now);
   const next = lack ? `. Members ${lackWords[lack]}: they then return with their data` : waysOut(input, voters);
-  return defined<QuorumLoss>({ since, lack, message: what + next, members });
+  const allDataLost = input.members.every(({ lacksData }) => lacksData) || undefined;
+  return defined<QuorumLoss>({ since, lack, allDataLost, message: what + next, members });
 }
 
 /** How long a member may take to read its log after a start. */

@@ -72,6 +72,7 @@ export interface ClusterInput extends TemplateInput {
   readonly isFollowed?: boolean;
   /** All members run what spec asks for. */
   readonly isMet?: boolean;
+  readonly mayBeginEmpty?: ClusterConfig['mayBeginEmpty'];
   /** Which data of earlier lineages the members keep. */
   readonly keeping?: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
 }
@@ -135,6 +136,7 @@ function config(input: ClusterInput, wanted: Labels): ConfigMap {
       joining,
       secured: schemeOf(cluster) === 'https',
       lineage: input.lineage,
+      mayBeginEmpty: input.mayBeginEmpty,
       ...input.keeping,
     }),
   };

@@ -65,6 +65,8 @@ export interface TemplateInput {
   readonly before?: Before;
   /** Which data the members hold. Absent: those that the cluster began with. */
   readonly lineage?: Lineage | undefined;
+  /** A restore gives it data after the loss of all disks. */
+  readonly isForEmptyDisks?: boolean | undefined;
   /** See `MemberInput`. */
   readonly onlyApplies?: boolean;
 }
@@ -145,7 +147,7 @@ function withMount<C extends Container>(container: C): C {
   return { ...container, volumeMounts: [...mounts, certificatesMount] };
 }
 
-function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }: TemplateInput) {
+function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies, isForEmptyDisks }: TemplateInput) {
   const { metadata } = cluster;
   const name = metadata.name;
   const template = memberPods(settings, cluster.spec);
@@ -169,6 +171,7 @@ function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }
     tls: memberTls(cluster),
     archive: bootstrap && {
       ...archiveOf(bootstrap, volumes),
+      isForEmptyDisks,
       ...(resetsRoot(cluster) && { rootSecret: rootSecretName(name) }),
     },
     lineage,
