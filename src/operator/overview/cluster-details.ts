@@ -18,6 +18,7 @@ import type { Archived } from '../resources/stores/archived-changes.ts';
 import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
+import { describeRecentStart } from './first-start-words.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { listLostHistories, markLost } from './lost-histories.ts';
 import { findCrowdedNode } from './majority.ts';
@@ -85,6 +86,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     ...clusterRow(cluster, health),
     changes,
     ...(keyDrops.length > 0 && { keyDrops }),
+    firstStart: describeRecentStart(cluster, now),
     restored: describeRestore(cluster, around.runs),
     ...(otherWriters.length > 0 && { otherWriters }),
     lostHistories: listLostHistories(cluster, taken, changes?.store),

@@ -1,6 +1,7 @@
 /** What the screens and events say of the data that `spec.autoRestore` has chosen, or missed. Pure. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { ACCEPT_LOSS, type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
 import type { ShownTrouble } from './shown.ts';
@@ -33,6 +34,12 @@ export function describeFirstStart(firstStart: FirstStart): string {
     message ? `Store ${name} did not tell what it has: ${message}` : [],
   );
   return [choice, ...silent].join('. ');
+}
+
+/** The screens show it for a week. */
+export function describeRecentStart({ status }: AnyCluster, now: number): string | undefined {
+  const { firstStart } = status ?? {};
+  return firstStart && now - Date.parse(firstStart.time) < 7 * DAY_MS ? describeFirstStart(firstStart) : undefined;
 }
 
 export function findMissedData(cluster: AnyCluster): ShownTrouble | undefined {

@@ -292,6 +292,8 @@ export interface ClusterDetails extends ClusterRow {
   }[];
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;
+  /** What `spec.autoRestore` has chosen, and where it looked. */
+  readonly firstStart?: string;
   /** One message for each store in which another cluster has written under this name. */
   readonly otherWriters?: readonly string[];
   readonly lostHistories: readonly LostHistoryRow[];

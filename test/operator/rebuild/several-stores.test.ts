@@ -3,8 +3,10 @@ import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { HistorySpan } from '../../../src/archives/contract/found-backups.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { findMissedData } from '../../../src/operator/overview/first-start-words.ts';
 import { listAskedStores } from '../../../src/operator/rebuild/asked-stores.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { clusterOf, condition, now, policyOf, restoreOf, storeOf } from '../resources/objects.ts';
 import { type Answer, Rebuild } from './rebuild.ts';
 
@@ -117,6 +119,23 @@ test.each([
   const { rebuild, outcome } = begin({ s: one(span('a', 1, 100.05, 40)) });
   rebuild.stores = rebuild.stores.map((store, at) => ({ ...store, spec: { ...store.spec, readOnly: at < count } }));
   expect(await outcome(200)).toBe(expected);
+});
+
+async function screenOf(answers: Answers): Promise<string[]> {
+  const { rebuild, settle } = begin(answers);
+  await settle(0);
+  const details = clusterDetails(rebuild.observe().cluster, { runs: [], policies: [], stores: [] }, now.getTime());
+  return clusterLines(details, now.getTime(), { columns: 60, toned: (_, text) => text, formatCommand: String }, []);
+}
+
+test('a narrow terminal gets the command for each rival whole, and hears of an empty start', async () => {
+  const rivals = await screenOf({ s: one(child({ isRestored: false })), far: one(late) });
+  expect(rivals.filter((line) => line.includes('--cluster-id'))).toEqual([
+    '  kubectl raftsman restore c -n default last moment --store s --cluster-id b',
+    '  kubectl raftsman restore c -n default last moment --store far --cluster-id a',
+  ]);
+  const empty = await screenOf({ s: { kind: 'None', otherNames: ['demo'] } });
+  expect(empty.join(' ').replaceAll(/ +/g, ' ')).toMatch(/First start .*it started empty.*with backups of demo/);
 });
 
 test('a rival in the copy still counts while its answer is renewed', async () => {

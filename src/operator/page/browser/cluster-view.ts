@@ -88,7 +88,7 @@ export function clusterView(
       <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
     </div>
     ${facts(cluster, now)}
-    ${cluster.restored ? html`<p class="faint">${sentence(cluster.restored)}</p>` : nothing}
+    ${[cluster.restored, cluster.firstStart].map((words) => (words ? html`<p class="faint">${sentence(words)}</p>` : nothing))}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
     ${drops ? section('Many keys are gone', html`${drops}`) : nothing}
     ${cluster.otherWriters ? section('A second cluster', html`${cluster.otherWriters.map((one) => html`<p class="notice warn">${sentence(one)}</p>`)}`) : nothing}

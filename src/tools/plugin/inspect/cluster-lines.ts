@@ -25,6 +25,7 @@ const MAX_GAPS = 2;
 const EARLIEST = 'Earliest moment';
 /** Of one message. `-o json` has all of it. */
 const MAX_LINES = 6;
+const QUOTED_COMMAND = / "(kubectl (?:raftsman restore|annotate raftcluster) [\w .=/-]+)"\.? /;
 /** The height of a usual terminal, without the prompt. */
 const SCREEN_LINES = 22;
 
@@ -59,6 +60,12 @@ export function clusterLines(
   };
   const toType = (line: string | undefined) =>
     line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
+  /** A message that offers a choice is never cut, and each of its commands gets a line to be copied from. */
+  const withCommands = (words: string) => {
+    const pieces = words.split(QUOTED_COMMAND);
+    if (pieces.length === 1) return text(words);
+    return pieces.flatMap((piece, at) => (at % 2 === 1 ? toType(piece) : wrapped(piece, columns, '  ')));
+  };
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
     ...(cluster.release === undefined ? [] : [cluster.release]),
@@ -99,7 +106,7 @@ export function clusterLines(
     ...troubles.flatMap(({ isOutage, title, message, command }) => [
       '',
       ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
-      ...text(message),
+      ...withCommands(message),
       ...toType(command),
     ]),
     ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),
@@ -184,6 +191,7 @@ export function clusterLines(
       ]),
     ),
     ...part('A second cluster', (cluster.otherWriters ?? []).flatMap(text)),
+    ...part('First start', cluster.firstStart ? text(cluster.firstStart) : []),
     ...cluster.lostHistories.flatMap(({ clusterId, message, command }) =>
       part(plain(`Lost history ${clusterId}`), [...text(message), ...toType(command)]),
     ),
