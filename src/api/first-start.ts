@@ -57,8 +57,5 @@ export const firstStart = Type.Object(
 export type FirstStart = Type.Static<typeof firstStart>;
 export type MissedData = NonNullable<FirstStart['missed']>;
 
-/** On a RaftCluster: accepts the loss of the data that `nameLoss` names. */
-export const ACCEPT_LOSS = 'raftsman.dev/accept-loss';
-
-/** An annotation that is left in Git accepts no later loss. */
+/** The value of the annotation that accepts this loss. One that is left in Git accepts no later loss. */
 export const nameLoss = ({ clusterId, time }: MissedData): string => `${clusterId}-${time.replaceAll(/\D/g, '')}`;

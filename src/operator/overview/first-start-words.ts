@@ -1,7 +1,8 @@
 /** What the screens and events say of the data that `spec.autoRestore` has chosen, or missed. Pure. */
 import type { AnyCluster } from '../../api/cluster.ts';
-import { ACCEPT_LOSS, type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
 import { DAY_MS } from '../../base/time-units.ts';
+import { ACCEPT_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
 import type { ShownTrouble } from './shown.ts';

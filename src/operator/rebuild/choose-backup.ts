@@ -2,7 +2,7 @@
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import type { AskedStore } from './asked-stores.ts';
 
-export interface Silence {
+interface Silence {
   readonly reason: 'StoreNotFound' | 'StoreNotReady' | 'StoreNotListed';
   readonly message: string;
   /** Its credentials may not list, so waiting does not help. */

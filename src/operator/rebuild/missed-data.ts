@@ -1,20 +1,14 @@
 /** Records what `spec.autoRestore` has chosen, and looks for data that a store shows only afterwards. Pure. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
-import {
-  ACCEPT_LOSS,
-  type FirstStart,
-  MAX_ASKED_STORES,
-  type MissedData,
-  nameLoss,
-  UNREAD,
-} from '../../api/first-start.ts';
+import { type FirstStart, MAX_ASKED_STORES, type MissedData, nameLoss, UNREAD } from '../../api/first-start.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 import type { JobAction } from '../resources/jobs/job-state.ts';
+import { ACCEPT_LOSS } from '../resources/labels.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { type ChosenBackup, hasWrites, isRival } from './choose-backup.ts';
 import { createdAt, isRehearsal, listActions, type Survey, type Surveyor, surveyStore } from './survey-store.ts';

@@ -75,6 +75,8 @@ export const FIRST_TEMPLATE = 'raftsman.dev/template';
 export const RESTART = 'raftsman.dev/restart';
 /** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */
 export const LEADER = 'raftsman.dev/leader';
+/** Set by users on a RaftCluster: accepts the loss of data that `spec.autoRestore` has missed. */
+export const ACCEPT_LOSS = 'raftsman.dev/accept-loss';
 /** Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older. */
 export const REPLACE = 'raftsman.dev/replace-';
 /** Set by users on a RaftCluster, to "true" or to the time of one order: members get new disks without an extra one. */

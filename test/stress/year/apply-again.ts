@@ -28,7 +28,7 @@ export async function applyAgain(state: State): Promise<Accident | undefined> {
   if (state.isAsleep) return undefined;
   const named = state.policy.spec.copies ? state.stores : [state.home];
   // The day decides, so that no chance is drawn.
-  const mishap = (['none', 'moved', 'emptied', 'typo'] as const)[state.date.getUTCDate() % 4];
+  const mishap = (['none', 'moved', 'emptied', 'typo'] as const)[state.home.isAway ? 0 : state.date.getUTCDate() % 4];
   if (mishap === 'typo') await checkTypo(state, named);
   const fed = mishap === 'emptied' ? [new ModelStore(state.home.name), ...named.slice(1)] : named;
   const stores = mishap === 'moved' ? [leaveBehind(state), ...fed] : fed;
@@ -109,6 +109,8 @@ function checkStart({ far, writes }: State, stores: readonly ModelStore[], start
   const newest = Math.max(...counted.map(findNewest));
   if (start.kind === 'empty' && (isAnyAway || newest > 1))
     throw new Violation(`applied again: it starts empty, and the store has revision ${newest}`);
+  if (start.kind === 'restored' && counted.some(({ isAway }) => isAway))
+    throw new Violation('applied again: it restores, although its policy’s store is silent');
   // A documented limit: without its records, the operator cannot tell that a list has ended early.
   if (stores.some(({ archives, listLimit }) => archives.length > listLimit)) return;
   if (start.kind === 'restored' && start.revision !== newest)
