@@ -28,6 +28,8 @@ const rules: Readonly<Record<string, Change>> = {
     to: '',
   },
   holds: { file: 'operator/schedule/retention.ts', from: "keep(one, 'held');", to: ';' },
+  'own-history': { file: 'archives/moments/choose-history.ts', from: 'running === undefined ||', to: 'true ||' },
+  forks: { file: 'archives/moments/choose-history.ts', from: 'beside.length > 0', to: 'false' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };
 

@@ -11,6 +11,8 @@ test.each([
   ['retries', 2, /recovered: .*STORE_UNREACHABLE/],
   ['interim-bases', 6, /kept: .* no longer restores/],
   ['waiting-for-store', 13, /applied again: it starts empty/],
+  ['own-history', 2, /rehearsal: production's last moment was in c\d+, and is now in/],
+  ['forks', 2, /rehearsal: a new cluster gets a last moment/],
   ['last-changes', 1, /applied again: it has revision \d+, and the store has/],
 ])('the checks notice a product without %s', async (rule, seed, violation) => {
   expect(await run(`--first=${seed}`, `--without=${rule}`)).toMatch(violation);

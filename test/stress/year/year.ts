@@ -2,6 +2,7 @@
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { isFull } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { Chance } from '../soak/random.ts';
 import { type Accident, accidents, shortOutage } from './accidents.ts';
 import { applyAgain } from './apply-again.ts';
 import { checkDay } from './checks.ts';
@@ -10,6 +11,7 @@ import { runJobs } from './jobs.ts';
 import { dataAccidents } from './lost-data.ts';
 import { checkStore, reconcilePolicy } from './operator.ts';
 import { deleteDamaged, followAdvice } from './person.ts';
+import { rehearse } from './rehearsal.ts';
 import { START, State, Violation } from './state.ts';
 
 const MAX_ROUNDS = 100;
@@ -20,10 +22,13 @@ export class Year {
   readonly counts = { days: 0, calmDays: 0, accidents: 0 };
   /** With the times of their ends. */
   readonly #lasting = new Map<Accident, number>();
+  /** Rehearsals have their own draws, so that they change no other event of a seed. */
+  readonly #rehearsals: Chance;
   #policyDue = START;
 
   constructor(seed: number) {
     this.state = new State(seed);
+    this.#rehearsals = new Chance(seed + 1);
   }
 
   /** Resolves to the first violation. */
@@ -76,6 +81,7 @@ export class Year {
     if (isCalm) deleteDamaged(state);
     await this.#settle();
     await checkDay(state, isCalm);
+    if (this.#rehearsals.below(20) === 0) await rehearse(state, this.#rehearsals);
   }
 
   #begin(accident: Accident | undefined): void {
