@@ -68,7 +68,7 @@ const patient = {
 };
 
 describe('a store with earlier archives', () => {
-  test('always shows its contents, and creates RaftSnapshots for them, once', () =>
+  test('always shows its contents, and creates RaftSnapshots for them, once and again for Owned', () =>
     server.on('filled', async (ground) => {
       const { client, namespace, node } = ground;
       await createClaim(ground, 'archives');
@@ -100,12 +100,17 @@ describe('a store with earlier archives', () => {
       await ground.until(kinds.snapshot, 'nightly-29400870', (one) => one === undefined);
       expect(readdirSync(folder)).toContain('nightly-29400870-0badcafe.snap');
       await client.patch(kinds.store, { namespace, name: 'archives' }, { spec: { earlierArchives: 'Owned' } });
-      await ground.condition(kinds.store, 'archives', 'Ready', { status: 'True' });
+      await ground.condition(kinds.snapshot, 'nightly-29400870', 'Complete', { status: 'True' });
+      await ground.until(kinds.store, 'archives', (one) => one?.status?.earlierArchives === 'Returned');
       await client.delete(kinds.snapshot, { namespace, name: 'by-hand' });
       await ground.until(kinds.snapshot, 'by-hand', (one) => one === undefined);
       expect(readdirSync(folder)).not.toContain('by-hand-0badcafe.snap');
       // The operator has updated the number itself, since the next count is hours away.
       await ground.until(kinds.store, 'archives', (one) => one?.status?.archives?.count === 1);
+      await client.patch(kinds.store, { namespace, name: 'archives' }, { spec: { earlierArchives: 'Kept' } });
+      await ground.until(kinds.store, 'archives', (one) => one?.status?.earlierSearch?.owned === undefined);
+      await client.delete(kinds.snapshot, { namespace, name: 'nightly-29400870' });
+      await ground.until(kinds.snapshot, 'nightly-29400870', (one) => one === undefined);
       await ground.stopOperator();
       await ground.startOperator();
       await ground.create(kinds.store, 'other', { volume: { claimName: 'none' } });

@@ -45,7 +45,7 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     made: readonly Live<R>[],
   ): Pick<
     PolicyObserved<P, R>,
-    'obstacle' | 'ofCluster' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'restoreTimes' | 'space'
+    'obstacle' | 'ofCluster' | 'needed' | 'shared' | 'full' | 'copies' | 'restoredClusterId' | 'restoreTimes' | 'space'
   >;
   /** Called before a run is deleted, so that what belongs to the run is deleted too. */
   hold?(run: Live<R>): Promise<unknown>;

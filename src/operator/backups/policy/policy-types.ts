@@ -81,6 +81,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly refused?: Refused;
   /** Names of runs and copies that must not be deleted now, as when a restore reads them. */
   readonly needed?: ReadonlySet<string>;
+  /** Names of runs that another cluster may still need. They stay when they expire, and cost no other run its place. */
+  readonly shared?: ReadonlySet<string>;
   /** Absent: this kind of run has no copies. */
   readonly copies?: ObservedCopies<R>;
   /** The store has no room for the next run, and deleting makes some: the run that the next one would push out is deleted first. */

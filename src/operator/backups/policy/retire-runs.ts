@@ -37,7 +37,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   schedule: Schedule | undefined,
   now: Date,
 ): Step {
-  const { policy, full, clockInDoubt = false } = observed;
+  const { policy, full, shared, clockInDoubt = false } = observed;
   const retention = readRetention(kind, policy);
   // The time zone is unknown, and so is when a day begins: nothing is deleted on a guess.
   if (retention === undefined) return {};
@@ -46,7 +46,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   const goes = full ? expiredForRoom(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
   const spared = isDryRun ? goes.filter(({ outcome }) => outcome !== 'ended') : [];
-  const deleted = goes.filter((one) => !spared.includes(one));
+  const deleted = goes.filter((one) => !spared.includes(one) && !shared?.has(one.name));
   const deletions = deleted.map(({ run: { metadata } }): PolicyAction => {
     return { kind: 'delete', name: metadata.name, uid: metadata.uid, why: 'expired' };
   });
@@ -64,7 +64,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
       : undefined,
   };
   return {
-    actions: [...deletions, ...marksOf(kind.shown, stay, inForce, now)],
+    actions: [...deletions, ...marksOf(kind.shown, stay, inForce, now, isDryRun ? 'dry-run' : 'in-use')],
     status: { retention: shown },
     again:
       clockInDoubt && (retention.maxAgeDays ?? retention.momentDays) !== undefined
@@ -106,9 +106,10 @@ function marksOf<P extends ScheduledPolicy, R extends ScheduledRun>(
   stay: readonly Candidate<R>[],
   retention: Retention,
   now: Date,
+  whyExpiredStay: string,
 ): readonly PolicyAction[] {
   return [...judge(stay, retention, now)].flatMap(([{ run, outcome, absence }, reasons]): PolicyAction[] => {
-    const keptFor = reasons.length > 0 ? reasons.join(',') : 'dry-run';
+    const keptFor = reasons.length > 0 ? reasons.join(',') : whyExpiredStay;
     if ((outcome !== 'succeeded' && absence === undefined) || shown.keptFor(run) === keptFor) return [];
     return [{ kind: 'keptFor', name: run.metadata.name, uid: run.metadata.uid, keptFor }];
   });

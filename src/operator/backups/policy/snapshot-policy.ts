@@ -349,7 +349,6 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       const agreedTime = (cluster && findDifference(cluster) && cluster.status?.comparison?.agreedTime) ?? '';
       const full = wantsRoom(policy, store, made, obstacle);
       const needed = [
-        ...listOfOtherWriters(policy, store, made, deps.clock.now(), full),
         ...made.filter((one) => isSound(one) && (one.status?.completionTime ?? '') <= agreedTime),
         ...[...made, ...copies.made].filter(isNeeded),
         ...listBasesOfOthers(policy, views.policies.byIndex('cluster', clusterKey), ofCluster, deps.clock.now()),
@@ -359,6 +358,9 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         ofCluster,
         copies,
         needed: new Set(needed.map(({ metadata }) => metadata.name)),
+        shared: new Set(
+          listOfOtherWriters(policy, store, made, deps.clock.now(), full).map(({ metadata }) => metadata.name),
+        ),
         full,
         restoredClusterId: restoredIdOf(cluster),
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),

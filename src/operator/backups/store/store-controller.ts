@@ -198,7 +198,12 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     }
     await markSnapshots(store, finding, new Date(now));
     if (finding.kind !== 'ready' || finding.contents === undefined) return;
-    await reportEarlier(await reportUnrecorded(written, finding.contents), finding.contents, log);
+    await reportEarlier(
+      await reportUnrecorded(written, finding.contents),
+      finding.contents,
+      new Set(finding.sightings?.keys),
+      log,
+    );
   }
 
   async function reportUnrecorded(
@@ -223,10 +228,13 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   async function reportEarlier(
     written: Live<RaftSnapshotStore>,
     { earlier, earlierLeft, elsewhere = [] }: FoundContents,
+    recorded: ReadonlySet<string>,
     log: ReconcileContext['log'],
   ): Promise<void> {
     if (!earlier || awaitedSince(written) === undefined) return;
-    const made = await returnRecords(deps, written, earlier, log);
+    // A record that existed when the search began may have been deleted since, with its archive.
+    const unrecorded = earlier.filter(({ held }) => !recorded.has(held.key));
+    const made = await returnRecords(deps, written, unrecorded, log);
     if (made > 0) {
       const text = `found ${counted(made, 'archive')} from before this store was created: kubectl get raftsnapshots lists them. spec.earlierArchives says what becomes of them`;
       deps.events.record(written, note('ArchivesFound', 'ReturnRecords', text));

@@ -1,6 +1,8 @@
 /** Archives that another Kubernetes cluster has written, before the store was created or since. */
 import { expect, test } from '@jest/globals';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
+import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
+import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSearch } from '../../../../src/operator/backups/store/earlier-search.ts';
 import { listOfOtherWriters, planUnrecorded } from '../../../../src/operator/backups/store/other-writers.ts';
 import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
@@ -86,4 +88,11 @@ test.each([
   const finding = checkLeftArchives({ around, details, now: now.getTime() } as unknown as CheckFacts);
   expect(Object.values(finding ?? {}).join(' ')).toMatch(words);
   expect(details.otherWriters).toEqual(finding?.result === 'Problem' ? [finding.message] : undefined);
+});
+
+test('a spared archive pushes no other one over maxTotalSize', () => {
+  const runs = [1, 2, 3].map((hours) => backup(`n${hours}`, hours, { status: { sizeBytes: 100 } }));
+  const policy = policyOf({ suspend: true, retention: { last: 3, maxTotalSize: '200' } });
+  const { actions } = planPolicy(snapshotRuns, { policy, runs, shared: new Set(['n3']) }, now);
+  expect(actions.flatMap((one) => (one.kind === 'keptFor' ? one.keptFor : []))).toEqual(['last', 'last', 'in-use']);
 });
