@@ -1,4 +1,6 @@
 /** The answer of `raftsman job survey`. All times are in milliseconds since 1970. */
+
+import type { Fork } from '../../api/fork.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 
 /** The last objects of a history may be dated a little after the restore that has ended it. */
@@ -15,8 +17,7 @@ export interface HistorySpan {
   readonly createdAt?: number | undefined;
   /** A restore has given that cluster its data. */
   readonly isRestored?: boolean | undefined;
-  /** The history and the revision that it was restored from. */
-  readonly fork?: { readonly id?: string; readonly revision: number } | undefined;
+  readonly fork?: Fork | undefined;
   readonly lacksSnapshot?: boolean | undefined;
 }
 

@@ -37,6 +37,7 @@ export const jobFlags = {
   'created-at': { type: 'string' },
   running: { type: 'string' },
   restored: { type: 'boolean' },
+  fork: { type: 'string' },
   safe: { type: 'string' },
   origin: { type: 'string' },
   'earlier-than': { type: 'string' },
@@ -78,7 +79,7 @@ const access = ['tls-dir', 'credentials-dir', 'root-password-file', 'server-name
 const login = ['login-role', 'login-token', 'login-path'] as const;
 /** What is known of a cluster's histories beside its store. */
 const hints = ['restores', 'cluster-id', 'created-at', 'running', 'safe'] as const;
-const descent = ['created-at', 'restored'] as const;
+const descent = ['created-at', 'restored', 'fork'] as const;
 export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 
 /** A whole archive of the largest embedded state takes minutes. */
@@ -136,6 +137,7 @@ const rows = {
                                         what each further one adds to the one before
              --created-at TIME          when the RaftCluster was created, which is noted beside the archive
              --restored                 with --created-at: also note that a restore has given it data
+             --fork ID,REVISION,TIME    with --created-at: also note where the history ended that autoRestore has chosen
              --refuse-others PREFIX     fail if the store has an archive PREFIX????????.snap (eight hexadecimal digits) with
                                         another key: the snapshot was taken before`,
   },
@@ -171,7 +173,7 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['prefix'],
-    optional: ['engine', 'newest', 'not-after', 'proven', 'restores', 'cluster-id'],
+    optional: ['engine', 'newest', 'not-after', 'proven', 'restores', 'cluster-id', 'running'],
     help: `verify the archive PREFIX????????.snap (eight hexadecimal digits). If there is none, the result has an empty key
              --prefix PREFIX
              --engine TYPE              fail if the data are of another engine (default: any engine)
@@ -179,6 +181,7 @@ const rows = {
                                         behind it
              --not-after TIME           ignore archives that were taken later (RFC 3339)
              --cluster-id ID            the history that is meant, if several fit
+             --running ID,MILLISECONDS  as for moment
              --proven                   ignore archives that were never verified before
              --restores LIST            when the cluster was created (milliseconds since 1970), then NAME:RESTORED:REPLACED with
                                         the revisions of each of its restores. Archives that these gave up are ignored`,

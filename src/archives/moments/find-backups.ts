@@ -1,15 +1,17 @@
 /** Tells whether a store has backups of a cluster, and whether its last moment can be chosen without a person. */
+
 import { upTo } from '../../api/conditions.ts';
 import { MAX_OTHER_NAMES } from '../../api/first-start.ts';
 import { parseRestores } from '../../base/given-up.ts';
 import { eachChangeObject } from '../changes/list-changes.ts';
-import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../contract/found-backups.ts';
+import type { FoundBackups, HistorySpan } from '../contract/found-backups.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { type HeldArchive, survey } from '../stores/survey-archives.ts';
 import { chooseHistory, describeHistories, isBlank } from './choose-history.ts';
 import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import { type ClusterHistory, clusterIdIn } from './histories.ts';
+import { haveOverlapped } from './other-clusters.ts';
 
 const MAX_OFFERED = 3;
 /** The result of a Job has little room. */
@@ -100,7 +102,7 @@ function toSpan({ id, first, last, snapshots, origin }: ClusterHistory): History
     revision: last.revision,
     createdAt: since === undefined ? parseRestores(origin?.restores ?? '')?.since : Date.parse(since),
     isRestored: origin?.restores !== undefined || descents.some(({ isRestored }) => isRestored),
-    fork: origin?.from,
+    fork: descents[0]?.fork,
     ...(snapshots.length === 0 && { lacksSnapshot: true }),
   };
 }
@@ -122,13 +124,7 @@ function findDoubt(past: ClusterPast, archive: HeldArchive | undefined): string 
   if (past.lacksChanges) return 'the credentials may not list archived changes, which may be newer than the snapshots';
   try {
     const { history } = chooseHistory(histories, { kind: 'last' }, {})[0]!;
-    const beside = histories.filter(
-      (one) =>
-        one !== history &&
-        !isBlank(one) &&
-        one.first.time + OVERLAP_MS < history.last.time &&
-        history.first.time + OVERLAP_MS < one.last.time,
-    );
+    const beside = histories.filter((one) => !isBlank(one) && haveOverlapped(one, history));
     if (beside.length === 0) return undefined;
     return `several clusters with this name have run at the same time. ${describeHistories([history, ...beside])}`;
   } catch (error) {

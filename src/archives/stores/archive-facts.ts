@@ -5,6 +5,7 @@
 
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { fork } from '../../api/fork.ts';
 import { keyDrop } from '../../api/key-drop.ts';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
@@ -19,6 +20,7 @@ const MAX_BYTES = 16 * 1024;
 const descent = Type.Object({
   since: time('When the RaftCluster was created.'),
   isRestored: flag('Whether a restore has given it data.'),
+  fork: Type.Optional(fork),
 });
 export type Descent = Type.Static<typeof descent>;
 

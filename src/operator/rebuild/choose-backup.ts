@@ -1,5 +1,7 @@
 /** Which data a cluster gets when it is created again without disks. The one rule for `spec.autoRestore` and for `check`. Pure. */
+import type { RaftCluster } from '../../api/cluster.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 import type { AskedStore } from './asked-stores.ts';
 
 interface Silence {
@@ -54,10 +56,16 @@ interface Holder {
   readonly spans: readonly HistorySpan[];
 }
 
-const MAX_OFFERS = 4;
+export const MAX_OFFERS = 4;
+/** An archive that cannot be read is dated by its upload, and a copy is uploaded after its original. */
+const COPY_LAG_MS = 30 * MINUTE_MS;
+
+/** Whether an archive that cannot be read may have data from after `until`. */
+export const mayBeLater = (unreadAt: number, until: number, isCopy: boolean): boolean =>
+  unreadAt > until + (isCopy ? COPY_LAG_MS : OVERLAP_MS);
 
 /** Of stores with the same data, the first is taken. */
-export function chooseBackup(answers: readonly StoreAnswer[]): Choice {
+export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftCluster): Choice {
   const holders = answers.flatMap(({ name, found }) =>
     found && 'spans' in found ? [{ name, found, spans: found.spans }] : [],
   );
@@ -67,7 +75,10 @@ export function chooseBackup(answers: readonly StoreAnswer[]): Choice {
   const silent = answers.filter((one): one is SilentStore => one.silence !== undefined);
   const pending = answers.find(({ found, silence }) => !found && !silence);
   if (pending) return { kind: 'Looking', storeName: pending.name };
-  const verdict = compare(holders, answers);
+  const compared = compare(holders, answers);
+  // The backup of an earlier empty start would be another empty start.
+  const isBlank = compared.kind === 'Restore' && !hasWrites(compared.history);
+  const verdict: Verdict = isBlank && spec.autoRestore?.whenEmpty === 'Wait' ? { kind: 'Empty' } : compared;
   const needed = silent.find((one) => !isDispensable(one));
   if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
   const awaited = silent.find(({ silence }) => !silence.isDenied && !silence.isOverdue);
@@ -91,15 +102,17 @@ function compare(holders: readonly Holder[], answers: readonly StoreAnswer[]): V
   const isCopy = (store: string) => answers.some(({ name, copyOf }) => name === store && copyOf);
   for (const { name, found } of [best, ...holders]) {
     if (found.kind !== 'Unclear') continue;
-    const mayBeLater = (found.unknownUntil ?? 0) > (newest?.until ?? 0) + OVERLAP_MS;
-    if (name === best.name || mayBeLater || (found.lacksChanges && !isCopy(name)))
+    const isLater = mayBeLater(found.unknownUntil ?? 0, newest?.until ?? 0, isCopy(name));
+    if (name === best.name || isLater || (found.lacksChanges && !isCopy(name)))
       return unclear(`RaftSnapshotStore "${name}": ${found.why}`);
   }
-  // The store has judged the histories that it holds whole, and knows more about them.
-  const isJudged = (one: HistorySpan) => one.id === newest!.id || (spanIn(best, one)?.revision ?? -1) >= one.revision;
-  const rival = histories.find((one) => !isJudged(one) && isRival(newest!, one));
-  if (rival === undefined)
-    return { kind: 'Restore', storeName: best.name, found: best.found as ChosenBackup['found'], history: newest! };
+  const found = best.found as ChosenBackup['found'];
+  if (spanIn(best, newest!)!.lacksSnapshot && !newest!.id.startsWith(found.clusterId))
+    return unclear(`RaftSnapshotStore "${best.name}": it has changes of history ${newest!.id}, but no snapshot of it`);
+  const rival = histories.find(
+    (one) => one !== newest && (isPastFork(newest!, one) || (!hasJudged(best, one) && isRival(newest!, one))),
+  );
+  if (rival === undefined) return { kind: 'Restore', storeName: best.name, found, history: newest! };
   const describe = (one: HistorySpan) =>
     `${one.id} (until ${new Date(one.until).toISOString()}, in "${findFurthest(holders, one)!.name}")`;
   return unclear(`its stores: history ${describe(newest!)} does not continue ${describe(rival)}`);
@@ -109,10 +122,24 @@ function compare(holders: readonly Holder[], answers: readonly StoreAnswer[]): V
 export function isRival(history: HistorySpan, other: HistorySpan): boolean {
   if (!hasWrites(other)) return false;
   if (other.until > history.from + OVERLAP_MS) return true;
-  const isOfSameCluster = history.createdAt !== undefined && other.until >= history.createdAt;
-  if (isOfSameCluster) return false;
-  if (history.fork?.id === other.id) return other.revision > history.fork.revision;
-  return !history.isRestored;
+  return !isOfSameCluster(history, other) && !history.isRestored;
+}
+
+const isOfSameCluster = ({ createdAt }: HistorySpan, other: HistorySpan) =>
+  createdAt !== undefined && other.until >= createdAt;
+
+/** Whether `other` has writes that the operator did not see when it rebuilt the cluster of `history`. */
+function isPastFork(history: HistorySpan, other: HistorySpan): boolean {
+  const { fork } = history;
+  if (fork === undefined || !hasWrites(other)) return false;
+  if (other.id === fork.id) return other.revision > fork.revision;
+  return !isOfSameCluster(history, other) && other.until > Date.parse(fork.time) + OVERLAP_MS;
+}
+
+/** A store's survey has judged the histories that it holds whole, and knows more about them. */
+function hasJudged(store: Holder, history: HistorySpan): boolean {
+  const held = spanIn(store, history);
+  return held !== undefined && held.revision >= history.revision && !(held.lacksSnapshot && !history.lacksSnapshot);
 }
 
 /** What all stores together know of each history. The one that ended last comes first. */
@@ -127,7 +154,8 @@ function mergeSpans(holders: readonly Holder[]): HistorySpan[] {
       revision: Math.max(known.revision, one.revision),
       createdAt: known.createdAt ?? one.createdAt,
       isRestored: known.isRestored || one.isRestored,
-      fork: known.fork ?? one.fork,
+      fork: (one.until > known.until && !one.lacksSnapshot) || known.lacksSnapshot ? one.fork : known.fork,
+      lacksSnapshot: known.lacksSnapshot && one.lacksSnapshot,
     });
   }
   return [...merged.values()].sort((a, b) => b.until - a.until);

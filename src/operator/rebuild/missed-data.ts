@@ -1,16 +1,18 @@
 /** Records what `spec.autoRestore` has chosen, and looks for data that a store shows only afterwards. Pure. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
 import { type FirstStart, MAX_ASKED_STORES, type MissedData, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { findFork } from '../../api/fork.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { timestamp } from '../../api/timestamp.ts';
-import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
+import type { FoundBackups, HistorySpan } from '../../archives/contract/found-backups.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 import type { JobAction } from '../resources/jobs/job-state.ts';
 import { ACCEPT_LOSS } from '../resources/labels.ts';
 import { hashOf } from '../runtime/manifests.ts';
-import { type ChosenBackup, hasWrites, isRival } from './choose-backup.ts';
+import { type ChosenBackup, hasWrites, isRival, mayBeLater } from './choose-backup.ts';
 import { createdAt, isRehearsal, listActions, type Survey, type Surveyor, surveyStore } from './survey-store.ts';
 
 /** After the start, stores are asked again at these times: a bucket may still have been filling, as from a replica. */
@@ -108,9 +110,9 @@ function noteMissed(
 ): FirstStart {
   const isAccepted = before && cluster.metadata.annotations?.[ACCEPT_LOSS] === nameLoss(before);
   const acceptedUntil = isAccepted ? before.time : record.acceptedUntil;
-  const shown = surveys.flatMap(({ name, found }) =>
+  const shown = surveys.flatMap(({ name, found, copyOf }) =>
     listSpans(found)
-      .filter((one) => isMissed(cluster, record, one))
+      .filter((one) => isMissed(cluster, record, one, copyOf !== undefined))
       .map((one) => describeData(name, one)),
   );
   const [missed] = [...(before ? [before] : []), ...shown]
@@ -126,13 +128,14 @@ function listSpans(found: FoundBackups | undefined): readonly HistorySpan[] {
   return until === undefined ? found.spans : [...found.spans, { id: UNREAD, from: until, until, revision: 0 }];
 }
 
-function isMissed({ status }: RaftCluster, { time, taken }: FirstStart, span: HistorySpan): boolean {
+function isMissed(cluster: RaftCluster, { time, taken }: FirstStart, span: HistorySpan, isCopy: boolean): boolean {
   // Histories that began after the choice are this cluster's own, or were restored from it.
-  if (span.id === status?.clusterId || span.from >= Date.parse(time)) return false;
-  if (span.id === UNREAD) return taken === undefined || span.until > Date.parse(taken.time) + OVERLAP_MS;
+  if (span.id === cluster.status?.clusterId || span.from >= Date.parse(time)) return false;
+  if (span.id === UNREAD) return taken === undefined || mayBeLater(span.until, Date.parse(taken.time), isCopy);
   if (taken === undefined) return hasWrites(span);
-  if (span.id === taken.clusterId)
-    return span.revision > Math.max(taken.revision, status?.autoRestore?.from?.revision ?? 0);
+  if (span.id === taken.clusterId) return span.revision > findFork(cluster)!.revision;
+  // Retention has left only changes of an older history, which cannot be restored.
+  if (span.lacksSnapshot && span.until < Date.parse(taken.since)) return false;
   const { clusterId: id, revision, isRestored, since, createdTime } = taken;
   const times = { from: Date.parse(since), until: Date.parse(taken.time) };
   return isRival(

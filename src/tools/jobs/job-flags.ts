@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { IsDateTime } from 'typebox/format';
+import { parseFork } from '../../api/fork.ts';
 import { type Flag, jobFlags, jobVerbs, moments, type Verb } from '../../archives/contract/job-verbs.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { nearest } from '../../base/did-you-mean.ts';
@@ -68,6 +69,8 @@ function checkValues(given: JobFlags): void {
     throw new UsageError(`--restores must be a list such as 1797876000000,oops:700:900, not "${given.restores}"`);
   if (given.safe !== undefined && !/^[^,]+,\d{1,16},\d{1,15}$/.test(given.safe))
     throw new UsageError(`--safe must be FOLDER,REVISION,MILLISECONDS, not "${given.safe}"`);
+  if (given.fork !== undefined && !parseFork(given.fork))
+    throw new UsageError(`--fork must be ID,REVISION,TIME, not "${given.fork}"`);
   if (given.running !== undefined && !/^[^,]+,\d{1,15}$/.test(given.running))
     throw new UsageError(`--running must be ID,MILLISECONDS, not "${given.running}"`);
   if (given.oldest !== undefined && !/^\d{1,9}$/.test(given.oldest))

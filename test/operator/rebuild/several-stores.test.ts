@@ -35,6 +35,9 @@ const [early, late] = [span('a', 1, 10, 20), span('a', 5, 50, 40)];
 const child = (more: Partial<HistorySpan> = {}) =>
   span('b', 60, 90, 1e9, { createdAt: hour(60), isRestored: true, ...more });
 
+const forkAt = ({ id, revision, until }: HistorySpan) => ({ id, revision, time: timestamp(new Date(until)) });
+const changesOnly = { ...late, lacksSnapshot: true };
+
 function begin(answers: Answers, more = {}) {
   const policy = policyOf({ copies: [{ storeName: 'far' }] }, undefined, { creationTimestamp: timestamp(now) });
   const rebuild = new Rebuild({ storeName: 'first', ...more }, [policy], timestamp(now));
@@ -60,26 +63,52 @@ const table: [string, Answers, string, string?][] = [
   ['the copy lags', { s: one(late), far: one(early) }, 'restores s'],
   ['the copy has the same', { s: one(late), far: one(late) }, 'restores s'],
   ['a cluster without writes came later', { s: one(span('b', 60, 90, 1)), far: one(late) }, 'restores far'],
-  [
-    'the ancestor ended at the fork',
-    { first: one(late), s: one(child({ fork: { id: 'a', revision: 40 } })) },
-    'restores s',
-  ],
+  ['the ancestor ended at the fork', { first: one(late), s: one(child({ fork: forkAt(late) })) }, 'restores s'],
   [
     'the ancestor went past the fork',
-    { first: one(late), s: one(child({ fork: { id: 'a', revision: 20 } })) },
+    { first: one(late), s: one(child({ fork: forkAt(early) })) },
     'BackupUnclear s/b first/a',
   ],
   [
     'a restore in place gave those writes up',
-    { first: one(late), s: one(child({ createdAt: hour(0), fork: { id: 'a', revision: 20 } })) },
+    { first: one(late), s: one(child({ createdAt: hour(0) })) },
+    'restores s',
+  ],
+  [
+    'the same store has the writes past the fork',
+    { s: one(child({ fork: forkAt(early) }), late) },
+    'BackupUnclear s/b s/a',
+  ],
+  [
+    'the last rebuild has missed a whole history',
+    { first: one(span('m', 20, 50, 30)), s: one(child({ fork: forkAt(early) })) },
+    'BackupUnclear s/b first/m',
+  ],
+  [
+    'that loss was accepted after the last copy',
+    { s: one(child(), late), far: one(child({ until: hour(70), fork: forkAt(early) })) },
+    'restores s',
+  ],
+  [
+    'the only writes lack a snapshot',
+    { s: one(span('b', 60, 90, 1), changesOnly), far: one(early) },
+    'BackupUnclear s/b far/a',
+  ],
+  [
+    'only the copy has a snapshot of the rival',
+    { s: one(child({ isRestored: false }), changesOnly), far: one(early) },
+    'BackupUnclear s/b far/a',
+  ],
+  [
+    'the cold copy of the last snapshot came minutes after it',
+    { s: one(late), far: unclear({ unknownUntil: hour(50.2) }) },
     'restores s',
   ],
   ['both ran at the same time', { first: one(span('a', 1, 70, 40)), s: one(child()) }, 'BackupUnclear s/b first/a'],
   ['the later one started empty', { s: one(child({ isRestored: false })), far: one(late) }, 'BackupUnclear s/b far/a'],
   [
     'the newest changes lack a snapshot',
-    { s: unclear({ spans: [{ ...late, lacksSnapshot: true }] }), far: one(early) },
+    { s: unclear({ spans: [changesOnly] }), far: one(early) },
     'BackupUnclear far/a',
   ],
   ['older copies are cold', { s: one(late), far: unclear({ unknownUntil: hour(50) }) }, 'restores s'],
@@ -119,6 +148,13 @@ test.each([
   const { rebuild, outcome } = begin({ s: one(span('a', 1, 100.05, 40)) });
   rebuild.stores = rebuild.stores.map((store, at) => ({ ...store, spec: { ...store.spec, readOnly: at < count } }));
   expect(await outcome(200)).toBe(expected);
+});
+
+test.each([
+  ['Start', 'restores s'],
+  ['Wait', 'NoBackupFound'],
+])('whenEmpty: %s, with only the backup of an empty start: %s', async (whenEmpty, expected) => {
+  expect(await begin({ s: one(span('b', 60, 90, 1)) }, { whenEmpty }).outcome(0)).toBe(expected);
 });
 
 async function screenOf(answers: Answers): Promise<string[]> {
@@ -200,6 +236,12 @@ test.each<[string, Answers, Answer, string | undefined]>([
   ['later data of the restored history', { far: one(early) }, one(late), 'a'],
   ['earlier data of it', { far: one(late) }, one(early), undefined],
   ['a later history', { far: one(late) }, one(child()), 'b'],
+  [
+    'expiring changes of an older history',
+    { far: one(child({ isRestored: false })) },
+    one(child({ isRestored: false }), changesOnly),
+    undefined,
+  ],
   ['an ancestor', { far: one(child()) }, one(late), undefined],
   ['a history that the restored one does not continue', { far: one(child({ isRestored: false })) }, one(late), 'a'],
 ])('a corrected store shows %s', async (_, before, corrected, missed) => {

@@ -12,8 +12,8 @@ export const restores: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/restores/in-place/in-place-plan.ts',
-        from: 'isObstacle(goal) ? goal : goalObstacle(seen, goal)',
-        to: 'isObstacle(goal) ? goal : undefined',
+        from: 'goalObstacle(seen, goal)',
+        to: 'undefined',
       },
     ],
     search: ['--kind', 'shut-in-vain', '--engine', 'Etcd', '--only', 'archive'],

@@ -10,7 +10,7 @@ test.each([
   ['marks', 3, /offered: snapshot \S+ has no archive/],
   ['retries', 2, /recovered: .*STORE_UNREACHABLE/],
   ['interim-bases', 6, /kept: .* no longer restores/],
-  ['waiting-for-store', 13, /applied again: it starts empty/],
+  ['waiting-for-store', 13, /applied again: it restores, although its policy’s store is silent/],
   ['own-history', 2, /rehearsal: production's last moment was in c\d+, and is now in/],
   ['forks', 2, /rehearsal: a new cluster gets a last moment/],
   ['last-changes', 1, /applied again: it has revision \d+, and the store has/],

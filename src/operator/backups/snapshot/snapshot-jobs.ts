@@ -1,6 +1,7 @@
 /** The Jobs of a RaftSnapshot, and the key of its archive. */
 
 import { engineOf, isExternal, productOf } from '../../../api/cluster.ts';
+import { findFork, formatFork } from '../../../api/fork.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { type ArchiveFacts, factsText, parseFacts } from '../../../archives/stores/archive-facts.ts';
@@ -49,7 +50,13 @@ function descentArguments({ cluster, restores = [] }: SnapshotObserved): string[
   // The cluster's status lists a restore only a moment after its end, and a script takes a snapshot at once.
   const restored = isRestored(cluster) || (!isExternal(cluster) && pastRestores({ cluster, restores }) !== undefined);
   if (cluster.status?.lineage === undefined && !restored) return [];
-  return [`--created-at=${cluster.metadata.creationTimestamp}`, ...(restored ? ['--restored'] : [])];
+  // After a person has accepted a loss, the next rebuild must not ask about it again.
+  const fork = cluster.status?.firstStart?.acceptedUntil === undefined && findFork(cluster);
+  return [
+    `--created-at=${cluster.metadata.creationTimestamp}`,
+    ...(restored ? ['--restored'] : []),
+    ...(fork ? [`--fork=${formatFork(fork)}`] : []),
+  ];
 }
 
 export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {

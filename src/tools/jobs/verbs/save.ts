@@ -1,5 +1,7 @@
 /** `raftsman job save`: stores a snapshot of a member, or of the servers of a product, as an archive. */
+
 import { isProduct } from '../../../api/external.ts';
+import { parseFork } from '../../../api/fork.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
@@ -60,7 +62,13 @@ async function save(
   // An earlier pod has written it.
   const result = written.createdAt === undefined ? await withNoted(work, written) : written;
   const { 'created-at': since, restored: isRestored = false } = given;
-  await noteFacts(work, result, log, since === undefined ? {} : { descent: { since, isRestored } });
+  const fork = parseFork(given.fork ?? '');
+  await noteFacts(
+    work,
+    result,
+    log,
+    since === undefined ? {} : { descent: { since, isRestored, ...(fork && { fork }) } },
+  );
   return result;
 }
 

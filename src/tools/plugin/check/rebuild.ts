@@ -33,7 +33,7 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   const unseen = findMissingRight(facts, raftSnapshotPolicy, raftSnapshotStore);
   if (unseen) return unseen;
   const answers = listRebuildStores(cluster, facts.around).flatMap((asked) => listAnswers(facts, asked));
-  const choice = chooseBackup(answers);
+  const choice = chooseBackup(answers, cluster);
   const finding = describeChoice(facts, cluster, choice);
   const unread = new Set(answers.flatMap(({ name, found }) => (found && !facts.backups?.has(name) ? name : [])));
   if (unread.size === 0 || choice.kind === 'Silent') return finding;

@@ -57,6 +57,15 @@ test.each([
   expect(JSON.stringify(job).includes('--restored')).toBe(isRestored);
 });
 
+test.each([
+  ['autoRestore has chosen its data', {}, '--fork=a,20,2026-01-01T00:00:00Z'],
+  ['a loss was accepted since', { acceptedUntil: '2026-01-02T00:00:00Z' }, undefined],
+])('the fork that the store learns if %s', (_, more, flag) => {
+  const firstStart = { taken: { clusterId: 'a', revision: 20, time: '2026-01-01T00:00:00Z' }, ...more } as never;
+  const [job] = jobs(look({ cluster: clusterOf('c', {}, { ...formedStatus, lineage: 2, firstStart }) }));
+  expect(/--fork=[^"]+/.exec(JSON.stringify(job))?.[0]).toBe(flag);
+});
+
 describe('a snapshot that cannot be taken yet waits, with what to do', () => {
   const forming = clusterOf('c', {}, { ...formedStatus, formed: false });
   const operation = { type: 'Compaction', holder: 'RaftCompaction/x', since: '2026-11-22T00:00:00Z' } as const;

@@ -35,6 +35,29 @@ test.concurrent('after a move to another store, the later data come back, also a
     }
   }));
 
+test.concurrent('if a rebuild has missed later data, the next one asks before it gives them up', () =>
+  server.on('forked', async (ground) => {
+    await Promise.all([volumeStore(ground, 's'), volumeStore(ground, 'second')]);
+    await ground.create(kinds.cluster, 'c', automatic);
+    await ready(ground);
+    for (const store of ['s', 'second']) {
+      await write(ground, store);
+      await snapshot(ground, `in-${store}`, store);
+    }
+    await loseCluster(ground);
+    await ground.create(kinds.cluster, 'c', automatic);
+    await ready(ground);
+    await healthIs(ground, 'Healthy');
+    await write(ground, 'after the fork');
+    await snapshot(ground, 'forked');
+    await loseCluster(ground);
+    await ground.create(kinds.policy, 'p', { ...policy, storeName: 'second' });
+    await ground.create(kinds.cluster, 'c', automatic);
+    expect(JSON.stringify(await waits(ground, 'BackupUnclear'))).toMatch(
+      /--store s --cluster-id .*--store second --cluster-id/,
+    );
+  }));
+
 test.concurrent('after an empty start by a typo, the corrected store stops the heartbeat until its data are restored', () =>
   server.on('typo', async (ground) => {
     const { client, namespace } = ground;

@@ -9,7 +9,13 @@ import type { EventInput } from '../../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
 import { describeFirstStart, describeSearch, restoreLastCommand } from '../../../overview/first-start-words.ts';
-import { type ChosenBackup, chooseBackup, type Offer, type SilentStore } from '../../../rebuild/choose-backup.ts';
+import {
+  type ChosenBackup,
+  chooseBackup,
+  MAX_OFFERS,
+  type Offer,
+  type SilentStore,
+} from '../../../rebuild/choose-backup.ts';
 import { recordStart, type Watch, watchForMissedData } from '../../../rebuild/missed-data.ts';
 import {
   createdAt,
@@ -104,9 +110,9 @@ function followRestore(waiting: Waiting): Step | undefined {
   if (!restore || completionTime !== undefined) {
     const end = restore ? `has failed: ${state}` : 'was deleted';
     const storeName = firstStart?.taken?.storeName ?? restore?.spec.source.moment?.storeName ?? backups.stores[0]!.name;
-    const others = backups.stores.flatMap(({ name }) => (name === storeName ? [] : name)).join(', ');
-    const why = `RaftRestore "${restoreName}" ${end}${others && `. Its other stores are ${upTo(512, others)}`}`;
-    return { ...plan, ...askPerson(waiting, 'RestoreEnded', why, [{ storeName }]) };
+    const names = new Set([storeName, ...backups.stores.map(({ name }) => name)]);
+    const offers = [...names].slice(0, MAX_OFFERS).map((name) => ({ storeName: name }));
+    return { ...plan, ...askPerson(waiting, 'RestoreEnded', `RaftRestore "${restoreName}" ${end}`, offers) };
   }
   const disks = findUnfinishedDisks(waiting);
   const blocked = disks ?? { reason: 'AutoRestoring', message: `RaftRestore "${restoreName}": ${state}` };
@@ -124,7 +130,7 @@ function lookForBackup(waiting: Waiting, now: Date): Step {
 }
 
 function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
-  const choice = chooseBackup(surveys);
+  const choice = chooseBackup(surveys, waiting.cluster);
   if (choice.kind === 'Looking') return { blocked: describeLooking(waiting, choice.storeName) };
   if (choice.kind === 'Silent') return waitForStore(waiting, choice.store, choice.offers);
   if (choice.kind === 'Empty') return startEmpty(waiting, surveys, now);
@@ -163,7 +169,7 @@ function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, o
 function startEmpty({ cluster }: Waiting, surveys: readonly Survey[], now: Date): Step {
   const firstStart = recordStart(cluster, surveys, undefined, now);
   if (cluster.spec.autoRestore?.whenEmpty !== 'Wait') return { firstStart, actions: announce(cluster, firstStart) };
-  const message = `spec.autoRestore.whenEmpty is Wait, and there is no backup with this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix. To start empty, set whenEmpty to Start`;
+  const message = `spec.autoRestore.whenEmpty is Wait, and there is no backup with data under this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix. To start empty, set whenEmpty to Start`;
   return { asks: true, blocked: { reason: 'NoBackupFound', message } };
 }
 
