@@ -46,8 +46,8 @@ test.concurrent('if a rebuild has missed later data, the next one asks before it
     }
     await loseCluster(ground);
     await ground.create(kinds.cluster, 'c', automatic);
-    await ready(ground);
-    await healthIs(ground, 'Healthy');
+    const { restoreName } = (await ready(ground)).status!.autoRestore!;
+    await ground.condition(kinds.restore, restoreName!, 'Complete', { status: 'True' });
     await write(ground, 'after the fork');
     await snapshot(ground, 'forked');
     await loseCluster(ground);
