@@ -1,4 +1,5 @@
 /** Decides what a compaction still has to do to its cluster, one step at a time. Pure: no request, no clock. */
+
 import {
   type CompactedMember,
   deletesHistory,
@@ -9,6 +10,7 @@ import {
 import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
+import { chooseSuccessor } from '../resources/successor.ts';
 import { counted, inUnits } from '../resources/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
@@ -307,9 +309,8 @@ function defragmentation(
     : `${inUnits(free)} of ${inUnits(next.status.sizeBytes)} were free`;
   if (next.name !== live.leader?.name) return { kind: 'defragment', member: next.name, why };
   // A member does nothing else while it is defragmented: without its leader the cluster would stand still.
-  const successor = live.present
-    .filter(({ name }) => name !== next.name && !input.oddMembers?.includes(name))
-    .sort((a, b) => b.status.appliedIndex - a.status.appliedIndex || (a.name < b.name ? -1 : 1))[0];
+  const others = live.present.filter(({ name }) => name !== next.name);
+  const successor = chooseSuccessor(others, input.oddMembers);
   if (!successor) return { kind: 'defragment', member: next.name, why };
   return { kind: 'moveLeader', from: next.name, to: successor.name, toId: successor.status.memberId };
 }

@@ -1,9 +1,11 @@
 /** `move-leader`: names a member in the cluster's annotation until that member leads. */
+
 import { isExternal } from '../../api/cluster.ts';
 import { pause, systemClock } from '../../base/clock.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { LEADER } from '../../operator/resources/labels.ts';
 import { listOddMembers } from '../../operator/resources/odd-members.ts';
+import { chooseSuccessor } from '../../operator/resources/successor.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';
@@ -21,12 +23,9 @@ export async function moveLeader(session: Session, { words: [name = '', given], 
   const { members = [], leader: from } = cluster.status ?? {};
   const names = members.map((member) => member.name);
   const odd = listOddMembers(cluster);
-  const to =
-    given === undefined
-      ? names.find((one) => one !== from && !odd.includes(one))
-      : /^\d+$/.test(given)
-        ? `${name}-${given}`
-        : given;
+  const named = /^\d+$/.test(given ?? '') ? `${name}-${given}` : given;
+  const others = members.filter((member) => member.name !== from);
+  const to = named ?? chooseSuccessor(others, odd)?.name;
   if (to === undefined) throw new Failure(`${name} has no other member that could lead`);
   if (!names.includes(to)) throw new Failure(`${name} has no member ${to}: it has ${names.join(', ') || 'none'}`);
   if (odd.includes(to))

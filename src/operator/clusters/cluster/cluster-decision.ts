@@ -8,6 +8,7 @@ import { diskOf } from '../../resources/names.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { isSound } from '../../resources/restorable.ts';
+import { chooseSuccessor } from '../../resources/successor.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
 import { type AutoRestorePlan, planAutoRestore } from './auto-restore/auto-restore-plan.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
@@ -219,13 +220,14 @@ function planLeader(
   return { step: { kind: 'moveLeader', from: leader, to: wanted.name, toId: wanted.status.memberId } };
 }
 
-/** A leader sends its data to members that join or lag, so one whose data differ must not lead. `leaving` would hand the lead back. */
+/** Takes the lead from a member whose data differ. `leaving` would hand the lead back. */
 function planSoundLeader(cluster: RaftCluster, { members, leader }: ClusterFacts, leaving?: string): ClusterWork {
   const odd = listOddMembers(cluster);
   if (leader === undefined || !odd.includes(leader)) return {};
-  const heir = members.find(({ name, state }) => state === 'Serving' && name !== leaving && !odd.includes(name));
-  if (heir?.status === undefined) return {};
-  return { step: { kind: 'moveLeader', from: leader, to: heir.name, toId: heir.status.memberId } };
+  const others = members.filter(({ name, state }) => state === 'Serving' && name !== leaving);
+  const successor = chooseSuccessor(others, odd);
+  if (successor?.status === undefined) return {};
+  return { step: { kind: 'moveLeader', from: leader, to: successor.name, toId: successor.status.memberId } };
 }
 
 /** Adds no member whose disk exists already and is not this cluster's: the member would start on that disk. */

@@ -10,6 +10,7 @@ import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { listOddMembers } from '../../../resources/odd-members.ts';
 import { podReady } from '../../../resources/pods/pods.ts';
+import { chooseAnySuccessor } from '../../../resources/successor.ts';
 import type { ClusterStep, ClusterWork } from '../cluster-step.ts';
 import { isExtraDisk } from '../objects/disks.ts';
 import type { MemberObserved } from './cluster-members.ts';
@@ -433,7 +434,7 @@ function arrival(view: MembershipView, ordinal: number): ClusterWork {
   };
 }
 
-/** Removes a member. A leader first hands over to the member that is furthest along, if possible one that stays. */
+/** Removes a member. A leader first hands over. */
 function departure(view: MembershipView, member: ListedMember, operation: Departure, minCopies?: number): ClusterWork {
   const { voters, input } = view;
   const others = voters.filter((voter) => voter !== member);
@@ -441,11 +442,14 @@ function departure(view: MembershipView, member: ListedMember, operation: Depart
   if (!serves(member) && !leads(member)) return { operation, ...removal(member, minCopies) };
   if (others.length === 0 || !others.every(serves)) return waitForOthers(view, member, others);
   if (!leads(member)) return { operation, ...removal(member, minCopies) };
-  const rank = ({ name, ordinal, observed }: ListedMember) =>
-    listOddMembers(input.cluster).includes(name)
-      ? -1
-      : (ordinal < input.cluster.spec.replicas ? 2 ** 52 : 0) + (observed?.status?.index ?? 0);
-  const successor = [...others].sort((a, b) => rank(b) - rank(a))[0]!;
+  const successor = chooseAnySuccessor(
+    others.map((one) => ({
+      ...one,
+      status: one.observed?.status,
+      goesSoon: one.ordinal >= input.cluster.spec.replicas,
+    })),
+    listOddMembers(input.cluster),
+  );
   return {
     operation: { ...operation, message: `${member.name} hands leadership over to ${successor.name}, and leaves` },
     step: { kind: 'moveLeader', from: member.name, to: successor.name, toId: successor.id },

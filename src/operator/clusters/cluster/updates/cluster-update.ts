@@ -11,6 +11,7 @@ import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import { listOddMembers } from '../../../resources/odd-members.ts';
+import { chooseAnySuccessor } from '../../../resources/successor.ts';
 import { warning } from '../../../runtime/event-words.ts';
 import type { ClusterWork } from '../cluster-step.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
@@ -188,7 +189,8 @@ function replaceNext(
       step: { kind: 'replaceMember', pod: next.name, uid: next.pod!.metadata.uid, mayLead },
       events,
     };
-  const successor = successorOf(input, next);
+  const others = members.filter((one) => one !== next).map((one) => ({ ...one, goesSoon: isOld(one.pod!, input) }));
+  const successor = chooseAnySuccessor(others, listOddMembers(input.cluster));
   return {
     operation,
     step: { kind: 'moveLeader', from: next.name, to: successor.name, toId: successor.status!.memberId },
@@ -222,18 +224,6 @@ function hindrance(
   if (broken) return broken;
   if (quorumLost(input)) return undefined;
   return replaced[0] ?? (isAlive(next) ? others[0] : undefined);
-}
-
-/** The next leader: if possible a member with the majority's data that needs no replacement, and of these the one that is furthest along. All others are fit. */
-function successorOf(input: UpdateInput, leader: MemberObserved): MemberObserved {
-  const old = ({ pod }: MemberObserved) => Number(isOld(pod!, input));
-  const odd = ({ name }: MemberObserved) => Number(listOddMembers(input.cluster).includes(name));
-  return input.members
-    .filter((member) => member !== leader)
-    .toSorted(
-      (a, b) =>
-        odd(a) - odd(b) || old(a) - old(b) || b.status!.appliedIndex - a.status!.appliedIndex || a.ordinal - b.ordinal,
-    )[0]!;
 }
 
 function waitFor({ member, kind, why }: UnfitMember, left?: string): ClusterWork {
