@@ -12,7 +12,7 @@ import { OUTVOTED_WORDS } from '../stores/archive-facts.ts';
 import { newestIsCold } from '../stores/cold-objects.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { isColdError, type Store, type StoredObject, StoreError } from '../stores/store.ts';
-import { type KnownArchive, survey } from '../stores/survey-archives.ts';
+import { type HeldArchive, type KnownArchive, survey } from '../stores/survey-archives.ts';
 import { type Candidate, type ClusterHistory, clusterIdIn, type Folder, groupHistories } from './histories.ts';
 import { isBadArchive, MAX_SEEN, newestFirst } from './newest-first.ts';
 
@@ -36,6 +36,8 @@ interface ColdObject {
 export interface ClusterPast {
   /** The newest first. */
   readonly histories: readonly ClusterHistory[];
+  /** By the store's list alone, so it may be in none of the histories. */
+  readonly newestArchive?: HeldArchive | undefined;
   /** What a user has to know about any moment that is found. */
   readonly notes: readonly string[];
   /** They are in none of the histories. The newest first. */
@@ -51,7 +53,8 @@ export async function readPast(store: Store, prefix: string, options: PastOption
   const changes = toChangesPrefix(prefix);
   const notes: string[] = [];
   const cold: ColdObject[] = [];
-  const snapshots = await readSnapshots(store, prefix, options, notes, cold);
+  const { newest: archives } = await survey(store, { prefix, max: MAX_SEEN, signal });
+  const snapshots = await readSnapshots(store, archives, options, notes, cold);
   const onCold = (id: string, { key, modifiedAt }: StoredObject) => {
     // Until a history has a snapshot, only its origin tells that a restore has given up earlier data.
     if (!snapshots.some(({ clusterId }) => clusterId === clusterIdIn({ id })))
@@ -81,6 +84,7 @@ export async function readPast(store: Store, prefix: string, options: PastOption
     }
   return {
     histories: guessed.length > 1 ? groupHistories(snapshots, folders, origins) : guessed,
+    newestArchive: archives.at(-1),
     notes,
     cold,
     lacksChanges,
@@ -152,7 +156,7 @@ async function readEnd(store: Store, { folder, opening }: Folder, reaching: numb
 /** The newest first. */
 async function readSnapshots(
   store: Store,
-  prefix: string,
+  archives: readonly HeldArchive[],
   options: PastOptions,
   notes: string[],
   cold: ColdObject[],
@@ -161,8 +165,7 @@ async function readSnapshots(
   const snapshots: Candidate[] = [];
   let sealed: string | undefined;
   let outvoted: string | undefined;
-  const { newest } = await survey(store, { prefix, max: MAX_SEEN, signal });
-  for await (const known of newestFirst(store, newest, { signal })) {
+  for await (const known of newestFirst(store, archives, { signal })) {
     if (known.facts?.outvoted) {
       if (snapshots.length === 0) outvoted ??= known.held.key;
       continue;

@@ -7,7 +7,6 @@ import { eachChangeObject } from '../changes/list-changes.ts';
 import type { FoundBackups, HistorySpan } from '../contract/found-backups.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
-import { type HeldArchive, survey } from '../stores/survey-archives.ts';
 import { chooseHistory, describeHistories, isBlank } from './choose-history.ts';
 import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import { type ClusterHistory, clusterIdIn } from './histories.ts';
@@ -49,9 +48,8 @@ async function listOtherNames(store: Store, prefix: string, { signal }: PastOpti
 /** `prefix`: `namespace/cluster/`. Throws if the archives cannot be listed. */
 export async function findBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
   const { signal } = options;
-  const [archive] = (await survey(store, { prefix, max: 1, signal })).newest;
   const past = await readPast(store, prefix, options);
-  const { histories, lacksChanges } = past;
+  const { histories, lacksChanges, newestArchive: archive } = past;
   if (archive === undefined && !past.cold?.length && !(await hasChanges(past))) return { kind: 'None' };
   const [newest] = histories;
   const { writtenAt, ...end } = await readEnd(store, newest, signal);
@@ -59,7 +57,7 @@ export async function findBackups(store: Store, prefix: string, options: PastOpt
     .filter((one) => one === newest || !isBlank(one))
     .slice(0, MAX_SPANS)
     .map((one) => ({ ...toSpan(one), ...(one === newest && end) }));
-  const why = findDoubt(past, archive);
+  const why = findDoubt(past);
   if (why === undefined) {
     const times = {
       datedAt: end.until,
@@ -116,8 +114,8 @@ async function hasChanges(past: ClusterPast): Promise<boolean> {
   return false;
 }
 
-function findDoubt(past: ClusterPast, archive: HeldArchive | undefined): string | undefined {
-  const { histories } = past;
+function findDoubt(past: ClusterPast): string | undefined {
+  const { histories, newestArchive: archive } = past;
   if (archive === undefined) return 'it has archived changes, but no snapshot that they build on';
   if (findHistoryOf(past, archive.key) === undefined)
     return `its newest archive, ${archive.key}, is damaged, in cold storage, of a member whose data differed, or of another program`;

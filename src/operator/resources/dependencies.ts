@@ -69,7 +69,18 @@ import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
-import { CHANGES, CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RESTORE, SNAPSHOT } from './labels.ts';
+import {
+  CHANGES,
+  CLUSTER,
+  COPIED_BY,
+  FLEET,
+  listFollowed,
+  MANAGED_SELECTOR,
+  POLICY,
+  PROOF,
+  RESTORE,
+  SNAPSHOT,
+} from './labels.ts';
 import { briefly } from './pods/pods.ts';
 import type { PodSettings } from './pods/restricted.ts';
 import type { ArchivedChanges } from './stores/archived-changes.ts';
@@ -300,6 +311,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         restore: byLabel(RESTORE),
         proof: byLabel(PROOF),
         changes: byLabel(CHANGES),
+        follows: (pod) => listFollowed(pod.metadata.labels).map((name) => keyBeside(pod, name)),
       },
       transform: briefly,
     }),

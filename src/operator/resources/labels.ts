@@ -16,6 +16,8 @@ export const COPIED_BY = 'raftsman.dev/copied-by';
 export const TAKEN_AT = 'raftsman.dev/taken-at';
 /** On the policies that a policy with a `clusterSelector` makes, and on their snapshots: the name of that policy. */
 export const FLEET = 'raftsman.dev/fleet';
+/** The name of the object that a user has declared. A policy that selects clusters writes the specs of its parts, and sends their heartbeat. */
+export const declaredNameOf = ({ metadata }: KubeObject): string => metadata.labels?.[FLEET] ?? metadata.name;
 /** Set by users on a RaftCluster: policies with a `clusterSelector` leave it out, unless the value is `false`. */
 export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
 /** On all objects that are created to prove the archive of a snapshot: the name of that snapshot. */
@@ -31,8 +33,12 @@ export const STORE = 'raftsman.dev/store';
 
 /** On the Jobs that archive changes, their pods and their NetworkPolicy: the RaftSnapshotStore. */
 export const CHANGES = 'raftsman.dev/changes';
+const FOLLOWS = 'changes.raftsman.dev/';
 /** On these pods, for each of their clusters. The cluster's NetworkPolicy lets them in by it. */
-export const followerLabels = (cluster: string): Labels => ({ [`changes.raftsman.dev/${cluster}`]: 'true' });
+export const followerLabels = (cluster: string): Labels => ({ [FOLLOWS + cluster]: 'true' });
+/** The clusters whose changes a pod with these labels archives. */
+export const listFollowed = (labels: Labels = {}): string[] =>
+  Object.keys(labels).flatMap((label) => (label.startsWith(FOLLOWS) ? label.slice(FOLLOWS.length) : []));
 /** On snapshots and their copies: archived changes may have no other snapshot to build on, so it is kept as long as they are. */
 export const BASE = 'raftsman.dev/base';
 /** On snapshots and their copies: it was taken only to make restores shorter, so retention counts it apart. */

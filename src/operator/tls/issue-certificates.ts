@@ -193,18 +193,11 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
     own: OwnSecrets,
     signal: AbortSignal,
   ): Promise<void> {
-    const { issueLeaf } = await x509();
-    const secretOf = ({ role, bundle, issue }: LeafWrite): Secret => {
-      const live = own[role];
-      const pair = issue
-        ? issueLeaf(issue.authority, issue.leaf, issue.lifetime)
-        : { certificate: textAt(live!, 'tls.crt')!, key: textAt(live!, 'tls.key')! };
-      return leafSecret(cluster, role, pair, bundle);
-    };
+    const write = async ({ role, bundle, issue }: LeafWrite) =>
+      writeSecret(deps, cluster, leafSecret(cluster, role, await issueOrKeep(issue, own[role]), bundle), own[role]);
     // A new cluster waits for its Secrets, so all are written at once. Later they are written one by one, in the plan's order.
-    if (writes.every(({ role }) => own[role] === undefined))
-      await Promise.all(writes.map((each) => writeSecret(deps, cluster, secretOf(each), undefined)));
-    else for (const each of writes) await writeSecret(deps, cluster, secretOf(each), own[each.role]);
+    if (writes.every(({ role }) => own[role] === undefined)) await Promise.all(writes.map(write));
+    else for (const each of writes) await write(each);
     signal.throwIfAborted();
     const renewed = writes.filter(({ role, issue }) => issue && own[role] !== undefined);
     if (renewed.length > 0) {
@@ -214,6 +207,12 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
   }
 
   return { issue, forget: (key) => void probes.delete(key) };
+}
+
+/** A new certificate and key if the plan asks for them, and otherwise those in `secret`. */
+export async function issueOrKeep(issue: LeafWrite['issue'], secret: Secret | undefined): Promise<Pair> {
+  if (issue) return (await x509()).issueLeaf(issue.authority, issue.leaf, issue.lifetime);
+  return { certificate: textAt(secret!, 'tls.crt')!, key: textAt(secret!, 'tls.key')! };
 }
 
 export function readable(secret: Secret): AuthorityState | undefined {

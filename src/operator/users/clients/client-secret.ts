@@ -15,7 +15,7 @@ import { isOrphan } from '../../runtime/adoption.ts';
 import { same } from '../../runtime/manifests.ts';
 import { bundleOf, encode } from '../../tls/authority.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
-import { readable, withData } from '../../tls/issue-certificates.ts';
+import { issueOrKeep, readable, withData } from '../../tls/issue-certificates.ts';
 import { planLeaf } from '../../tls/managed-certificates.ts';
 import { templateMarks } from './secret-template.ts';
 
@@ -75,9 +75,7 @@ export async function certify(
     },
     authority,
   );
-  const { certificate, key } = write?.issue
-    ? (await import('../../tls/x509.ts')).issueLeaf(write.issue.authority, leaf, write.issue.lifetime)
-    : { certificate: textAt(there!, 'tls.crt')!, key: textAt(there!, 'tls.key')! };
+  const { certificate, key } = await issueOrKeep(write?.issue, there);
   return {
     files: { 'ca.crt': bundleOf(authority, 'client'), 'tls.crt': certificate, 'tls.key': key },
     expiresAt,

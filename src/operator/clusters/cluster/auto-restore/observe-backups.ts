@@ -3,13 +3,12 @@ import { awaitsData, type RaftCluster } from '../../../../api/cluster.ts';
 import { raftSnapshotPolicy } from '../../../../api/kinds.ts';
 import type { RaftRestore } from '../../../../api/restore.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
-import type { Job, Pod } from '../../../../kube/kinds.ts';
+import type { Job } from '../../../../kube/kinds.ts';
 import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
 import { listAskedStores } from '../../../rebuild/asked-stores.ts';
 import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { automaticName } from '../../../resources/first-data.ts';
-import { followerLabels } from '../../../resources/labels.ts';
 import { podEnded } from '../../../resources/pods/pods.ts';
 
 export interface BackupsObserved extends SurveysObserved {
@@ -49,9 +48,6 @@ export async function observeBackups(
     keyBeside(cluster, name),
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
   ]);
-  const [follows = ''] = Object.keys(followerLabels(metadata.name));
-  const isFollower = (pod: Live<Pod>) =>
-    pod.metadata.namespace === metadata.namespace && pod.metadata.labels?.[follows] !== undefined && !podEnded(pod);
   return {
     stores: listAskedStores(cluster, policies).map((one) => ({
       ...one,
@@ -61,7 +57,7 @@ export async function observeBackups(
     jobPods: views.pods.byIndex('cluster', keyOf(cluster)),
     restores: [...keys].flatMap((key) => views.restores.get(key) ?? []),
     deletedIds,
-    isFollowed: !status?.formed && views.pods.list().some(isFollower),
+    isFollowed: !status?.formed && !views.pods.byIndex('follows', keyOf(cluster)).every(podEnded),
   };
 }
 
