@@ -5,12 +5,19 @@ import type { Clock } from './clock.ts';
 const RESOLUTION_MS = 1_000;
 /** From this difference on, people are told of it. */
 export const NOTABLE_SECONDS = 5;
+/** If one of three servers has a wrong clock, random answers use up this many votes about once in millions. */
+const MAX_VOTES = 20;
 
 type Readings = Pick<Clock, 'now' | 'monotonic'>;
+
+const isNotable = (ms: number) => Math.abs(ms) >= NOTABLE_SECONDS * 1000;
 
 export class ClockDifference {
   readonly #clock: Readings;
   #aheadMs = 0;
+  /** The answers that agreed with the estimate, less those that were far from it. */
+  #votes = 0;
+  #isContradicted = false;
   /** The wall clock less the monotonic one, at the last answer. It changes when the clock is set. */
   #origin: number;
 
@@ -31,13 +38,29 @@ export class ClockDifference {
     return Math.abs(aheadMs) < RESOLUTION_MS ? 0 : Math.round(aheadMs);
   }
 
-  /** The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. `askedAt`: on the monotonic clock. */
+  /** Whether more answers may well change the estimate by much. */
+  get isInDoubt(): boolean {
+    return this.#isContradicted || this.#votes < MAX_VOTES / 2;
+  }
+
+  /**
+   * The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. It moves far only once most answers
+   * say so, since one of several servers may have a wrong clock. `askedAt`: on the monotonic clock.
+   */
   note(date: string | undefined, askedAt: number): void {
     const [now, monotonic] = [this.#clock.now(), this.#clock.monotonic()];
     const most = now - Date.parse(date ?? '');
     if (Number.isNaN(most)) return;
     const least = most - RESOLUTION_MS - (monotonic - askedAt);
-    this.#aheadMs = Math.min(most, Math.max(least, this.#estimate()));
+    const told = Math.min(most, Math.max(least, this.#estimate()));
+    if (this.jumpMs !== 0) this.#votes = 0;
+    this.#isContradicted = this.#votes > 0 && isNotable(told - this.#aheadMs);
+    if (this.#isContradicted) this.#votes -= 1;
+    else {
+      this.#aheadMs = told;
+      // Two clocks are seldom wrong by the same amount, so this machine's own confirms an answer.
+      this.#votes = isNotable(told) ? Math.min(MAX_VOTES, this.#votes + 1) : MAX_VOTES;
+    }
     this.#origin = now - monotonic;
   }
 

@@ -6,10 +6,10 @@ function machine(aheadMs: number) {
   const state = { passed: 0, aheadMs };
   const trueTime = () => 1.8e12 + state.passed;
   const difference = new ClockDifference({ now: () => trueTime() + state.aheadMs, monotonic: () => state.passed });
-  const ask = (thereMs = 2, backMs = 2) => {
+  const ask = (thereMs = 2, backMs = 2, serverAheadMs = 0) => {
     const askedAt = state.passed;
     state.passed += thereMs;
-    const date = new Date(trueTime()).toUTCString();
+    const date = new Date(trueTime() + serverAheadMs).toUTCString();
     state.passed += backMs;
     difference.note(date, askedAt);
   };
@@ -48,4 +48,33 @@ test('a jump forward is taken for sleep until an answer says otherwise, and an a
   expect([difference.aheadMs, difference.jumpMs]).toEqual([0, 3_600_000]);
   settle();
   expect(errorMs()).toBeLessThanOrEqual(110);
+});
+
+test.each([
+  [0, 'right'],
+  [0, 'wrong'],
+  [-120_000, 'right'],
+  [-120_000, 'wrong'],
+])(
+  'one of three servers is 90 s ahead: a machine %i ms ahead keeps the time of the others, if it asks the %s one first',
+  (aheadMs, first) => {
+    const { ask, difference, errorMs } = machine(aheadMs);
+    ask(2, 2, first === 'wrong' ? 90_000 : 0);
+    const errors = fc.sample(fc.noBias(fc.constantFrom(0, 0, 90_000)), { seed: 1, numRuns: 5000 }).map((server) => {
+      ask(2, 2, server);
+      return { ms: errorMs(), isInDoubt: difference.isInDoubt };
+    });
+    const sureAt = errors.findIndex(({ isInDoubt }) => !isInDoubt);
+    expect([sureAt >= 0, sureAt < 100]).toEqual([true, true]);
+    expect(errors.slice(sureAt).filter(({ ms }) => ms > 1000)).toEqual([]);
+  },
+);
+
+test('if the clock of the only server is set, the estimate is in doubt until it has followed', () => {
+  const { ask, settle, difference } = machine(0);
+  settle();
+  let asked = 0;
+  do ask(2, 2, 90_000);
+  while (++asked < 100 && difference.isInDoubt);
+  expect([asked, Math.round(difference.aheadMs / 10_000)]).toEqual([30, -9]);
 });

@@ -17,6 +17,8 @@ const EVERY_MS = 10 * MINUTE_MS;
 const TICK_MS = 1_000;
 /** Answers have whole seconds. This many within a second narrow a difference down. */
 const SAMPLES = 10;
+/** If several API servers disagree. */
+const MAX_SAMPLES = 50;
 
 const UNKNOWN = 'cannot ask the API server for the time, so the clock of this node counts';
 
@@ -34,13 +36,13 @@ export async function followServerTime(env: Env, log: Log, signal: AbortSignal, 
     if (!isKnown) log.info('the API server has told its time');
     isKnown = true;
   };
+  const countWanted = () => (difference.isInDoubt ? MAX_SAMPLES : difference.aheadMs === 0 ? 1 : SAMPLES);
   let [failures, dueAt] = [0, 0];
   let lastError: unknown;
   const compare = async () => {
     try {
       await sample();
-      for (let taken = 1; taken < SAMPLES && difference.aheadMs !== 0; taken++)
-        await pause(keepAliveClock, 1_000 / SAMPLES).then(sample);
+      for (let taken = 1; taken < countWanted(); taken++) await pause(keepAliveClock, 1_000 / SAMPLES).then(sample);
       if (difference.aheadMs !== 0)
         log.warn("the clock of this node differs from the API server's, whose time is used", {
           aheadMs: difference.aheadMs,
