@@ -244,6 +244,12 @@ export const clusterStatus = Type.Object(
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
     conditions,
     health: Type.Optional(health),
+    commands: Type.Optional(
+      listOf(text('A command for a shell.', 4096), {
+        description: 'The commands that the messages of the conditions Progressing and UsersReady advise.',
+        maxItems: 64,
+      }),
+    ),
     replicas: Type.Optional(integer('The number of members.', { minimum: 0, maximum: 1000 })),
     readyReplicas: Type.Optional(integer('The number of members that serve clients.', { minimum: 0, maximum: 1000 })),
     membersReady: Type.Optional(

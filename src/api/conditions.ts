@@ -62,6 +62,8 @@ export const conditions = Type.Optional(
 export interface Explanation {
   readonly reason: string;
   readonly message: string;
+  /** The commands that `message` advises. They are made of names alone, while a message may quote any text. */
+  readonly commands?: readonly string[] | undefined;
 }
 
 /** What a controller reports. The transition time is derived from the previous condition. */
@@ -85,7 +87,7 @@ export function setCondition(
   const before = conditions ?? [];
   const at = before.findIndex((condition) => condition.type === observed.type);
   const old = before[at];
-  const { observedGeneration, ...rest } = observed;
+  const { observedGeneration, commands: _, ...rest } = observed;
   const next: Condition = {
     ...rest,
     message: upTo(MAX_MESSAGE, rest.message),

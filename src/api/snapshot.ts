@@ -131,6 +131,9 @@ export const snapshotStatus = Type.Object(
     leasedKeys: Type.Optional(
       count('How many of the keys have a lease. Empty if none has, or the archive does not tell.'),
     ),
+    kubernetes: Type.Optional(
+      Type.Boolean({ description: 'True if the Job that took the snapshot has found the data of a Kubernetes.' }),
+    ),
     heldFor: Type.Optional(
       keyDrop('The drop in the number of keys for which this snapshot is held, as noted in the store.'),
     ),

@@ -50,12 +50,12 @@ export function archiveOfAny<T>(
   engine: Engine,
   endpoints: readonly Endpoint[],
   options: SnapshotArchiveOptions & AnyMemberOptions,
-  keep: (archive: SnapshotArchive) => Promise<T>,
+  keep: (archive: SnapshotArchive, from: Endpoint) => Promise<T>,
 ): Promise<T> {
   return ofAnyMember(engine, endpoints, options, async (endpoint) => {
     const archive = await snapshotArchive(engine, [endpoint], options);
     try {
-      return await keep(archive);
+      return await keep(archive, endpoint);
     } finally {
       archive.close();
     }

@@ -64,6 +64,8 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly stateBytes?: number;
   /** When the snapshot was taken. RFC 3339, UTC. */
   readonly createdAt?: string;
+  /** For an archive that was just written: its member holds the objects of a Kubernetes. */
+  readonly isKubernetes?: boolean;
   /** For an archive that was just written and locked. */
   readonly lockedUntil?: string | undefined;
   /** For a file of etcd's own tools or of other operators: whether it has the checksum that `etcdctl snapshot save` adds. */
@@ -330,6 +332,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
     ...notesIn(value),
     ...changesIn(value),
     ...(value['changesReach'] !== undefined && { changesReach: value['changesReach'] as ChangesReach }),
+    ...(value['isKubernetes'] === true && { isKubernetes: true }),
     ...(typeof value['sealed'] === 'boolean' ? { sealed: value['sealed'] } : {}),
     ...(Array.isArray(value['kinds']) && { kinds: value['kinds'] as KindCount[] }),
     ...(value['seal'] !== undefined && { seal: value['seal'] as Seal }),

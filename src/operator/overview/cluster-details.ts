@@ -9,21 +9,22 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
+import { readAdvice, separateCommand } from '../resources/advice.ts';
 import { secretsOf } from '../resources/certificates.ts';
 import { describeKeyDrops } from '../resources/holds.ts';
-import { CONFIRMED, FLEET, isLasting, LEADER } from '../resources/labels.ts';
+import { CONFIRMED, declaredNameOf, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
-import { namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
+import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { describeRecentStart } from './first-start-words.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { listLostHistories, markLost } from './lost-histories.ts';
 import { findCrowdedNode } from './majority.ts';
 import { describeRestore, listOtherWriters } from './past-words.ts';
-import { formatPutBacks } from './put-back-words.ts';
+import { areOfKubernetes, formatPutBacks } from './put-back-words.ts';
 import { listRestorableSpans } from './restorable-spans.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
 import type {
@@ -90,6 +91,8 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
   const stores = around.stores.filter(({ metadata }) => used.has(metadata.name));
   const otherWriters = listOtherWriters(metadata.name, stores, archiving);
+  const isKubernetes = areOfKubernetes(taken);
+  const odd = listOddMembers(cluster);
   const crowded = findCrowdedNode(cluster);
   const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
@@ -120,7 +123,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
         isReady: ready,
         message,
         obstacle: obstacle && spelledOut(obstacle),
-        ...(listOddMembers(cluster).includes(name) && { differs: true }),
+        ...(odd.includes(name) && { differs: true }),
         node,
         sizeBytes: answer?.sizeBytes,
         lag: answer && lagOf(answer, answers.values()),
@@ -137,13 +140,13 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       ...row,
       ...(row.restoresFrom.length === 0
         ? { restoreCommand: undefined }
-        : formatRestores(cluster, row.name, `snapshot ${row.name}`)),
+        : formatRestores(cluster, row.name, `snapshot ${row.name}`, isKubernetes)),
     })),
     snapshotCount: snapshots.length,
     oldestBackup: findOldestBackup(snapshots, restorableSpans),
     heartbeat: findHeartbeat(archiving, around.policies),
     restorableSpans,
-    momentCommands: changes && formatRestores(cluster, 'TIME', 'TIME'),
+    momentCommands: changes && formatRestores(cluster, 'TIME', 'TIME', isKubernetes),
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
     policies,
@@ -158,14 +161,16 @@ function findOldestBackup(snapshots: readonly SnapshotRow[], spans: readonly Tim
 }
 
 function findHeartbeat(own: readonly RaftSnapshotPolicy[], all: Related['policies']): ClusterDetails['heartbeat'] {
-  // A policy that selects clusters sends one heartbeat for all its parts.
-  const senders = new Set(own.map(({ metadata }) => metadata.labels?.[FLEET] ?? metadata.name));
+  const senders = new Set(own.map(declaredNameOf));
   const beats = all
     .filter((one) => one.kind === 'RaftSnapshotPolicy' && one.spec.heartbeat && senders.has(one.metadata.name))
     .map(({ metadata, status }) => {
-      const { status: sent, message = 'the operator has not tried yet' } =
-        findCondition(status?.conditions, HEARTBEAT) ?? {};
-      return { isSent: sent === 'True', message: `policy ${metadata.name}: ${message}` };
+      const {
+        status: sent,
+        reason,
+        message = 'the operator has not tried yet',
+      } = findCondition(status?.conditions, HEARTBEAT) ?? {};
+      return { isSent: sent === 'True', reason, message: `policy ${metadata.name}: ${message}` };
     });
   return beats.find(({ isSent }) => !isSent) ?? beats[0];
 }
@@ -195,13 +200,13 @@ function findRestoreTest(
   };
 }
 
-function formatRestores(cluster: AnyCluster, at: string, moment: string): RestoreCommands {
+function formatRestores(cluster: AnyCluster, at: string, moment: string, isKubernetes: boolean): RestoreCommands {
   // The operator cannot replace the data of an etcd that it does not run.
   const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
   const named = namedAs(cluster);
   return {
     restoreCommand: pluginCommand('restore', named, moment + into),
-    putBackCommands: productOf(cluster) ? undefined : formatPutBacks(named, at, moment),
+    putBackCommands: productOf(cluster) ? undefined : formatPutBacks(named, at, moment, isKubernetes),
   };
 }
 
@@ -254,9 +259,9 @@ function describeAccess(
 }
 
 /** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
-function describeUsers({ status }: AnyCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
-  const { reason = '', message = '', status: isReady } = findCondition(status?.conditions, 'UsersReady') ?? {};
-  const [words = '', ...commands] = isReady === 'True' ? message.split(/(?::| &&) (?=kubectl )/) : [];
+function describeUsers(cluster: AnyCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
+  const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
+  const { words, commands } = readAdvice(cluster, message);
   const [general, root = words] = words.split('; ');
   const state = ({ Enabled: 'on', Disabled: 'off' } as const)[reason];
   return {
@@ -272,7 +277,7 @@ function notesOn({ metadata, status }: AnyCluster, { troubles }: Health): string
   // Members that do not start are a trouble by then, and no progress.
   const isStalled = troubles.some(
     ({ message, about }) =>
-      [progressing?.message, splitOffCommand(progressing?.message ?? '').message].includes(message) ||
+      [progressing?.message, separateCommand({ status }, progressing?.message ?? '').message].includes(message) ||
       (progressing?.reason === 'StartingMembers' && !about),
   );
   const leader = metadata.annotations?.[LEADER];

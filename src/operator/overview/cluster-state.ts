@@ -13,14 +13,6 @@ export function kubectlCommand(verb: string, kind: string, { namespace, name }: 
   return `kubectl ${verb} ${kind.toLowerCase()} ${name} -n ${namespace}`;
 }
 
-/** A message may end with the annotation or the restore that ends its wait. On a line of its own, that command can be copied. */
-export function splitOffCommand(text: string): { readonly message: string; readonly command: string | undefined } {
-  const [message = '', command] = text.split(
-    / (?=kubectl annotate )|(?<=(?:restore now|them first):) (?=kubectl raftsman )/,
-  );
-  return { message, command };
-}
-
 /** The order of a list: what matters most comes first. */
 export function byUrgency(a: ClusterRow, b: ClusterRow): number {
   return states.indexOf(a.state) - states.indexOf(b.state) || (keyOf(a) < keyOf(b) ? -1 : 1);

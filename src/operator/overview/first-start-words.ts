@@ -53,5 +53,6 @@ export function findMissedData(cluster: AnyCluster): ShownTrouble | undefined {
     title: 'A store has data that it lacks',
     message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start. To accept the loss instead, type "${accept}". To restore now:`,
     command: restoreLastCommand(cluster, missed),
+    choices: [accept],
   };
 }

@@ -8,11 +8,12 @@ import { type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
 import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
+import { listAdvised, separateCommand } from '../resources/advice.ts';
 import { BACKUP_LOST } from '../resources/cluster-backups.ts';
-import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
+import { declaredNameOf, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { STORE_READ_ONLY } from '../resources/stores/store-readiness.ts';
-import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { findMissedData } from './first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, findRefusedClients, isBelowQuota } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
@@ -57,7 +58,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const ofMembers = explainFull(cluster, findMemberTrouble(cluster, patience), whyFull, recorded.trouble);
   const ofSpec = findSpecTroubles(cluster, patience);
   const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byWeight);
-  const backups = judgeBackups(cluster, open, patience, recorded);
+  const backups = judgeBackups(cluster, { runs: open, policies }, patience, recorded);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
@@ -98,8 +99,9 @@ export function findBackupTrouble(cluster: AnyCluster, related: Related, now: nu
   const { runs, policies } = selectOwn(cluster, related);
   const open = runs.filter((run) => outcomeOf(run) === 'Running');
   return (
-    listBackupTroubles(cluster, runs, judgeBackups(cluster, open, patience, {}).trouble).find(Boolean) ??
-    policies.map((policy) => findChangesTrouble(cluster, policy, patience)).find(Boolean)
+    listBackupTroubles(cluster, runs, judgeBackups(cluster, { runs: open, policies }, patience, {}).trouble).find(
+      Boolean,
+    ) ?? policies.map((policy) => findChangesTrouble(cluster, policy, patience)).find(Boolean)
   );
 }
 
@@ -195,12 +197,11 @@ function findStandstill(cluster: AnyCluster, patience: Patience): ShownTrouble |
     : limitsMs.step + allowTimeFor(sizeBytes);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
   const title = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
-  const told = awaitsData(cluster) ? splitOffCommand(message) : { message, command: undefined };
   return {
     isOutage: false,
     title,
-    message: told.message,
-    command: told.command ?? pluginCommand('logs', namedAs(cluster)),
+    command: pluginCommand('logs', namedAs(cluster)),
+    ...separateCommand(cluster, message),
   };
 }
 
@@ -212,27 +213,27 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble
     title: string,
     condition: Pick<Condition, 'message'> | undefined,
     command: string,
-  ): ShownTrouble[] => (condition ? [{ isOutage: false, title, message: condition.message, command }] : []);
+  ): ShownTrouble[] =>
+    condition ? [{ isOutage: false, title, command, ...separateCommand(cluster, condition.message) }] : [];
   const describe = kubectlCommand('describe', cluster.kind, namedAs(cluster));
   const edit = kubectlCommand('edit', cluster.kind, namedAs(cluster));
   const isUnseen =
     status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
   const unseen = { message: 'it has no status. Check that an operator runs, and that it watches this namespace' };
   const stalled = findWithStatus('Stalled', 'True');
-  const cause = stalled && splitOffCommand(stalled.message);
   const certificates = findWithStatus('CertificatesReady', 'False');
   const users = findWithStatus('UsersReady', 'False');
   const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   // This wait ends by itself, but a person who knows more can shorten the outage.
-  const quiet = resting?.reason === 'StoreNotQuiet' ? splitOffCommand(resting.message) : undefined;
+  const mayShorten = resting?.reason === 'StoreNotQuiet' && listAdvised(cluster, resting.message).length > 0;
   return [
-    ...(quiet?.command ? warning('It waits until the old cluster is silent', quiet, quiet.command) : []),
+    ...warning('It waits until the old cluster is silent', mayShorten ? resting : undefined, describe),
     ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
     ...warning(
       awaitsData(cluster) ? 'It waits for its data' : 'A change cannot go on',
-      isTold ? undefined : cause,
-      cause?.command ?? edit,
+      isTold ? undefined : stalled,
+      edit,
     ),
     ...warning('It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
     ...warning('Certificates are not in order', certificates, describe),
@@ -265,8 +266,7 @@ function findSizeTrouble(cluster: AnyCluster): ShownTrouble | undefined {
 function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): ShownTrouble | undefined {
   const [first] = ignored;
   if (first === undefined || !isLasting(object)) return undefined;
-  // A policy that selects clusters writes the specs of its parts.
-  const named = { ...namedAs(object), name: object.metadata.labels?.[FLEET] ?? object.metadata.name };
+  const named = { ...namedAs(object), name: declaredNameOf(object) };
   const about = object.kind === 'RaftCluster' ? undefined : nameWithKind(object);
   return {
     isOutage: false,
@@ -287,7 +287,7 @@ function findRunTrouble(run: Run, patience: Patience, clusterBytes?: number): Sh
 /** `open`: the runs that have not ended. */
 function judgeBackups(
   cluster: AnyCluster,
-  open: readonly Run[],
+  { runs: open, policies }: Related,
   patience: Patience,
   recorded: { readonly change?: Change },
 ): { trouble?: ShownTrouble; change?: Change } {
@@ -318,7 +318,7 @@ function judgeBackups(
     return warning(
       lastSnapshot ? 'Backups fail' : 'No backup: snapshots fail',
       backedUp.message,
-      pluginCommand('logs', named),
+      policies.map(adviseOnStore).find(Boolean) ?? pluginCommand('logs', named),
     );
   if (hibernates(cluster)) return {};
   const lateMs = limitsMs.lateSnapshot + (snapshotDueTime === undefined ? limitsMs.unscheduled : 0);
@@ -337,6 +337,13 @@ function judgeBackups(
   const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
   const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
   return warning(lack, `${last}. Take one now${schedule}`);
+}
+
+/** Undefined unless the policy waits for its store. No Job runs then, so there is no log to read. */
+function adviseOnStore(policy: Policy): string | undefined {
+  if (policy.kind !== 'RaftSnapshotPolicy' || policy.spec.suspend) return undefined;
+  if (findCondition(policy.status?.conditions, 'Ready')?.reason !== 'StoreNotReady') return undefined;
+  return kubectlCommand('describe', 'RaftSnapshotStore', { ...namedAs(policy), name: policy.spec.storeName });
 }
 
 /** A bad archive explains why a backup lacks, so it comes first unless the policy has a trouble of its own. */
@@ -457,11 +464,14 @@ function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patie
   const { reason, message, lastTransitionTime } = problem;
   if (!patience.hasRunOut(reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling, lastTransitionTime))
     return undefined;
+  const ofStore = ['StoreAway', 'StoreNotReady'].includes(reason) ? adviseOnStore(policy) : undefined;
+  // The trouble of the backups has the store's message, with its cure.
+  const isTold = ofStore && findCondition(cluster.status.conditions, 'BackedUp')?.reason === 'StoreNotReady';
   return {
     isOutage: false,
     title: `Changes are not archived: ${spelledOut(reason).toLowerCase()}`,
-    message,
-    command: adviseOnChanges(reason, cluster, policy),
+    message: isTold ? 'the store takes no snapshots either' : message,
+    command: ofStore ?? adviseOnChanges(reason, cluster, policy),
     about: nameWithKind(policy),
   };
 }

@@ -1,6 +1,8 @@
 /** What lists say of a restore that puts some keys or objects back. They have counts, and no names. Pure. */
+
 import { explainPutBackReason, explainUnknownQuota } from '../../api/put-back-reasons.ts';
 import { type RaftRestore, targetName } from '../../api/restore.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { counted } from '../resources/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
 import type { Fact, Named } from './shown.ts';
@@ -58,9 +60,13 @@ function formatCommand(run: RaftRestore, word: string): string {
 
 /**
  * The commands that take a part of a snapshot or a moment, with words for the user to fill in.
- * `at` names it for undelete, and `moment` for restore.
+ * `at` names it for undelete, and `moment` for restore. Only the objects of a Kubernetes can be undeleted.
  */
-export const formatPutBacks = (cluster: Named, at: string, moment: string): string[] => [
-  pluginCommand('undelete', cluster, `KIND/NAME --at ${at}`),
+export const formatPutBacks = (cluster: Named, at: string, moment: string, isKubernetes: boolean): string[] => [
+  ...(isKubernetes ? [pluginCommand('undelete', cluster, `KIND/NAME --at ${at}`)] : []),
   pluginCommand('restore', cluster, `${moment} --prefix PREFIX`),
 ];
+
+/** One is enough, since copies and the records of earlier archives do not tell. */
+export const areOfKubernetes = (snapshots: readonly RaftSnapshot[]): boolean =>
+  snapshots.some(({ status }) => status?.kubernetes);

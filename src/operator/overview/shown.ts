@@ -26,6 +26,8 @@ export interface ShownTrouble {
   readonly message: string;
   /** What to type next. It is made of names alone, never of a message, which may contain anything. */
   readonly command: string;
+  /** Other commands, which the message has in quotes. */
+  readonly choices?: readonly string[];
   /** The other object that it is about, as Kind/name. */
   readonly about?: string;
 }
@@ -325,7 +327,7 @@ export interface ClusterDetails extends ClusterRow {
   /** The time of the oldest data that a snapshot or archived changes can restore, without lost histories. */
   readonly oldestBackup?: string;
   /** Absent if no policy of this cluster has one. Of several, it is one that is not sent. */
-  readonly heartbeat?: { readonly isSent: boolean; readonly message: string };
+  readonly heartbeat?: { readonly isSent: boolean; readonly reason?: string; readonly message: string };
   /** The times that archived changes can restore, with both ends. */
   readonly restorableSpans?: readonly TimeSpan[];
   /** The commands for such a time, with the word TIME in its place. */

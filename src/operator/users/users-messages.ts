@@ -1,7 +1,9 @@
 /** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
+
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
+import { type Advice, advise } from '../resources/advice.ts';
 import { rootSecretName } from '../resources/certificates.ts';
 import { SET_PASSWORD } from '../resources/labels.ts';
 import { type UsersReport, wantsUsers } from '../resources/users-state.ts';
@@ -69,8 +71,8 @@ export type RootSecret = 'holds' | 'missing' | 'wrong';
 /** What root's Secret is good for. `used`: it is wrong, and has set this password before. `refused`: the members do not take its password. */
 export type RootState = RootSecret | 'empty' | 'used' | 'refused';
 
-/** Ends with the commands that give root the password of its Secret, if there are any. `overview` splits them off. */
-export function describeRoot(cluster: RaftCluster, state: RootState): string {
+/** Ends with the commands that give root the password of its Secret, if there are any. */
+export function describeRoot(cluster: RaftCluster, state: RootState): Advice {
   const { name, namespace = 'default' } = cluster.metadata;
   const secret = `Secret "${rootSecretName(name)}"`;
   const named = `${rootSecretName(name)} -n ${namespace}`;
@@ -84,18 +86,25 @@ export function describeRoot(cluster: RaftCluster, state: RootState): string {
   const cure = (which: string) =>
     `If you know root's, put it into that Secret. Otherwise give root ${which}, which locks out clients that use the old one`;
   return {
-    holds: `the password of root is in ${secret}`,
-    missing: `${missing}. ${cure('a new one')}: ${create} && ${annotate}`,
-    empty: `${missing}. ${cure('a new one')}: ${patch} && ${annotate}`,
-    wrong: `${wrong}. ${cure("the Secret's")}: ${annotate}`,
-    used: `${wrong}. The Secret sets each password only once. ${cure('a new one')}: ${patch} && ${annotate}`,
-    refused: `${wrong}, and the members do not take that one. Use at most 72 bytes. If root was created without a password, it can get none: turn users off, delete root, and turn them on again`,
+    holds: advise(`the password of root is in ${secret}`),
+    missing: advise(`${missing}. ${cure('a new one')}`, create, annotate),
+    empty: advise(`${missing}. ${cure('a new one')}`, patch, annotate),
+    wrong: advise(`${wrong}. ${cure("the Secret's")}`, annotate),
+    used: advise(`${wrong}. The Secret sets each password only once. ${cure('a new one')}`, patch, annotate),
+    refused: advise(
+      `${wrong}, and the members do not take that one. Use at most 72 bytes. If root was created without a password, it can get none: turn users off, delete root, and turn them on again`,
+    ),
   }[state];
 }
 
 /** `root`: from `describeRoot`. */
-export const turnedOn = (root: string): UsersReport => yes('Enabled', `clients must be etcd users; ${root}`);
-export const foundOn = (root: string): UsersReport => ({ ...asTheyAre, message: `${asTheyAre.message}; ${root}` });
+const withRoot = (report: UsersReport, root: Advice): UsersReport => ({
+  ...report,
+  ...root,
+  message: `${report.message}; ${root.message}`,
+});
+export const turnedOn = (root: Advice): UsersReport => withRoot(yes('Enabled', 'clients must be etcd users'), root);
+export const foundOn = (root: Advice): UsersReport => withRoot(asTheyAre, root);
 
 export const turnedOff = yes('Disabled', 'every client that can connect may read and write everything');
 export const asTheyAre = yes('LeftAsTheyAre', 'the operator has the rights that it needs');

@@ -1,10 +1,12 @@
 /** `replace`: orders a new disk for a member by an annotation, and shows the operator's progress. */
+
 import { isExternal, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { pause, systemClock } from '../../base/clock.ts';
 import { nodes, persistentVolumes } from '../../kube/kinds.ts';
-import { kubectlCommand, pluginCommand, splitOffCommand } from '../../operator/overview/cluster-state.ts';
+import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { separateCommand } from '../../operator/resources/advice.ts';
 import { NO_EXTRA_MEMBER, REPLACE } from '../../operator/resources/labels.ts';
 import { memberNames } from '../../operator/resources/names.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
@@ -12,6 +14,8 @@ import type { PluginCommand } from './flags/plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';
 import { hasOnePlace } from './spare-places.ts';
 
+/** The scheduler refuses a pod until its new disk exists. For this long, that is no news. */
+const NEW_DISK_MS = 30_000;
 const LOOK_MS = 500;
 /** The status may still be that from before the order. */
 const PATIENCE_MS = { stalled: 5_000, idle: 60_000 };
@@ -62,8 +66,10 @@ async function waitForSuccessor(session: Session, before: RaftCluster, member: s
   const { name } = before.metadata;
   // These say nothing about this order. Disks that cannot grow stall the cluster until each member is replaced.
   const otherStalls = ['DiskCannotGrow', findCondition(before.status?.conditions, 'Stalled')?.reason];
+  let scheduledAt = performance.now();
   for (let movedAt = performance.now(); ; await pause(systemClock, LOOK_MS, session.signal)) {
-    const { kind, status: { members, conditions, operation } = {} } = await session.cluster(name);
+    const cluster = await session.cluster(name);
+    const { kind, status: { members, conditions, operation } = {} } = cluster;
     const found = members?.find((one) => one.name === member);
     const stalled = isTrue(conditions, 'Stalled');
     const isHeldUp = stalled && !otherStalls.includes(findCondition(conditions, 'Stalled')?.reason);
@@ -74,9 +80,13 @@ async function waitForSuccessor(session: Session, before: RaftCluster, member: s
       const undo = `${kubectlCommand('annotate', kind, session.ref(name))} ${REPLACE}${member}-`;
       session.screen.tell('The order stays. To take it back:', undo);
       if (reason === 'UpToDate') throw new Failure('nothing has begun: check that the operator runs');
-      const cause = splitOffCommand(message);
+      const cause = separateCommand(cluster, message);
       throw new Failure(cause.message, ...(cause.command ? [cause.command] : []));
     }
-    session.screen.progress(`${member} gets a new disk`, reason === 'UpToDate' ? '' : message);
+    const unscheduled = members?.find(({ obstacle }) => obstacle === 'Unschedulable');
+    if (!unscheduled) scheduledAt = performance.now();
+    const isUsual = unscheduled && !isHeldUp && performance.now() - scheduledAt < NEW_DISK_MS;
+    const step = isUsual ? `${unscheduled.name} waits for its disk and a node` : message;
+    session.screen.progress(`${member} gets a new disk`, reason === 'UpToDate' ? '' : step);
   }
 }

@@ -226,8 +226,12 @@ test.each([
   ['used', ['patch', 'annotate']],
   ['refused', []],
 ] as const)("shows the commands for root's Secret one by one: %s", (state, verbs) => {
-  const { message } = turnedOn(describeRoot(clusterOf('c'), state));
-  const status = { ...formedStatus, conditions: [condition('UsersReady', 'True', 'Enabled', message)] };
+  const { message, commands } = turnedOn(describeRoot(clusterOf('c'), state));
+  const status = {
+    ...formedStatus,
+    commands: commands?.slice(),
+    conditions: [condition('UsersReady', 'True', 'Enabled', message)],
+  };
   const shown = clusterDetails(clusterOf('c', {}, status), { runs: [], policies: [], stores: [] }, 0);
   expect((shown.rootPassword?.commands ?? []).map((line) => line.split(' ')[1])).toEqual(verbs);
   const words = `${shown.users} ${shown.rootPassword?.message}`;
@@ -280,4 +284,19 @@ test('a member that a majority has outvoted is not just serving', () => {
   const verdict = { result: 'Differ', clusterId: '1', oddMembers: [members[1]], message: '' };
   const { text } = showStatus({ clusterId: '1', members, comparison: { verdict } }, {});
   expect(text).toMatch(/c-0 +Serving\n +c-1 +Serving, data differ\n/);
+});
+
+test.each([
+  ['plain keys', {}, ['restore']],
+  ['a Kubernetes', { kubernetes: true }, ['undelete', 'restore']],
+])('undelete is offered only for a Kubernetes, also from its older snapshots: %s', (_, found, verbs) => {
+  const complete = { completionTime: '2026-11-22T01:00:00Z', conditions: [condition('Complete', 'True', 'Succeeded')] };
+  const { details } = showStatus(
+    {},
+    { runs: [snapshotOf('a', {}, complete), snapshotOf('b', {}, { ...complete, ...found })] },
+  );
+  expect(details.snapshots.map((one) => one.putBackCommands?.map((line) => line.split(' ')[2]))).toEqual([
+    verbs,
+    verbs,
+  ]);
 });

@@ -153,3 +153,42 @@ describe('a change of a run wakes its cluster', () => {
     expect(changesHealth(before, after, now.getTime())).toBe(wakes);
   });
 });
+
+test('a store that refuses its key gives its cure once, and the advice is no log', () => {
+  const fails = (type: string, reason = 'StoreNotReady') =>
+    since(30, condition(type, 'False', reason, 'correct the key'));
+  const policies = [
+    policyOf({ changes: {} }, { conditions: [...fails('Ready'), ...fails('ChangesArchived', 'StoreAway')] }),
+  ];
+  const cluster = clusterOf('c', {}, { ...formedStatus, conditions: [ready, ...fails('BackedUp')] });
+  const { troubles } = clusterDetails(cluster, { runs: [], policies, stores: [] }, now.getTime());
+  expect(troubles.map(({ message, command }) => [message, command])).toEqual([
+    ['correct the key', 'kubectl describe raftsnapshotstore s -n default'],
+    ['the store takes no snapshots either', 'kubectl describe raftsnapshotstore s -n default'],
+  ]);
+});
+
+describe('the command at the end of a message', () => {
+  const line = 'kubectl annotate raftcluster c a=b';
+  const conditions = [ready, condition('Stalled', 'True', 'Refused', `to restore now: ${line}`)];
+
+  test.each([
+    ['is advised if the operator has recorded it', { commands: [line] }, 'to restore now:', line],
+    [
+      'is advised if 0.6 has recorded it',
+      { health: { state: 'NeedsYou' as const, command: line } },
+      'to restore now:',
+      line,
+    ],
+    [
+      'stays text if a webhook or a store has written it',
+      {},
+      `to restore now: ${line}`,
+      'kubectl edit raftcluster c -n default',
+    ],
+  ])('%s', (_, recorded, message, command) => {
+    const cluster = clusterOf('c', {}, { ...formedStatus, conditions, ...recorded });
+    const { troubles } = clusterDetails(cluster, { runs: [], policies: [], stores: [] }, now.getTime());
+    expect(troubles[0]).toMatchObject({ message, command });
+  });
+});

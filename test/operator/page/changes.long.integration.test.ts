@@ -133,9 +133,7 @@ test('keyboard, mouse and finger choose a point on the timeline, and the plugin 
   await tab.page.waitForResponse(/api\/cluster\//);
   const words = `restore orders -n ${shop.namespace} ${beforeGap} --prefix`;
   expect(await chosen(tab)).toBe(`kubectl raftsman ${words} PREFIX`);
-  expect(await tab.page.locator('.chosen code', { hasText: 'undelete' }).textContent()).toBe(
-    `kubectl raftsman undelete orders -n ${shop.namespace} KIND/NAME --at ${beforeGap}`,
-  );
+  expect(await tab.page.locator('code', { hasText: 'undelete' }).count()).toBe(0);
   await photograph(tab, 'chosen');
   await client.deleteRange({ key: Buffer.from('/other') });
   await start(shop, restore, `${words} /other --yes`).ended;

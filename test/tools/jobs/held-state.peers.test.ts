@@ -70,6 +70,17 @@ async function asBefore(bytes: Uint8Array): Promise<Buffer> {
   return collect(writeArchive({ ...meta, raftsman: facts }, stream(Buffer.concat(state)), { modifiedAt }).chunks);
 }
 
+test.each([
+  ['/registry/namespaces/kube-system', true],
+  ['/kubernetes.io/namespaces/kube-system', true],
+  ['compact_rev_key', true],
+  ['/registry/services/shop', undefined],
+])('a result tells whether the data are those of a Kubernetes: %s', async (key, isKubernetes) => {
+  await etcd.ctl('anybody', 'put', key, 'x');
+  expect((await save(`${key.replaceAll('/', '')}.snap`)).isKubernetes).toBe(isKubernetes);
+  await etcd.ctl('anybody', 'del', key);
+});
+
 test('a result has the users, the alarms and the version from the state of an etcd, even if the archive does not name them', async () => {
   const before = await save('before.snap');
   expect(before).toMatchObject({ engine: 'Etcd', engineVersion: versions.etcd });

@@ -131,7 +131,7 @@ test.each(['kubernetes.io/basic-auth', 'Opaque'])(
     const { stdout: saved } = await save(here, '-o', 'yaml');
     await kubectl(here, 'apply -f -', saved);
     const cluster = await server.client.get(kinds.cluster, here.ref('demo'));
-    for (const message of [describeRoot(cluster, 'missing'), rootSecretRequired(cluster).message]) {
+    for (const message of [describeRoot(cluster, 'missing').message, rootSecretRequired(cluster).message]) {
       await kubectl(here, 'delete secret demo-root');
       await kubectl(here, /kubectl (create .*?)( &&|$)/.exec(message.replace(/"\$\(.*?\)"/, 'random'))![1]!);
       await kubectl(here, 'apply -f -', saved);

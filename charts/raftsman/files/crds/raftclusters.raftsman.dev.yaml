@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "766"
+    raftsman.dev/extent: "768"
 spec:
   group: raftsman.dev
   names:
@@ -2855,6 +2855,14 @@ spec:
                       description: The other object that the summary is about, as Kind/name.
                       type: string
                       maxLength: 512
+                commands:
+                  description: The commands that the messages of the conditions Progressing and UsersReady advise.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: string
+                    maxLength: 4096
                 replicas:
                   description: The number of members.
                   type: integer

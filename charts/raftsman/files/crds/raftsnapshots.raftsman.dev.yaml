@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "76"
+    raftsman.dev/extent: "77"
 spec:
   group: raftsman.dev
   names:
@@ -380,6 +380,9 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                kubernetes:
+                  description: True if the Job that took the snapshot has found the data of a Kubernetes.
+                  type: boolean
                 heldFor:
                   description: The drop in the number of keys for which this snapshot is held, as noted in the store.
                   type: object

@@ -45,6 +45,7 @@ export function snapshotStatus(
     ...(failureCode === undefined ? {} : { failureCode }),
     ...(result ? { key: result.key, sizeBytes: result.sizeBytes, ...archiveFacts(result) } : {}),
     ...(result?.memberId && { memberId: result.memberId }),
+    ...(result?.isKubernetes && { kubernetes: true }),
     ...(result?.leasedKeys && { leasedKeys: result.leasedKeys }),
   };
 }

@@ -104,9 +104,11 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const progress = observations.find(({ type }) => type === 'Progressing')!;
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];
+  const commands = observations.flatMap((one) => one.commands?.filter((line) => one.message.includes(line)) ?? []);
   const status: RaftClusterStatus = defined({
     observedGeneration: metadata.generation,
     conditions,
+    commands: commands.length === 0 ? undefined : commands,
     replicas: members.filter(({ pod }) => pod !== undefined).length,
     readyReplicas: ready,
     membersReady: `${ready}/${spec.replicas + votingStrangers(input).length}`,
@@ -385,10 +387,17 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };
 }
 
+const heldUpBy = ({ reason, message, commands }: Explanation): ConditionBody => ({
+  status: 'False',
+  reason,
+  message,
+  commands,
+});
+
 function progressing({ input, serve, why }: StatusFacts): ConditionBody {
   const { blocked, formed, waiting, observed, operation, outdated, loss } = input;
   const { refused, cluster } = observed;
-  if (blocked) return { status: 'False', reason: blocked.reason, message: blocked.message };
+  if (blocked) return heldUpBy(blocked);
   if (isReplaced(input) && refused === undefined) return { status: 'True', ...replacing(input) };
   if (cluster.spec.paused)
     return {
@@ -409,7 +418,7 @@ function progressing({ input, serve, why }: StatusFacts): ConditionBody {
       reason: 'QuorumLost',
       message: `the operator changes no member before a majority answers; ${SEE_READY}`,
     };
-  if (waiting) return { status: 'False', reason: waiting.reason, message: waiting.message };
+  if (waiting) return heldUpBy(waiting);
   if (!formed && !hibernates(input)) return { status: 'True', reason: 'StartingMembers', message: `${serve}${why}` };
   if (operation) {
     const reason = operation.type === 'Update' ? 'ReplacingMembers' : operation.type;

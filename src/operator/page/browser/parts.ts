@@ -84,7 +84,7 @@ export function command(given: string): Shown {
 }
 
 export function restoreCommands({ restoreCommand: whole, putBackCommands: parts = [] }: RestoreCommands): Shown {
-  return html`${parts.length === 0 ? nothing : html`${remark('Only some objects or keys, while all else stays:')}${parts.map(command)}`}
+  return html`${parts.length === 0 ? nothing : html`${remark('Only a part, while all else stays:')}${parts.map(command)}`}
     ${whole === undefined ? nothing : html`${remark('All data:')}${command(whole)}`}`;
 }
 

@@ -222,7 +222,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
     replicas === 1
       ? `the member of RaftCluster "${name}" holds`
       : `all ${replicas} members of RaftCluster "${name}" hold`;
-  const holds = `${hold} the ${counted(keys, 'key')} of revision ${archived}${moved}, hash ${hash}`;
+  const holds = `${hold} the ${counted(keys, 'key')} of revision ${archived}${moved}`;
   if (write?.taken) {
     // RaftClients of a new cluster may have used a lost one of the same name.
     const names = nameClients(target.status?.clients);

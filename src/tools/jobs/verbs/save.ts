@@ -5,11 +5,13 @@ import { parseFork } from '../../../api/fork.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
+import { keysOfKubernetes } from '../../../archives/kubernetes/object-keys.ts';
 import { expectStored } from '../../../archives/stores/expect-stored.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../../base/log.ts';
 import type { RevisionTimes } from '../../../base/revision-times.ts';
+import { countKeys } from '../../../engines/count-keys.ts';
 import { readEndpoints } from '../../../engines/endpoints.ts';
 import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import { whoIsRefused } from '../../../engines/missing-rights.ts';
@@ -108,12 +110,24 @@ async function saveOfMembers(
       log.warn('a member gave no snapshot: the next one is asked', { error });
     },
   };
-  return archiveOfAny(work.engine, work.endpoints, options, async (archive) => {
+  return archiveOfAny(work.engine, work.endpoints, options, async (archive, endpoint) => {
     tracker.at('Saving', spooled + archive.stateBytes, spooled + 2 * archive.stateBytes);
     const put = await putInto(key, archive.chunks, { signal, sizeHint: archive.stateBytes, lockUntil });
     const summary = archive.summary();
     tracker.at('Checking', archive.stateBytes, archive.stateBytes);
     await expectStored(work, put, summary.sizeBytes);
-    return { ...toArchiveResult(key, summary), lockedUntil: lockUntil?.toISOString() };
+    const isKubernetes = await hasKubernetes(endpoint, signal);
+    return {
+      ...toArchiveResult(key, summary),
+      ...(isKubernetes && { isKubernetes }),
+      lockedUntil: lockUntil?.toISOString(),
+    };
   });
+}
+
+/** The answer only chooses the hints of the screens, so a snapshot succeeds without it. */
+async function hasKubernetes(endpoint: Endpoint, signal: AbortSignal): Promise<boolean> {
+  const wanted = keysOfKubernetes.map((key) => ({ key }));
+  const counts = await countKeys(endpoint, wanted, { signal, timeoutMs: 2_000 }).catch(() => []);
+  return counts.some((count) => count > 0);
 }

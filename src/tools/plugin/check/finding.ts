@@ -5,7 +5,7 @@ import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../ku
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
 import type { ClusterDetails } from '../../../operator/overview/shown.ts';
-import { FLEET } from '../../../operator/resources/labels.ts';
+import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import type { MemberTimes } from './member-times.ts';
 import type { CaSecrets } from './read-ca.ts';
 
@@ -57,8 +57,7 @@ export function findMissingRight(
 }
 
 export function adviseResuming(policy: Surroundings['policies'][number]): Pick<CheckFinding, 'advice' | 'command'> {
-  // A policy for many clusters would suspend its part again.
-  const name = policy.metadata.labels?.[FLEET] ?? policy.metadata.name;
+  const name = declaredNameOf(policy);
   const patch = kubectlCommand('patch', policy.kind, { ...namedAs(policy), name });
   return {
     advice: `resume policy ${name}, which is suspended:`,

@@ -6,6 +6,7 @@ import { type Screen, type Tone, wrapped } from '../screen.ts';
 import { checkAgreement } from './agreement.ts';
 import { checkClocks } from './clocks.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
+import { checkHeartbeat } from './heartbeat.ts';
 import { checkLeftArchives } from './left-archives.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
@@ -21,6 +22,7 @@ const ifOwn = (check: (facts: CheckFacts, cluster: RaftCluster) => CheckFinding 
 
 const LOSS = 'If you lose';
 const REBUILD = 'If you apply your files again';
+const ALARM = 'If backups stop';
 const FITNESS = 'Is it fast and large enough?';
 
 /** `id` is the line's name in JSON. A check without a finding does not apply to the cluster. */
@@ -34,6 +36,7 @@ export const checkLines = [
   { id: 'bucket', part: LOSS, label: 'the bucket', check: checkBucketLoss },
   { id: 'rebuild', part: REBUILD, label: 'autoRestore', check: ifOwn(checkRebuild) },
   { id: 'ca', part: REBUILD, label: 'your CA seed', check: ifOwn(checkUsersSeed) },
+  { id: 'heartbeat', part: ALARM, label: 'heartbeat', check: checkHeartbeat },
   { id: 'disks', part: FITNESS, label: 'disks', check: ifOwn(checkDisks) },
   { id: 'network', part: FITNESS, label: 'network', check: ifOwn(checkNetwork) },
   { id: 'size', part: FITNESS, label: 'memory, volume', check: ifOwn(checkSize) },
@@ -88,7 +91,7 @@ export function formatReport(
     ];
     return [head, ...rest, ...(isRepeated ? [] : steps.map((step, at) => `${INDENT}${at === 0 ? '→' : ' '} ${step}`))];
   };
-  const parts = [LOSS, REBUILD, FITNESS].flatMap((title) => {
+  const parts = [LOSS, REBUILD, ALARM, FITNESS].flatMap((title) => {
     const shown = checkLines.filter(({ id, part }) => part === title && lines[id]);
     return shown.length === 0 ? [] : [screen.toned('bold', title), ...shown.flatMap(formatFinding), ''];
   });

@@ -7,7 +7,7 @@ import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { joinTimes } from '../../../base/revision-times.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
-import { FLEET } from '../../../operator/resources/labels.ts';
+import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import { spanOf } from '../../archive/history/list-changes.ts';
 import { findArchivedChanges } from '../changes-policy.ts';
 import { UsageError } from '../flags/flag.ts';
@@ -108,7 +108,7 @@ export async function adviseArchiving(session: Session, cluster: string): Promis
   const policy = policies.find(({ spec }) => spec.clusterName === cluster);
   if (policy === undefined) return;
   // A policy that selects clusters would take the field out of its parts again.
-  const named = { ...namedAs(policy), name: policy.metadata.labels?.[FLEET] ?? policy.metadata.name };
+  const named = { ...namedAs(policy), name: declaredNameOf(policy) };
   session.screen.tell(
     'To keep every change from now on:',
     `${kubectlCommand('patch', policy.kind, named)} --type merge -p '{"spec":{"changes":{}}}'`,

@@ -68,7 +68,8 @@ export async function gatherReports(
       objects.filter(({ metadata }) => metadata.namespace === cluster.metadata.namespace);
     const own = selectOwn(cluster, { runs: keepNear(all.runs), policies: keepNear(all.policies) });
     const around = { ...own, stores: keepNear(all.stores) };
-    const details = clusterDetails(cluster, around, now);
+    const fleets = keepNear(all.policies).filter(({ spec }) => 'clusterSelector' in spec);
+    const details = clusterDetails(cluster, { ...around, policies: [...own.policies, ...fleets] }, now);
     const asked = reads.stores && isOwn(cluster) ? listRebuildStores(cluster, around) : [];
     return checkCluster({
       backups: await readBackups(session, details.name, asked),
@@ -80,7 +81,7 @@ export async function gatherReports(
       nodes,
       storageClasses,
       times: times[at],
-      fleets: keepNear(all.policies).filter(({ spec }) => 'clusterSelector' in spec),
+      fleets,
       ...cas[at],
       hidden,
       now,

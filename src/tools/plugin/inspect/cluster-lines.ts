@@ -26,7 +26,6 @@ const MAX_GAPS = 2;
 const EARLIEST = 'Earliest moment';
 /** Of one message. `-o json` has all of it. */
 const MAX_LINES = 6;
-const QUOTED_COMMAND = / "(kubectl (?:raftsman restore|annotate raftcluster) [\w .=/-]+)"\.? /;
 /** The height of a usual terminal, without the prompt. */
 const SCREEN_LINES = 22;
 
@@ -62,10 +61,10 @@ export function clusterLines(
   const toType = (line: string | undefined) =>
     line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
   /** A message that offers a choice is never cut, and each of its commands gets a line to be copied from. */
-  const withCommands = (words: string) => {
-    const pieces = words.split(QUOTED_COMMAND);
-    if (pieces.length === 1) return text(words);
-    return pieces.flatMap((piece, at) => (at % 2 === 1 ? toType(piece) : wrapped(piece, columns, '  ')));
+  const withChoices = (words: string, [choice, ...others]: readonly string[]): string[] => {
+    if (choice === undefined) return wrapped(words, columns, '  ');
+    const [before = '', after = ''] = words.split(` "${choice}"`);
+    return [...wrapped(before, columns, '  '), ...toType(choice), ...withChoices(after.replace(/^\.? /, ''), others)];
   };
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
@@ -106,10 +105,10 @@ export function clusterLines(
     ...wrapped(facts.join(', '), columns),
     ...wrapped(access.join(', '), columns),
     ...(cluster.restored ? wrapped(cluster.restored, columns) : []),
-    ...troubles.flatMap(({ isOutage, title, message, command }) => [
+    ...troubles.flatMap(({ isOutage, title, message, command, choices }) => [
       '',
       ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
-      ...withCommands(message),
+      ...(choices ? withChoices(message, choices) : text(message)),
       ...toType(command),
     ]),
     ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),

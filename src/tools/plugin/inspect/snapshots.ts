@@ -7,7 +7,7 @@ import { isNotFound } from '../../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { listLostHistories, markLost } from '../../../operator/overview/lost-histories.ts';
-import { formatPutBacks } from '../../../operator/overview/put-back-words.ts';
+import { areOfKubernetes, formatPutBacks } from '../../../operator/overview/put-back-words.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
 import { describeAbsence, describeKept, type SnapshotRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
@@ -53,7 +53,10 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   for (const own of groupByCluster(taken).values())
     for (const { message, commands } of adviseOnSnapshots(own, policies)) screen.tell(message, ...commands);
   if (!screen.isTerminal || rows.every(({ restoresFrom }) => restoresFrom.length === 0)) return;
-  screen.tell('To put back only some keys or objects of one:', ...formatPutBacks(example, 'NAME', 'snapshot NAME'));
+  screen.tell(
+    'To put back only a part of one:',
+    ...formatPutBacks(example, 'NAME', 'snapshot NAME', areOfKubernetes(taken)),
+  );
   screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
   if (changes?.anyMomentSince === undefined || lost.length > 0) return;
   const gaps = changes.gapCount ? `, with ${counted(changes.gapCount, 'gap')}` : '';

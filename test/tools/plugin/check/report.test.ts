@@ -827,3 +827,15 @@ test.each<[string, Change, object, string, RegExp]>([
   const { rebuild } = checkCluster({ ...facts, backups: new Map(Object.entries(answers)) }).lines;
   expect(rebuild).toMatchObject({ result, message: expect.stringMatching(words) });
 });
+
+test.each([
+  ['Good', [condition('Heartbeat', 'True', 'HeartbeatSent')]],
+  ['Note', [condition('Heartbeat', 'False', 'HeartbeatWithheld')]],
+  ['Problem', [condition('Heartbeat', 'False', 'HeartbeatSecretInvalid')]],
+  ['Problem', [condition('Heartbeat', 'False', 'HeartbeatFailed')]],
+  ['Unknown', []],
+])('the heartbeat is %s with %j', (result, conditions) => {
+  const policies = [policy({ heartbeat: { secretName: 'h' } }, { conditions: [ready, ...conditions] })];
+  expect(linesOf({ policies }).heartbeat?.result).toBe(result);
+  expect(screenOf({ policies })).toContain('If backups stop');
+});

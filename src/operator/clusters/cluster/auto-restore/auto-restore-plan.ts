@@ -1,4 +1,5 @@
 /** `spec.autoRestore`: keeps the members of a new cluster from starting, until it is certain which data they get. Pure. */
+
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../../../api/cluster.ts';
 import { type Explanation, findCondition, isTrue, upTo } from '../../../../api/conditions.ts';
@@ -26,6 +27,7 @@ import {
   type Survey,
   surveyStore,
 } from '../../../rebuild/survey-store.ts';
+import { listAdvised } from '../../../resources/advice.ts';
 import { automaticName, automaticRestore } from '../../../resources/first-data.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
 import { note, warning } from '../../../runtime/event-words.ts';
@@ -151,7 +153,7 @@ function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): 
 
 function describeLooking({ cluster }: Waiting, storeName: string): Explanation {
   const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
-  if (RESULTS.includes(reason)) return { reason, message };
+  if (RESULTS.includes(reason)) return { reason, message, commands: listAdvised(cluster, message) };
   return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
 }
 
@@ -269,10 +271,14 @@ function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
 /** The message ends with a command. With several histories, it has one for each, and then the one that shows them. */
 function askPerson({ cluster }: Waiting, reason: string, why: string, offers: readonly Offer[]): Step {
   const commands = offers.map((one) => restoreLastCommand(cluster, one));
+  const compare = pluginCommand('snapshots', namedAs(cluster));
   const how =
     commands.length > 1
-      ? `To restore, type ${commands.map((one) => `"${one}"`).join(' or ')}. To compare them first: ${pluginCommand('snapshots', namedAs(cluster))}`
+      ? `To restore, type ${commands.map((one) => `"${one}"`).join(' or ')}. To compare them first: ${compare}`
       : `To restore now: ${commands[0]}`;
   const message = `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". ${how}`;
-  return { asks: true, blocked: { reason, message } };
+  return {
+    asks: true,
+    blocked: { reason, message, commands: commands.length > 1 ? [...commands, compare] : commands },
+  };
 }

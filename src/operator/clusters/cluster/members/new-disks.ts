@@ -6,6 +6,7 @@
 import type { Explanation } from '../../../../api/conditions.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
 import { quantity } from '../../../../kube/quantity.ts';
+import { advise } from '../../../resources/advice.ts';
 import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { memberNames } from '../../../resources/names.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
@@ -144,11 +145,14 @@ function reportOrders(observed: ClusterObserved, now: number): ClusterWork | und
   const wrong = orders.find(({ time }) => Number.isNaN(time));
   if (wrong) {
     const { name, namespace } = cluster.metadata;
-    const cure = memberNames(name, cluster.spec.replicas).includes(wrong.member)
-      ? `its value is no valid time of the form YYYY-MM-DDThh:mm:ssZ. To replace the member now: kubectl raftsman replace ${name} ${wrong.member} --namespace ${namespace}`
-      : `it names no member. To remove it: ${formatAnnotate(observed, `${REPLACE}${wrong.member}-`)}`;
-    const message = `the annotation ${REPLACE}${wrong.member} has no effect, since ${cure}`;
-    return { waiting: { reason: 'ReplaceInvalid', message } };
+    const [cure, command] = memberNames(name, cluster.spec.replicas).includes(wrong.member)
+      ? [
+          'its value is no valid time of the form YYYY-MM-DDThh:mm:ssZ. To replace the member now',
+          `kubectl raftsman replace ${name} ${wrong.member} --namespace ${namespace}`,
+        ]
+      : ['it names no member. To remove it', formatAnnotate(observed, `${REPLACE}${wrong.member}-`)];
+    const words = `the annotation ${REPLACE}${wrong.member} has no effect, since ${cure}`;
+    return { waiting: { reason: 'ReplaceInvalid', ...advise(words, command) } };
   }
   const [next] = orders.filter(({ time }) => time > now).sort((a, b) => a.time - b.time);
   if (next === undefined) return undefined;
@@ -184,7 +188,10 @@ function findKeptData(observed: ClusterObserved): Explanation | undefined {
   const command = formatAnnotate(observed, `${CONFIRMED}=${Math.max(...keptAside.map(lastLineageOf))}`);
   return {
     reason: 'DataKeptAside',
-    message: `the present disks have the data from before a restore or recovery (status.keptAside), so they stay until ${until}. To give up the undo now: ${command}`,
+    ...advise(
+      `the present disks have the data from before a restore or recovery (status.keptAside), so they stay until ${until}. To give up the undo now`,
+      command,
+    ),
   };
 }
 
@@ -230,29 +237,27 @@ function explainAbsence(observed: ClusterObserved, extra: ListedMember, now: Dat
   if (pod ? !isHopeless(pod) : observed.refusedPods?.[name] === undefined) return {};
   const waitMs = patienceLeftMs(extra, now);
   if (waitMs > 0) return { recheckMs: waitMs };
-  const way =
+  const cause = `the extra member ${name} does not start, so the others keep their disks: ${message}. Fix that, or take your change back`;
+  const advice =
     observed.cluster.spec.replicas > 1
-      ? `If only room for one more is missing, you can continue with one member fewer for a while: ${formatAnnotate(observed, `${NO_EXTRA_MEMBER}=true`)}`
-      : 'A cluster of one cannot continue without it';
-  return {
-    waiting: {
-      reason: 'NoExtraMember',
-      message: `the extra member ${name} does not start, so the others keep their disks: ${message}. Fix that, or take your change back. ${way}`,
-    },
-  };
+      ? advise(
+          `${cause}. If only room for one more is missing, you can continue with one member fewer for a while`,
+          formatAnnotate(observed, `${NO_EXTRA_MEMBER}=true`),
+        )
+      : advise(`${cause}. A cluster of one cannot continue without it`);
+  return { waiting: { reason: 'NoExtraMember', ...advice } };
 }
 
 function explainNoPlace(observed: ClusterObserved, member: ListedMember, extra: ListedMember, now: Date): ClusterWork {
   const waitMs = patienceLeftMs(member, now);
   if (waitMs > 0) return { recheckMs: waitMs };
-  const way =
+  const cause = `${member.name} finds no place for its new disk, so the extra member ${extra.name} stays: ${member.observed?.message}. Add a node or a volume`;
+  const advice =
     observed.cluster.spec.replicas > 1
-      ? `. Or let ${extra.name} leave, and continue with one member fewer until its volume is wiped and offered again: ${formatAnnotate(observed, `${NO_EXTRA_MEMBER}=true`)}`
-      : '';
-  return {
-    waiting: {
-      reason: 'NoPlaceForMember',
-      message: `${member.name} finds no place for its new disk, so the extra member ${extra.name} stays: ${member.observed?.message}. Add a node or a volume${way}`,
-    },
-  };
+      ? advise(
+          `${cause}. Or let ${extra.name} leave, and continue with one member fewer until its volume is wiped and offered again`,
+          formatAnnotate(observed, `${NO_EXTRA_MEMBER}=true`),
+        )
+      : advise(cause);
+  return { waiting: { reason: 'NoPlaceForMember', ...advice } };
 }

@@ -2,11 +2,13 @@
  * The versions that members last ran, as their disks note them, and with which version members may start on these disks. A cluster that is
  * created again has no status that could tell. Version 0.6 updates members but not the note, so a note may be out of date. Pure.
  */
+
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { Explanation } from '../../../../api/conditions.ts';
 import type { EngineProfile, VersionChange } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import type { PersistentVolumeClaim } from '../../../../kube/kinds.ts';
+import { advise } from '../../../resources/advice.ts';
 import { DATA_VERSION } from '../../../resources/labels.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 import { imageOf } from './template-revision.ts';
@@ -18,8 +20,8 @@ export interface Noted {
   readonly versions: readonly string[];
   /** An image may have another version than its name says. */
   readonly images: readonly string[];
-  /** A sentence for the case that the note is out of date. */
-  readonly wayOut: string;
+  /** Removes notes that are out of date. */
+  readonly dropCommand: string;
 }
 
 const FROM = ' from ';
@@ -54,7 +56,7 @@ export function readVersionNotes(
   return {
     versions: [...new Set(notes.flatMap(([versions = '']) => versions.split(', ')))].filter(profile.isVersion).sort(),
     images: [...new Set(notes.flatMap(([, image]) => image ?? []))],
-    wayOut: `If Raftsman 0.6 has changed the version since the disks noted it: kubectl annotate pvc -n ${namespace} ${names.join(' ')} ${DATA_VERSION}-`,
+    dropCommand: `kubectl annotate pvc -n ${namespace} ${names.join(' ')} ${DATA_VERSION}-`,
   };
 }
 
@@ -93,10 +95,17 @@ export function planFirstVersion(
   const sentences = [
     `no member starts: the disks hold data of ${ran.join(', ')}, and ${explainWait(changes, target ?? image)}`,
     `Put spec.engine back as it was: set spec.engine.${field}. Change it again once the cluster is ready`,
-    ...(isSure ? [] : [noted.wayOut]),
   ];
-  return { refused: { reason: 'VersionRefused', message: sentences.join('. ') } };
+  return { refused: refuseVersion(sentences.join('. '), isSure ? undefined : noted) };
 }
+
+/** `noted`: given if the refusal rests on the disks' notes, which may be out of date. */
+export const refuseVersion = (why: string, noted: Noted | undefined): Explanation => ({
+  reason: 'VersionRefused',
+  ...(noted
+    ? advise(`${why}. If Raftsman 0.6 has changed the version since the disks noted it`, noted.dropCommand)
+    : advise(why)),
+});
 
 function explainWait(changes: readonly VersionChange[], to: string): string {
   const refusal = changes.find((change) => change.kind === 'refused');

@@ -5,7 +5,7 @@ import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import { BEFORE_VERSION } from '../../../resources/labels.ts';
 import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from '../../../resources/snapshot-first.ts';
-import type { Noted } from './data-version.ts';
+import { type Noted, refuseVersion } from './data-version.ts';
 
 /** What is known of one member's version. */
 export interface MemberVersion {
@@ -58,8 +58,8 @@ export function planVersion(input: VersionInput): VersionPlan {
   const running = noted?.versions ?? reported;
   const changes = target === undefined ? [] : running.map((from) => profile.versionChange(from, target, running));
   const refusal = changes.find((change) => change.kind === 'refused');
-  const wayOut = noted ? `. ${noted.wayOut}` : '';
-  if (refusal) return refused('VersionRefused', `${refusal.reason}: the members stay as they are${wayOut}`);
+  if (refusal)
+    return { kind: 'refused', waiting: refuseVersion(`${refusal.reason}: the members stay as they are`, noted) };
   const back = changes.find((change) => change.kind === 'downgrade');
   if (back && formed) return downgrade(input, running.join(', '), target!, back.to);
   // Once a member runs the new version, it is too late for a snapshot before it.
