@@ -220,12 +220,17 @@ export async function bench(): Promise<number> {
     const { values, positionals } = parseArgs({
       allowPositionals: true,
       options: {
+        help: { type: 'boolean' },
         rounds: { type: 'string', default: '5' },
         engine: { type: 'string' },
         measure: { type: 'string' },
         keys: { type: 'string', default: '200000' },
       },
     });
+    if (values.help) {
+      process.stdout.write(usage);
+      return 0;
+    }
     what = positionals.length > 0 ? positionals : unlessTold;
     rounds = Number(values.rounds);
     if (values.engine !== undefined) engines = engineNames.filter((name) => name === values.engine);
