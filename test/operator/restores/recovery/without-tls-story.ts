@@ -33,8 +33,7 @@ async function recover(ground: Ground, name: string): Promise<void> {
     if (spec.acknowledge) await client.patch(kinds.recovery, { namespace, name }, { spec });
     return status?.startTime !== undefined;
   });
-  // From here on the operator can sign in, and adds the other members as it adds any.
-  await ground.until(kinds.recovery, name, (one) => ['Growing', 'Complete'].includes(one?.status?.state ?? ''));
+  await ground.until(kinds.recovery, name, (one) => one?.status?.state === 'Complete');
   await asRoot(ground, name, (etcd) => put(etcd, 'later', 'written'));
 }
 
