@@ -324,6 +324,12 @@ nameReference:
   - kind: RaftClient
     group: raftsman.dev
     fieldSpecs:
+      - path: spec/volumes/secret/secretName
+      - path: spec/volumes/projected/sources/secret/name
+      - path: spec/containers/env/valueFrom/secretKeyRef/name
+      - path: spec/containers/envFrom/secretRef/name
+      - path: spec/initContainers/env/valueFrom/secretKeyRef/name
+      - path: spec/initContainers/envFrom/secretRef/name
       - path: spec/template/spec/volumes/secret/secretName
       - path: spec/template/spec/volumes/projected/sources/secret/name
       - path: spec/template/spec/containers/env/valueFrom/secretKeyRef/name

@@ -24,7 +24,7 @@ const namedBy: Readonly<Record<string, RegExp>> = {
 };
 
 /** A RaftClient's Secret has its name. These fields of workloads name that Secret. */
-const clientSecretPaths = ['spec/template/spec', 'spec/jobTemplate/spec/template/spec'].flatMap((pod) => [
+const clientSecretPaths = ['spec', 'spec/template/spec', 'spec/jobTemplate/spec/template/spec'].flatMap((pod) => [
   `${pod}/volumes/secret/secretName`,
   `${pod}/volumes/projected/sources/secret/name`,
   ...['containers', 'initContainers'].flatMap((list) => [

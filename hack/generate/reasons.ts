@@ -60,6 +60,8 @@ export const reasons: Vocabulary['reasons'] = {
       'Members get [new disks](../run/disks.md#new-disks) once the data for an undo have expired, or you give them up.',
     QuotaTooSmall:
       'The data do not fit the lower `spec.engine.quotaBytes`. The members keep [their quota](../run/disks.md#the-quota).',
+    WrongUnit:
+      'No pod can run within the memory limit, such as `512m`. The members keep their pods until you correct it.',
     DiskTooSmall: 'The data do not fit the smaller `spec.storage.size`. The members keep their disks.',
     NoPlaceForMember:
       'A member finds no node or volume for its [new disk](../run/disks.md#new-disks). The extra member serves in its place.',
@@ -206,6 +208,7 @@ export const reasons: Vocabulary['reasons'] = {
     NotChecked: 'The check has no result. Snapshots and restores try the store anyway.',
     TrialFailed:
       'The server has failed a request that every snapshot needs. The message quotes the error. Snapshots and restores try the store anyway.',
+    WrongUnit: 'No Job can run within the memory limit of `spec.podTemplate`, such as `512m`. Write `512Mi`.',
     CheckFailed: 'The check failed for another cause than those on this page. The message quotes the store.',
     InvalidSpec: 'The spec cannot be used. Correct the field that the message names.',
     BucketNotFound: 'The bucket or container does not exist. Create it, or correct its name and the endpoint.',

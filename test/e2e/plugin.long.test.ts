@@ -88,6 +88,7 @@ test('status shows a cluster in 60 columns, lists all, and names what does not e
 test('connect gives etcdctl, or a small client that prints the same, and leaves no key behind', async () => {
   await etcdctl('put /shop/a 1');
   await etcdctl('put /shop/b "two words"');
+  expect(await type('kubectl raftsman status demo')).toMatch(/^Embedded, .*, 2 keys, /m);
   await type('mkdir few; ln -s $(command -v kubectl node sh) few');
   const path = '$PWD/bin:$PWD/few';
   const small = (words: string) =>
@@ -177,7 +178,9 @@ test('restore says what it will do, asks, takes the cluster back, and undoes tha
   expect(await kubectl.list('raftrestores')).toEqual([]);
   expect(await inTerminal(line, 'y\\n')).toContain('  kubectl raftsman restore demo -n e2e-plugin undo');
   expect(await etcdctl('get / --prefix')).toBe('/shop/a\n1\n/shop/b\ntwo words\n');
-  await type('kubectl raftsman restore demo -n e2e-plugin undo --yes');
+  expect(await tried('kubectl raftsman restore demo -n e2e-plugin undo --yes')).toMatch(
+    /^Restored the data of 20.* UTC\. The cluster has 2 keys now\.$.*\n0\n$/ms,
+  );
   expect(await etcdctl('get / --prefix')).toBe('/later\n1\n/shop/b\ntwo words\n');
   for (const moment of [
     '10 minutes ago',

@@ -265,7 +265,7 @@ function describeUsers(cluster: AnyCluster): Pick<ClusterDetails, 'users' | 'use
   const [general, root = words] = words.split('; ');
   const state = ({ Enabled: 'on', Disabled: 'off' } as const)[reason];
   return {
-    usersState: state,
+    usersState: state ?? (isExternal(cluster) || wantsUsers(cluster) !== undefined ? undefined : 'not managed'),
     users: state && `Users are ${state}: ${commands.length === 0 ? message : general}.`,
     ...(commands.length > 0 && { rootPassword: { message: root, commands } }),
   };

@@ -13,6 +13,8 @@ export function kubectlCommand(verb: string, kind: string, { namespace, name }: 
   return `kubectl ${verb} ${kind.toLowerCase()} ${name} -n ${namespace}`;
 }
 
+export const describeStoreCommand = (store: Named): string => kubectlCommand('describe', 'RaftSnapshotStore', store);
+
 /** The order of a list: what matters most comes first. */
 export function byUrgency(a: ClusterRow, b: ClusterRow): number {
   return states.indexOf(a.state) - states.indexOf(b.state) || (keyOf(a) < keyOf(b) ? -1 : 1);

@@ -13,7 +13,7 @@ import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { declaredNameOf, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { STORE_READ_ONLY } from '../resources/stores/store-readiness.ts';
-import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { findMissedData } from './first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, findRefusedClients, isBelowQuota } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
@@ -62,18 +62,23 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
+  const ofStores = policies.map(adviseOnStore);
+  const mistakes = isLasting(cluster) ? findPodMistakes(cluster) : [];
   const lesser = [
     findMissedData(cluster),
     findDifferenceTrouble(cluster),
     findUnprovenStart(cluster, runs),
     findRefusedClients(cluster),
     ofSpace,
-    ...(isLasting(cluster) ? findPodMistakes(cluster) : []),
+    ...mistakes,
     findSizeTrouble(cluster),
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     ...listBackupTroubles(cluster, runs, backups.trouble),
-    ...ofRuns.filter(isOfSnapshot),
+    // A snapshot that waits for the policy's store would repeat the store's message.
+    ...ofRuns.filter(
+      (one) => isOfSnapshot(one) && !(one.command === backups.trouble?.command && ofStores.includes(one.command)),
+    ),
     ...policies.map((policy) => findPolicyTrouble(cluster, policy) ?? findChangesTrouble(cluster, policy, patience)),
     ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
   ];
@@ -82,7 +87,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     ...ofSpec,
     ofMembers === undefined && ofSpec.length === 0 ? findStandstill(cluster, patience) : undefined,
     // Runs and backups wait for a cluster that is down, and would only repeat its trouble.
-    ...(ofMembers?.isOutage ? listBackupTroubles(cluster, runs) : lesser),
+    ...(ofMembers?.isOutage ? [...mistakes, ...listBackupTroubles(cluster, runs)] : lesser),
   ].filter((trouble) => trouble !== undefined);
   const all = recorded.trouble && !ofMembers ? [recorded.trouble, ...found] : found;
   // Ten snapshots that wait for one store are one trouble.
@@ -223,7 +228,7 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble
   const stalled = findWithStatus('Stalled', 'True');
   const certificates = findWithStatus('CertificatesReady', 'False');
   const users = findWithStatus('UsersReady', 'False');
-  const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
+  const isTold = [certificates?.reason, users?.reason, 'WrongUnit'].includes(stalled?.reason) || status?.quorumLoss;
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   // This wait ends by itself, but a person who knows more can shorten the outage.
   const mayShorten = resting?.reason === 'StoreNotQuiet' && listAdvised(cluster, resting.message).length > 0;
@@ -343,7 +348,7 @@ function judgeBackups(
 function adviseOnStore(policy: Policy): string | undefined {
   if (policy.kind !== 'RaftSnapshotPolicy' || policy.spec.suspend) return undefined;
   if (findCondition(policy.status?.conditions, 'Ready')?.reason !== 'StoreNotReady') return undefined;
-  return kubectlCommand('describe', 'RaftSnapshotStore', { ...namedAs(policy), name: policy.spec.storeName });
+  return describeStoreCommand({ ...namedAs(policy), name: policy.spec.storeName });
 }
 
 /** A bad archive explains why a backup lacks, so it comes first unless the policy has a trouble of its own. */

@@ -13,6 +13,7 @@ import { formatUtc } from './time-words.ts';
 
 const MAX_HISTORIES = 3;
 
+/** The time of its data: it has all writes from before then. */
 export const takenAt = ({ metadata, status }: RaftSnapshot): number =>
   Date.parse(metadata.annotations?.[TAKEN_AT] ?? '') || Date.parse(status?.startTime ?? '');
 

@@ -5,9 +5,10 @@ import { findCondition } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import { RESTORE_UID, TAKEN_AT } from '../resources/labels.ts';
+import { RESTORE_UID } from '../resources/labels.ts';
 import { describeOtherWriter, findUnrecorded } from '../resources/stores/unrecorded.ts';
 import { counted } from '../resources/units.ts';
+import { takenAt } from './lost-histories.ts';
 import type { Run } from './run-state.ts';
 import { formatUtc } from './time-words.ts';
 
@@ -26,19 +27,32 @@ export function describeRestore({ metadata, status }: AnyCluster, runs: readonly
   return `restored at ${formatUtc(time)}${data ? ` with the data of ${data}` : ''}`;
 }
 
-/** What a restore of all data has brought back. Undefined if it did not count the keys. */
-export function describeRestoredData(restore: RaftRestore, runs: readonly Run[]): string | undefined {
+/**
+ * What a restore of all data has brought back. An undo, or a restore from the members' own history, counts no keys: `after` is the cluster
+ * as it is now. Undefined if neither keys nor time are known.
+ */
+export function describeRestoredData(
+  restore: RaftRestore,
+  runs: readonly Run[],
+  after: Pick<AnyCluster, 'status'> & { readonly keys?: number | undefined } = {},
+): string | undefined {
   const { keys } = restore.status?.restored ?? {};
-  if (keys === undefined) return undefined;
-  const time = findDataTime(restore, runs);
-  return `Restored ${counted(keys, 'key')}${time ? `, as of ${formatUtc(time)}` : ''}.`;
+  const undone = after.status?.pastRestores?.findLast(({ name }) => name === restore.spec.source.undoOf);
+  const time = undone?.time ?? findDataTime(restore, runs);
+  if (keys !== undefined) return `Restored ${counted(keys, 'key')}${time ? `, as of ${formatUtc(time)}` : ''}.`;
+  const sentences = [
+    ...(time ? [`Restored the data of ${formatUtc(time)}.`] : []),
+    ...(after.keys === undefined ? [] : [`The cluster has ${counted(after.keys, 'key')} now.`]),
+  ];
+  return sentences.join(' ') || undefined;
 }
 
 function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]): string | undefined {
   const [key, time] = [status?.archive?.key, status?.moment?.time];
   if (spec.source.moment || key === undefined) return time ?? spec.source.moment?.time;
   const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((one) => one.status?.key === key);
-  return time ?? snapshot?.metadata.annotations?.[TAKEN_AT] ?? snapshot?.status?.startTime;
+  const taken = snapshot && takenAt(snapshot);
+  return time ?? (taken ? new Date(taken).toISOString() : undefined);
 }
 
 /** The count of a store notices snapshots, and the pod of a policy notices changes. Either may be first. */

@@ -1,39 +1,19 @@
 /** Pod settings that Kubernetes accepts, but that keep members from starting. Pure. */
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
-import { quantity } from '../../kube/quantity.ts';
+import { findWrongUnits } from '../resources/pods/wrong-units.ts';
 import { kubectlCommand, namedAs } from './cluster-state.ts';
 import type { ShownTrouble } from './shown.ts';
 
 type Mistake = Pick<ShownTrouble, 'title' | 'message'>;
 
-const MIN_BYTES = 1e6;
-const MAX_CORES = 1_000;
-
 export function findPodMistakes(cluster: AnyCluster): ShownTrouble[] {
   if (isExternal(cluster)) return [];
   const command = kubectlCommand('edit', cluster.kind, namedAs(cluster));
-  return [findWrongUnits(cluster), findTightSpread(cluster)].flatMap((mistake) =>
+  const units = findWrongUnits(cluster.spec.podTemplate);
+  const ofUnits = units && { title: `${units.field} has a wrong unit`, message: units.message };
+  return [ofUnits, findTightSpread(cluster)].flatMap((mistake) =>
     mistake ? [{ isOutage: false, ...mistake, command }] : [],
   );
-}
-
-function findWrongUnits({ spec }: AnyCluster): Mistake | undefined {
-  const wrong = (['limits', 'requests'] as const).flatMap((part) =>
-    Object.entries(spec.podTemplate?.resources?.[part] ?? {}).flatMap(([resource, value]) => {
-      const field = `spec.podTemplate.resources.${part}.${resource}`;
-      const why = explainUnit(resource, quantity(value) ?? 0);
-      return why ? [{ field, message: `${field} is ${value}, ${why}` }] : [];
-    }),
-  );
-  const [first] = wrong;
-  return first && { title: `${first.field} has a wrong unit`, message: wrong.map((one) => one.message).join('. ') };
-}
-
-function explainUnit(resource: string, amount: number): string | undefined {
-  if (resource === 'cpu' && amount >= MAX_CORES) return `which is ${amount} cores. For half a core, write 500m`;
-  if (['memory', 'ephemeral-storage'].includes(resource) && amount > 0 && amount < MIN_BYTES)
-    return `which is ${amount} bytes. Write it with Mi or Gi, such as 512Mi`;
-  return undefined;
 }
 
 /** With fewer nodes than `minDomains`, the scheduler allows only `maxSkew` members on each. */

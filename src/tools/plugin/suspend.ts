@@ -29,7 +29,7 @@ export async function suspendOrResume(
     );
   await client.patch(type, ref, { spec: { suspend } });
   if (flags.output) return screen.data({ kind, ...ref, suspend }, flags.output);
-  screen.print([`${kind} ${ref.name} ${suspend ? 'is suspended' : 'continues'}`]);
-  const loss = compacts ? 'It deletes no history' : 'It backs up no new writes';
-  if (suspend) screen.tell(`${loss} until:`, pluginCommand('resume', session.ref(word)));
+  screen.print([`${kind} ${ref.name} ${suspend ? 'is suspended' : 'is resumed'}`]);
+  const loss = compacts ? 'The history now grows' : 'New writes are not backed up';
+  if (suspend) screen.tell(`${loss}. To resume:`, pluginCommand('resume', session.ref(word)));
 }

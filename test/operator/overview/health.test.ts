@@ -161,7 +161,11 @@ test('a store that refuses its key gives its cure once, and the advice is no log
     policyOf({ changes: {} }, { conditions: [...fails('Ready'), ...fails('ChangesArchived', 'StoreAway')] }),
   ];
   const cluster = clusterOf('c', {}, { ...formedStatus, conditions: [ready, ...fails('BackedUp')] });
-  const { troubles } = clusterDetails(cluster, { runs: [], policies, stores: [] }, now.getTime());
+  const { troubles } = clusterDetails(
+    cluster,
+    { runs: [snapshot('StoreNotReady', 30)], policies, stores: [] },
+    now.getTime(),
+  );
   expect(troubles.map(({ message, command }) => [message, command])).toEqual([
     ['correct the key', 'kubectl describe raftsnapshotstore s -n default'],
     ['the store takes no snapshots either', 'kubectl describe raftsnapshotstore s -n default'],

@@ -66,5 +66,8 @@ test('a restore ends with its keys, and with their time if that is known', () =>
   const done = restoreOf({ snapshotName: 'n' }, { archive, restored: { revision: 7, keys: 3, hash: '' } });
   expect(describeRestoredData(done, [snapshot])).toBe(`Restored 3 keys, as of ${at(9)}.`);
   expect(describeRestoredData(done, [])).toBe('Restored 3 keys.');
-  expect(describeRestoredData(ofMoment, [])).toBeUndefined();
+  expect(describeRestoredData(ofMoment, [], { keys: 1 })).toBe(
+    'Restored the data of 2026-11-21 21:14:00 UTC. The cluster has 1 key now.',
+  );
+  expect(describeRestoredData(restoreOf({ undoOf: 'gone' }), [])).toBeUndefined();
 });

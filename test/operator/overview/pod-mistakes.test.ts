@@ -8,6 +8,8 @@ test.each([
   [{ requests: { memory: 512 } }, /requests\.memory is 512, which is 512 bytes/],
   [{ requests: { cpu: '500M', 'ephemeral-storage': '2' } }, /cpu is 500M.*ephemeral-storage is 2,/],
   [{ limits: { memory: '512M', cpu: 64, 'example.com/card': 1 }, requests: { memory: '0', cpu: '100m' } }, undefined],
+  [{ requests: { cpu: 500 } }, /requests\.cpu is 500, which is 500 cores/],
+  [{ limits: { cpu: 128 } }, undefined],
   // Kubernetes itself writes 1.2Gi like this.
   [{ limits: { memory: '1288490188800m' } }, undefined],
 ])('resources %j: %s', (resources, said) => {

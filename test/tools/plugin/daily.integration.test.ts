@@ -87,6 +87,7 @@ test('suspend and resume change only the policy of that kind and name', async ()
     return (await read()).map((policy) => policy.spec.suspend);
   };
   expect(await type('suspend demo')).toEqual([true, false]);
+  expect(await type('suspend raftsnapshotpolicy demo')).toEqual([true, false]);
   expect(await type('suspend raftcompactionpolicy/demo')).toEqual([true, true]);
   expect(await type('resume raftsnapshotpolicy/demo')).toEqual([false, true]);
   await expect(type('resume dmeo')).rejects.toThrow(/does not exist.*demo/);

@@ -1,7 +1,7 @@
 /** Sends the heartbeats of RaftSnapshotPolicies. It has workers of its own, so a URL that hangs delays no backup. */
 import { setCondition } from '../../../api/conditions.ts';
 import { raftCluster, raftSnapshotPolicy } from '../../../api/kinds.ts';
-import { type AnySnapshotPolicy, HEARTBEAT, isFleet } from '../../../api/policy.ts';
+import { type AnySnapshotPolicy, HEARTBEAT, HEARTBEAT_LABEL, isFleet } from '../../../api/policy.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import { secrets } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
@@ -68,7 +68,10 @@ export function heartbeatController({
         (secret) =>
           secret
             ? sendHeartbeat(secret, { signal })
-            : notSent('HeartbeatSecretInvalid', `spec.heartbeat.secretName: ${notFound('Secret', ref)}: create it`),
+            : notSent(
+                'HeartbeatSecretInvalid',
+                `spec.heartbeat.secretName: ${notFound('Secret', ref)}: create it with the key url and the label ${HEARTBEAT_LABEL}=true`,
+              ),
         (error: unknown) => notSent('HeartbeatFailed', `Secret "${secretName}" cannot be read: ${messageOf(error)}`),
       );
       signal.throwIfAborted();

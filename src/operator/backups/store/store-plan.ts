@@ -1,4 +1,5 @@
 /** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. Pure. */
+
 import {
   type ConditionStatus,
   type Explanation,
@@ -13,6 +14,7 @@ import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import { SPEC_NOT_KNOWN, TRIAL_FAILED, whyUnprotected } from '../../resources/stores/store-readiness.ts';
 import { describeFault, describeVersions } from '../../resources/stores/trial-words.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
@@ -105,7 +107,7 @@ export function planStore(
   const { status, reason } = found;
   const message =
     status === 'False' && next.afterMs >= WORTH_TELLING_MS
-      ? `${found.message}. The next check is at ${timestamp(next.at)}, or as soon as the store or what it names changes`
+      ? `${found.message.replace(/\.$/, '')}. The next check is at ${timestamp(next.at)}, or as soon as the store or what it names changes`
       : found.message;
   const before = findCondition(store.status?.conditions, 'Ready');
   const cause = { reason, message: inShort(message) };
@@ -214,9 +216,13 @@ function judgeReadOnly({ location, notes }: Extract<StoreFinding, { readonly kin
 
 function verdict(finding: StoreFinding, { spec }: RaftSnapshotStore, trial: StoreTrial | undefined): Verdict {
   const field = `spec.${placeOf(spec)}`;
+  const units = findWrongUnits(spec.podTemplate);
+  if (units?.isFatal) return no('WrongUnit', units.message);
   switch (finding.kind) {
-    case 'ready':
-      return spec.readOnly ? judgeReadOnly(finding) : judgeReached(finding, trial);
+    case 'ready': {
+      const noted = units ? { ...finding, notes: [units.message, ...finding.notes] } : finding;
+      return spec.readOnly ? judgeReadOnly(noted) : judgeReached(noted, trial);
+    }
     case 'checking':
       return { status: 'Unknown', reason: finding.stuck ? 'NotChecked' : 'Checking', message: finding.message };
     case 'unseen':

@@ -1,11 +1,13 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
+import type { Explanation } from '../../../api/conditions.ts';
 import { keepsClientsOut, knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
+import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { isSound } from '../../resources/restorable.ts';
 import { chooseSuccessor } from '../../resources/successor.ts';
@@ -125,7 +127,7 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
     snapshots,
     policies,
     pace: observed.pace,
-    refused: findQuotaTooSmall(cluster, children.statefulSet, members),
+    refused: findQuotaTooSmall(cluster, children.statefulSet, members) ?? findFatalLimit(cluster, members),
     noted: formed && kept.length > 0 ? readVersionNotes(cluster, profile, kept) : undefined,
     replacesData: observed.replacement?.lineage !== undefined,
     now,
@@ -205,6 +207,13 @@ function planReopening(
   if (!formed || !isShut || foreignLock(cluster, holderEnded)) return undefined;
   const operation = { type: 'Restore', message: 'clients are let in again' } as const;
   return { operation, step: { kind: 'letClientsIn' }, recheckMs: 1_000 };
+}
+
+/** An update would stop a member that serves, and its new pod would never start. */
+function findFatalLimit({ spec }: RaftCluster, members: readonly MemberObserved[]): Explanation | undefined {
+  const wrong = findWrongUnits(spec.podTemplate);
+  if (!wrong?.isFatal || members.every(({ pod }) => pod === undefined)) return undefined;
+  return { reason: 'WrongUnit', message: `${wrong.message}. Until then the members get no update` };
 }
 
 /** Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the majority. */

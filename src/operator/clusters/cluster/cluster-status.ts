@@ -513,6 +513,7 @@ const STALLED: ReadonlySet<string> = new Set([
   'StorageClassNotFound',
   'StoreInUse',
   'VersionRefused',
+  'WrongUnit',
 ]);
 
 /**

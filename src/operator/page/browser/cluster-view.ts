@@ -174,7 +174,7 @@ function facts(cluster: ClusterDetails, now: number): Shown {
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
     ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : fact('At risk', formatSnapshotRisk(cluster))}
     ${cluster.oldestBackup ? fact('Can go back to', when(cluster.oldestBackup, now)) : nothing}
-    ${cluster.heartbeat ? fact('Heartbeat', cluster.heartbeat.isSent ? 'sent' : badge('Warning', 'not sent')) : nothing}
+    ${cluster.heartbeat ? fact('Heartbeat', cluster.heartbeat.isSent ? 'sent' : html`<a href="#/cluster/${cluster.namespace}/${cluster.name}/policies">${badge('Warning', 'not sent')}</a>`) : nothing}
     ${cluster.restoreTest ? fact('Restore test', ...describeRestoreTest(cluster.restoreTest, now)) : nothing}
     ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${inUnits(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}

@@ -76,7 +76,7 @@ export function beginReplacing(
   return recordStep(
     observed,
     { ...status?.replacement, step: 'Replacing', lineage, before, ...expected },
-    `${members.join(', ')} start with the data of revision ${goal.revision}`,
+    `${members.join(', ')} ${members.length === 1 ? 'starts' : 'start'} with the data of revision ${goal.revision}`,
     status?.archive ? {} : { archive: { revision: goal.revision } },
   );
 }

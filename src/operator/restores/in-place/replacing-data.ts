@@ -224,9 +224,9 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   const isAll = there.length + crashed.length === names.length;
   if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
     return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
-  const missing = names.filter((name) => !namesOf(there).includes(name)).join(', ');
+  const missing = names.filter((name) => !namesOf(there).includes(name));
   const why = describeObstacle(crashed.length > 0 ? crashed : members);
-  const message = `${missing} start with ${describeData(underway)}${why}`;
+  const message = `${missing.join(', ')} ${missing.length === 1 ? 'starts' : 'start'} with ${describeData(underway)}${why}`;
   if (isUntaken(underway)) {
     const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
     return { message, failure: `the cluster did not take up its new data: ${progress}`, isHopeless: ageMs >= START_MS };
@@ -235,7 +235,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   if (refusal) return { message, failure: `the operator could not compare the data: ${refusal}`, isHopeless: true };
   return {
     message,
-    failure: `${missing} did not start${why}`,
+    failure: `${missing.join(', ')} did not start${why}`,
     isHopeless: names.length - crashed.length < quorumOf(names.length),
   };
 }

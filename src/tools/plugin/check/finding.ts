@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../kube/kinds.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
-import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import type { ClusterDetails } from '../../../operator/overview/shown.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import type { MemberTimes } from './member-times.ts';
@@ -58,10 +58,12 @@ export function findMissingRight(
 
 export function adviseResuming(policy: Surroundings['policies'][number]): Pick<CheckFinding, 'advice' | 'command'> {
   const name = declaredNameOf(policy);
-  const patch = kubectlCommand('patch', policy.kind, { ...namedAs(policy), name });
   return {
     advice: `resume policy ${name}, which is suspended:`,
-    command: `${patch} --type=merge -p '{"spec":{"suspend":false}}'`,
+    command: pluginCommand('resume', {
+      ...namedAs(policy),
+      name: policy.kind === 'RaftSnapshotPolicy' ? name : `raftcompactionpolicy/${name}`,
+    }),
   };
 }
 

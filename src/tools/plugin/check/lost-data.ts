@@ -105,22 +105,22 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
     if (trouble) return { result: 'Problem', message: `${loss}. ${trouble.title}`, command: trouble.command };
     if (changes && isOverLimit(changes))
       return { result: 'Problem', message: `${loss}. Archiving is late`, command: pluginCommand('status', details) };
+    const isScheduled = listFedStores(details).length > 0;
+    const [suspended] = isScheduled ? [] : listPolicies(facts);
     if (restoreTest?.lastPassed === undefined)
       return {
         result: 'Note',
         message: `${loss}. No restore test has passed`,
-        command: pluginCommand('verify', details),
+        ...(suspended ? adviseResuming(suspended) : { command: pluginCommand('verify', details) }),
       };
     const took = restoreTest.seconds === undefined ? 'passed' : `took ${spanWords(1000 * restoreTest.seconds)},`;
     const message = `${loss}. A restore test ${took} ${fromNow(restoreTest.lastPassed, now)}`;
-    const isScheduled = listFedStores(details).length > 0;
     if (seconds !== undefined || (isScheduled && (productOf(cluster) || hibernates(cluster))))
       return { result: 'Good', message };
     if (isScheduled) {
       const advice = changes ? undefined : 'with spec.changes in the policy, you would lose only seconds';
       return { result: 'Note', message, advice };
     }
-    const [suspended] = listPolicies(facts);
     return {
       result: 'Note',
       message,

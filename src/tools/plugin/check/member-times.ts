@@ -1,9 +1,11 @@
 /** Reads how long a member's syncs and round trips take, from the metrics that it keeps anyway. */
+
 import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pause, systemClock } from '../../../base/clock.ts';
 import { ports } from '../../../engines/member-flags.ts';
 import type { Named } from '../../../operator/overview/shown.ts';
+import { askMetrics } from '../member-metrics.ts';
 import { forwardPort } from '../port-forward.ts';
 import { isForbidden, type Session } from '../session.ts';
 import { type Buckets, countSamples, MIN_SAMPLES, parseHistograms, subtractBuckets } from './histograms.ts';
@@ -29,8 +31,6 @@ export type MemberTimes = MeasuredTimes | { readonly name: string; readonly whyU
 const WATCH_MS = 1_000;
 /** For a member with few syncs: within a second, a very slow disk looks like an idle one. */
 const FURTHER_WATCH_MS = 4_000;
-/** A firewall drops the proxy's packets without a word. */
-const PROXY_MS = 3_000;
 const DEADLINE_MS = 20_000;
 
 /** `mayForward`: also tries `kubectl port-forward`, which reaches pods that a firewall hides from the API server. */
@@ -51,18 +51,7 @@ export async function readMemberTimes(session: Session, pod: Named, mayForward: 
 /** Resolves to a function that asks for the metrics. */
 type Connect = (session: Session, pod: Named, signal: AbortSignal) => Promise<() => Promise<IncomingMessage>>;
 
-const connectByProxy: Connect = async ({ transport }, { namespace, name }, signal) => {
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}:${ports.metrics}/proxy/metrics`;
-  return () =>
-    transport.stream({
-      method: 'GET',
-      path,
-      headers: { accept: '*/*' },
-      timeoutMs: PROXY_MS,
-      repeatable: true,
-      signal,
-    });
-};
+const connectByProxy: Connect = async (session, pod, signal) => () => askMetrics(session, pod, signal);
 
 const connectByForward: Connect = async (session, pod, signal) => {
   const { port } = await forwardPort(session, {

@@ -1,7 +1,14 @@
 /** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
 
 import { parseArgs } from 'node:util';
-import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
+import {
+  raftCluster,
+  raftCompactionPolicy,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+  raftSnapshotStore,
+} from '../../../api/kinds.ts';
 import { namespacePattern } from '../../../api/restore.ts';
 import { nearest } from '../../../base/did-you-mean.ts';
 import { flagFault } from '../../../base/flag-errors.ts';
@@ -341,8 +348,11 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
 
 /** The cluster may be named as kubectl names it: `raftcluster/demo`, or `raftcluster demo`. Throws UsageError. */
 export function parseWords(verb: VerbName, typed: readonly string[]): readonly string[] {
-  if (verbs[verb].takes === 'POLICY') return typed;
   const [first = '', second] = typed;
+  if (verbs[verb].takes === 'POLICY') {
+    const namesKind = [raftSnapshotPolicy, raftCompactionPolicy].some((kind) => spellsKind(first, kind));
+    return namesKind && typed.length === 2 ? [`${first}/${second}`] : typed;
+  }
   // A cluster may be called `raft`. So that word is a kind only if the command would have a word too many.
   const isNoName = typed.length > verbs[verb].words[1] || /[.A-Z]/.test(first);
   const isKind = second !== undefined && isNoName && spellsKind(first, raftCluster);

@@ -2,6 +2,7 @@
 
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../../operator/overview/changes-words.ts';
+import { describeStoreCommand } from '../../../operator/overview/cluster-state.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -44,7 +45,7 @@ export function lastSnapshotWords({ lastSnapshot, lastSnapshotNote }: ClusterRow
 
 /** `hidden`: kinds that the user may not list. */
 export function clusterLines(
-  cluster: ClusterDetails,
+  cluster: ClusterDetails & { readonly keys?: number | undefined },
   now: number,
   screen: Pick<Screen, 'columns' | 'toned' | 'formatCommand'>,
   hidden: readonly string[],
@@ -69,6 +70,7 @@ export function clusterLines(
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
     ...(cluster.release === undefined ? [] : [cluster.release]),
+    ...(cluster.keys === undefined ? [] : [counted(cluster.keys, 'key')]),
     ...(sizeBytes === undefined
       ? []
       : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),
@@ -81,7 +83,9 @@ export function clusterLines(
   // While the cluster is down, all that waits for it quotes its status.
   const isDown = state === 'Down';
   const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
-  const problems = [...(isDown ? [] : cluster.policies), ...cluster.stores, ...failed];
+  // The store's own message may differ from that in its trouble, by the time of the next check.
+  const stores = cluster.stores.filter((one) => !troubles.some(({ command }) => command === describeStoreCommand(one)));
+  const problems = [...(isDown ? [] : cluster.policies), ...stores, ...failed];
   const messages = troubles.map(({ message }) => message);
   const listProblems = (some: readonly { name: string; problem?: string }[]) =>
     some.flatMap(({ name, problem }) => {

@@ -1,4 +1,5 @@
 /** `status`: one cluster on one screen, or a line for each. It reads only objects, so it works while the operator is down. */
+
 import {
   raftCompaction,
   raftCompactionPolicy,
@@ -21,6 +22,7 @@ import { fromNow } from '../../../operator/overview/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
 import { inUnits } from '../../../operator/resources/units.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
+import { readKeyCount } from '../member-metrics.ts';
 import { wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
@@ -38,7 +40,7 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
       return { data: rows, lines };
     }
     const [cluster, around] = await Promise.all([session.cluster(name), surroundings(session)]);
-    const details = clusterDetails(cluster, around, session.now);
+    const details = { ...clusterDetails(cluster, around, session.now), keys: await readKeyCount(session, cluster) };
     const lines = clusterLines(details, session.now, screen, [...session.hidden]);
     return { data: details, lines: flags.wide ? [...lines, '', ...formatRows(session, [details])] : lines };
   };

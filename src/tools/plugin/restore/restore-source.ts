@@ -1,4 +1,5 @@
 /** Turns a moment into the source of a RaftRestore, for `restore` and `undelete`. */
+
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
@@ -6,6 +7,7 @@ import type { RaftRestoreSpec } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { OUTVOTED_WORDS } from '../../../archives/stores/archive-facts.ts';
 import { findLastMoment } from '../../../operator/overview/changes-words.ts';
+import { takenAt } from '../../../operator/overview/lost-histories.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
 import type { ChangesRow } from '../../../operator/overview/shown.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
@@ -164,7 +166,10 @@ async function snapshotNamed(session: Session, name: string, clusterName: string
   return {
     source: { snapshotName: name },
     data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}`,
-    time: outcome === 'Succeeded' ? describeTime(session, Date.parse(time)) : 'unknown: the snapshot is not complete',
+    time:
+      outcome === 'Succeeded'
+        ? describeTime(session, takenAt(snapshot) || Date.parse(time))
+        : 'unknown: the snapshot is not complete',
     revision: isOwn ? status.revision : undefined,
   };
 }

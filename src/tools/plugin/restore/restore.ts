@@ -1,4 +1,5 @@
 /** `restore`: turns a moment into a RaftRestore, says what that will do, asks, and waits. */
+
 import {
   type AnyCluster,
   awaitsData,
@@ -18,6 +19,7 @@ import { quantity } from '../../../kube/quantity.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../../operator/overview/context-flag.ts';
 import { describeRestoredData } from '../../../operator/overview/past-words.ts';
+import { areOfKubernetes } from '../../../operator/overview/put-back-words.ts';
 import { outcomeOf, runRow } from '../../../operator/overview/rows.ts';
 import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
@@ -29,6 +31,7 @@ import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
 import { type MomentOrUndo, momentIn, type PastMoment } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseClusterId } from '../flags/plugin-flags.ts';
+import { readKeyCount } from '../member-metrics.ts';
 import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
@@ -94,7 +97,7 @@ export async function restore(
     if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
-    if (!('undo' in moment) && from === undefined) adviseGentleWay(session, name, moment, momentWords);
+    if (!('undo' in moment) && from === undefined) await adviseGentleWay(session, name, moment, momentWords);
     tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
     if (!flags.yes) await askToGoOn(session);
   }
@@ -105,9 +108,7 @@ export async function restore(
   while (outcomeOf(run) === 'Running')
     run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
   report(session, run);
-  // Snapshots only add the time, so the command succeeds without them.
-  const restored = describeRestoredData(run, await session.visible(raftSnapshot).catch(() => []));
-  if (restored) screen.tell(restored);
+  await tellRestored(session, run);
   if (!isNew && !productOf(cluster) && !hasAdvice(run)) tellAffected(session, cluster);
   const { undoUntil } = run.status?.replacement ?? {};
   if (undoUntil !== undefined && !isRebuild)
@@ -117,23 +118,37 @@ export async function restore(
     );
 }
 
+/** They only add to the command's words, so it succeeds without them. */
+const listSnapshots = (session: Session) => session.visible(raftSnapshot).catch(() => []);
+
+async function tellRestored(session: Session, run: RaftRestore): Promise<void> {
+  const cluster = run.status?.restored ? undefined : await session.cluster(targetName(run)).catch(() => undefined);
+  const after = cluster && { status: cluster.status, keys: await readKeyCount(session, cluster) };
+  const words = describeRestoredData(run, await listSnapshots(session), after);
+  if (words) session.screen.tell(words);
+}
+
 const REPLACES = 'This replaces all data of a cluster.';
 const REBUILDS =
   'No member has its data any more. This starts them with a backup. Later writes are lost, and there is no undo.';
 const STARTS = 'This gives a cluster the data that it waits for. If it starts meanwhile, this replaces its data.';
 
-function adviseGentleWay(
-  { screen, namespace, flags }: Session,
+async function adviseGentleWay(
+  session: Session,
   name: string,
   moment: PastMoment,
   typed: readonly string[],
-): void {
+): Promise<void> {
+  const { screen, namespace, flags } = session;
+  const own = (await listSnapshots(session)).filter(({ spec }) => spec.clusterName === name);
+  // Without a snapshot nothing tells, and this is the last hint before all data are replaced.
+  const mayBeKubernetes = own.length === 0 || areOfKubernetes(own);
   const when =
     'deletionOf' in moment ? `before deletion of ${quoteWord(moment.deletionOf)}` : typed.map(quoteWord).join(' ');
   screen.tell(
     'If only some keys or objects are lost, put these back instead. All other writes then stay:',
     pluginCommand('restore', { namespace, name }, `${when} --prefix PREFIX${formatHistoryFlags(flags)}`),
-    pluginCommand('undelete', { namespace, name }) + formatHistoryFlags(flags),
+    ...(mayBeKubernetes ? [pluginCommand('undelete', { namespace, name }) + formatHistoryFlags(flags)] : []),
   );
 }
 

@@ -133,3 +133,13 @@ describe('the trial of a store', () => {
     expect(trials.map((trial) => needsTrial({ ...untried, status: { trial } }, name))).toEqual([false, true, true]);
   });
 });
+
+test.each([
+  ['limits', 'False'],
+  ['requests', 'True'],
+])("a wrong unit in the %s of a store's Jobs is named, and Ready is %s", (part, status) => {
+  const store = storeOf('s', null);
+  const spec = { ...store.spec, podTemplate: { resources: { [part]: { memory: '512m' } } } };
+  const message = expect.stringContaining(`spec.podTemplate.resources.${part}.memory is 512m`);
+  expect(conditionOf(ready, { ...store, spec })).toMatchObject({ status, message });
+});

@@ -191,3 +191,14 @@ test('certificates that end soon do not change the health: some issuers sign onl
   const views = viewsOf('c', 0, 3, { clientCertificates: { refused: [], expiringUsers: ['shop'] } });
   expect(statusOf(running({ views }))?.health).toEqual(statusOf(running())?.health);
 });
+
+test.each([
+  [{ limits: { memory: '512m' } }, true],
+  [{ requests: { memory: '512m' } }, false],
+])('members that run are kept from resources %j: %s', (resources, isHeld) => {
+  const observed = { ...running({}), cluster: running({ spec: { podTemplate: { resources } } }).cluster };
+  const { conditions, health } = statusOf(observed)!;
+  expect(findCondition(conditions, 'Stalled')?.reason === 'WrongUnit').toBe(isHeld);
+  expect(health?.summary).toMatch(/memory has a wrong unit$/);
+  expect(actionsOf(observed).some((one) => one.kind === 'apply' && one.part === 'statefulSet')).toBe(!isHeld);
+});

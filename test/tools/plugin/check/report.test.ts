@@ -272,14 +272,14 @@ const rows: Row[] = [
       'a suspended policy is named',
       { policies: [edited(policy({ suspend: true }), { name: 'nightly' })] },
       id,
-      /resume policy nightly.*patch raftsnapshotpolicy nightly -n default .*"suspend":false/,
+      /resume policy nightly.*kubectl raftsman resume nightly -n default/,
     ],
   ),
   [
     'a suspended fleet',
     { policies: [edited(policy({ suspend: true }), { labels: { 'raftsman.dev/fleet': 'all' } })] },
     'data',
-    /patch raftsnapshotpolicy all /,
+    /raftsman resume all /,
   ],
   ['a pod is being deleted', { leavingPod: 1 }, 'member', /^Problem writes would stop: c-1/],
   ['one member', { on: ['a1'] }, 'member', /^Problem.*only one member.*scale raftcluster c -n default --replicas=3/],
@@ -574,7 +574,7 @@ const rows: Row[] = [
     'a suspended policy is named',
     { policies: [compaction({ keepSeconds: 60, suspend: true })] },
     'compaction',
-    /^Note.*resume policy tidy.*patch raftcompactionpolicy tidy/,
+    /^Note.*resume policy tidy.*raftsman resume raftcompactionpolicy\/tidy/,
   ],
   [
     'it fills up while suspended',
@@ -838,4 +838,12 @@ test.each([
   const policies = [policy({ heartbeat: { secretName: 'h' } }, { conditions: [ready, ...conditions] })];
   expect(linesOf({ policies }).heartbeat?.result).toBe(result);
   expect(screenOf({ policies })).toContain('If backups stop');
+});
+
+test('a suspended policy comes before a missing restore test', () => {
+  const { data } = linesOf({ runs: [snapshot('n')], policies: [policy({ suspend: true })] });
+  expect(data).toMatchObject({
+    message: expect.stringMatching(/No restore test/),
+    command: 'kubectl raftsman resume p -n default',
+  });
 });
