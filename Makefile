@@ -139,16 +139,13 @@ test-stories: $(INSTALLED) ## Five whole stories on real nodes: the README, a wr
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
 test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/6 for a part)
-	@# What only the long tests need is compiled beside the quick ones, after their own programs.
-	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
-	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \
-	$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' $(if $(RECORD),--record) -- $(ARGS) || status=$$?; \
-	wait $$programs || status=$$?; \
-	exit $$status
+	@# These come first: a test that waits for the compiler runs out of time.
+	@$(MAKE) programs-of-long
+	@$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' $(if $(RECORD),--record) -- $(ARGS)
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) hack/kubernetes/main.ts build
-	@$(RUN) hack/kubernetes/main.ts build helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager enforcer
+	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager enforcer
 	@$(RUN) test/archives/stores/azure/azurite-build.ts
 	@$(RUN) hack/kubernetes/main.ts etcd-images
 
