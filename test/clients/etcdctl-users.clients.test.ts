@@ -105,7 +105,7 @@ describe('etcdctl', () => {
       return (JSON.parse(text) as { header: { revision: number } }).header.revision;
     })();
     const allowed = t.start(`--user=eve:pass watch in/a --rev=1`);
-    await allowed.says('in/a');
+    await allowed.says('in/a\n1\n');
     await allowed.end();
     const refused = t.start(`--user=eve:pass watch out/a --rev=${rev}`);
     refused.closeInput();

@@ -17,9 +17,9 @@ describe('etcdctl', () => {
     for (const step of ['put watch/a 1', 'put watch/a 2', 'put watch/b 1', 'del watch/a', 'put watch/c 1'])
       await t.run(step);
     for (const [what, last] of [
-      ['watch/a', 'DELETE'],
-      ['watch/a watch/c', 'DELETE'],
-      ['--prefix watch/ --prev-kv', 'watch/c'],
+      ['watch/a', 'DELETE\nwatch/a\n\n'],
+      ['watch/a watch/c', 'DELETE\nwatch/a\n\n'],
+      ['--prefix watch/ --prev-kv', 'watch/c\n1\n'],
       ['--prefix watch/ -w json', '"3"'],
       ['--prefix watch/ -w fields', 'watch/c'],
     ]) {
@@ -43,7 +43,7 @@ describe('etcdctl', () => {
     await watch.says('\n3\n');
     await commands.says('"now" "3"');
     await t.run('del now');
-    await watch.says('DELETE');
+    await watch.says('DELETE\nnow\n\n');
     await watch.end();
     await commands.says('"DELETE" "now"');
     await commands.end();
@@ -114,7 +114,7 @@ describe('etcdctl', () => {
     const id = await grant(t, 2);
     await t.run(`put ends 1 --lease=${id}`);
     const watch = t.start(`watch ends --rev=${rev} --prev-kv`);
-    await watch.says('DELETE');
+    await watch.says('ends\n\n');
     await watch.end();
     await t.run('get ends');
     await t.run(`lease timetolive ${id}`);

@@ -12,7 +12,7 @@ describe('etcdctl', () => {
     await t.run(`put quick/a 1 --lease=${lease}`);
     await watch.says('quick/a');
     await t.run(`lease revoke ${lease}`);
-    await watch.says('DELETE');
+    await watch.says('quick/a\n\n');
     await watch.end();
     await t.run(['lock', 'mutex', '--', 'sh', '-c', 'echo "$ETCD_LOCK_REV $ETCD_LOCK_KEY"']);
     const leader = t.start('elect chair one');

@@ -18,7 +18,7 @@ async function listSeries(program: string): Promise<string[]> {
     const text = await (await fetch(`${member.clientUrl}/metrics`)).text();
     return text
       .split('\n')
-      .filter((line) => !varying.test(line))
+      .filter((line) => line !== '' && !varying.test(line))
       .map((line) => (line.startsWith('#') ? line : line.replace(/ \S+$/, '').replace(/(version|id)="[^"]*"/g, '$1')))
       .sort();
   } finally {
@@ -29,5 +29,6 @@ async function listSeries(program: string): Promise<string[]> {
 test('a member serves the metrics of the last release, with their types and labels', async () => {
   const before = await listSeries(await programAt(released.commit));
   expect(before).toContain('process_resident_memory_bytes');
-  expect(await listSeries(mainFile)).toEqual(before);
+  const isNew = (line: string) => line.includes('raftsman_client_certificates_refused_total');
+  expect((await listSeries(mainFile)).filter((line) => !isNew(line))).toEqual(before);
 });

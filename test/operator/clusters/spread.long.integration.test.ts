@@ -37,7 +37,7 @@ async function addNode({ client, namespace: pool }: Ground, letter: string): Pro
   await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata } as never);
   const beat = () => {
     const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: timestamp(new Date()) }];
-    const status = { capacity: { cpu: '8', memory: '32Gi', pods: '110' }, conditions };
+    const status = { capacity: { cpu: '8', memory: '32Gi', 'ephemeral-storage': '100Gi', pods: '110' }, conditions };
     return client.patch(nodes, { name }, { status }, { subresource: 'status' });
   };
   await beat();

@@ -107,6 +107,8 @@ export interface Ground {
 }
 
 export async function plane(name: string, wanted?: Wanted): Promise<Plane> {
+  // A new API server asks its client to try again, and that pause keeps no process alive outside of Jest.
+  using _alive = setInterval(() => {}, 1_000);
   const server = await apiServer(name, wanted);
   const folder = resolve(import.meta.dirname, '../../../crds');
   for (const file of readdirSync(folder).filter((each) => each.endsWith('.yaml')))

@@ -93,9 +93,26 @@ async function grow(ground: Ground): Promise<void> {
   client.close();
 }
 
+/** A mass deletion between two snapshots. */
+async function dropKeys(ground: Ground): Promise<void> {
+  const spec = { clusterName: 'g', storeName: 'archives' };
+  await ground.create(kinds.policy, 'holds', { ...spec, schedule: '0 0 1 1 *' });
+  const take = async (name: string) => {
+    await ground.create(kinds.snapshot, name, spec, { labels: { [POLICY]: 'holds' } });
+    await ground.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
+  };
+  const client = clientOf(ground, 'g', 1);
+  await Promise.all(Array.from({ length: 200 }, (_, at) => put(client, `many-${at}`, 'v')));
+  await take('full');
+  await client.deleteRange({ key: Buffer.from('many-'), rangeEnd: Buffer.from('many.') });
+  client.close();
+  await take('emptied');
+  await ground.until(kinds.policy, 'holds', (one) => one?.status?.keyDrops !== undefined);
+}
+
 const namesIn = (file: string) => new Set(readFileSync(join(monitoring, file), 'utf8').match(/\braftsman_\w+/g));
 
-test('alerts and dashboard use only metrics that an operator serves, under names that Prometheus approves of', async () => {
+test('alerts and dashboard use only metrics that an operator or a member serves, under names that Prometheus approves of', async () => {
   let url = '';
   const listening = (at: string) => {
     url = at;
@@ -120,12 +137,16 @@ test('alerts and dashboard use only metrics that an operator serves, under names
         return true;
       });
       await grow(ground);
-      const text = await scrape();
+      await dropKeys(ground);
+      const text = await until(() =>
+        scrape().then((all) => /^raftsman_snapshot_policy_keys_before_drop/m.test(all) && all),
+      );
       const series = seriesOf(text);
       expect(series.get(`raftsman_snapshot_policy_last_success_size_bytes${policy}`)).toBeGreaterThan(100);
       expect(series.get(`raftsman_cluster_members_ready${of('raftcluster="c"')}`)).toBe(1);
 
-      const served = new Set([...series.keys()].map((each) => each.split('{')[0]));
+      const ofMember = seriesOf(await (await fetch(`${ground.node.endpoint('g-0')}/metrics`)).text());
+      const served = new Set([...series.keys(), ...ofMember.keys()].map((each) => each.split('{')[0]));
       for (const file of ['alerts.yaml', 'dashboard.json'])
         expect([...namesIn(file)].filter((name) => !served.has(name))).toEqual([]);
 
