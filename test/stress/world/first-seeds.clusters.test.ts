@@ -17,7 +17,7 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(await runSeeds(36, 5)).toEqual(reports.slice(35));
   });
 
-  test.each([450, 1375, 1382, 2468, 2618, 2664, 2970, 3398, 3503, 4213, 4228, 4406, 4584])(
+  test.each([450, 1375, 1382, 2468, 2618, 2664, 2970, 3398, 3503, 4213, 4228, 4406, 4584, 20270976])(
     'keeps them with seed %i, which has found a rare fault',
     async (seed) => expectNoFailures(await runSeeds(seed, 1)),
   );

@@ -144,13 +144,19 @@ function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boole
   return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
 }
 
-function blockedBy({ children, tls }: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {
+function blockedBy(
+  { cluster, children: { statefulSet }, tls }: ClusterObserved,
+  facts: ClusterFacts,
+  update: UpdatePlan,
+): Blocked | undefined {
+  // A template from before the first start lacks the backup that was chosen since, so members would start empty with it.
+  const startsFirst = !facts.formed && statefulSet?.spec.replicas === 0 && cluster.spec.replicas > 0;
   return (
     facts.ownership.blocked ??
     facts.start.blocked ??
     // It is not known yet which CAs members have to trust.
     (tls && tls.trust === undefined ? tls.report : undefined) ??
-    (children.statefulSet === undefined ? update.refused : undefined)
+    (statefulSet === undefined || startsFirst ? update.refused : undefined)
   );
 }
 

@@ -202,3 +202,14 @@ test.each([
   expect(health?.summary).toMatch(/memory has a wrong unit$/);
   expect(actionsOf(observed).some((one) => one.kind === 'apply' && one.part === 'statefulSet')).toBe(!isHeld);
 });
+
+test.each([
+  ['max-txn-opps', false],
+  ['max-txn-ops', true],
+])('a cluster that has hibernated before its first start, with the flag %s: members start is %s', (flag, starts) => {
+  const asleep = running({ formed: false, spec: { replicas: 0 }, pods: [], disks: [], views: new Map() });
+  const { cluster } = running({ formed: false, spec: { engine: { flags: { [flag]: '256' } } } });
+  expect(actionsOf({ ...asleep, cluster }).some((one) => one.kind === 'apply' && one.part === 'statefulSet')).toBe(
+    starts,
+  );
+});
