@@ -77,7 +77,7 @@ test('status shows a cluster in 60 columns, lists all, and names what does not e
   expect(lines.filter((line) => line.length > 60 && !line.includes('kubectl'))).toEqual([]);
   expect(await type('kubectl raftsman status -A')).toMatch(/^NAME +STATE .*^e2e-plugin\/demo +\w+/ms);
   expect(await tried('kubectl raftsman status dmeo')).toContain(
-    'does not exist in namespace "e2e-plugin" (did you mean "demo"?)\n1',
+    'does not exist in namespace "e2e-plugin" (did you mean "demo"?). "kubectl raftsman status -A" lists all namespaces\n1',
   );
   expect(await tried('kubectl raftsman status --context elsewhere')).toMatch(/has no context elsewhere.*\n1/);
   const { plugin, operator } = await json('kubectl raftsman version');
