@@ -1,6 +1,6 @@
 /** All that people are shown of one cluster. Pure. */
 
-import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
+import { type AnyCluster, engineOf, isExternal, productOf, quotaOf, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
 import { apiVersion } from '../../api/meta.ts';
@@ -259,13 +259,13 @@ function describeAccess(
 }
 
 /** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
-function describeUsers(cluster: AnyCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
+function describeUsers(cluster: RaftCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
   const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
   const { words, commands } = readAdvice(cluster, message);
   const [general, root = words] = words.split('; ');
   const state = ({ Enabled: 'on', Disabled: 'off' } as const)[reason];
   return {
-    usersState: state ?? (isExternal(cluster) || wantsUsers(cluster) !== undefined ? undefined : 'not managed'),
+    usersState: state ?? (wantsUsers(cluster) === undefined ? 'not managed' : undefined),
     users: state && `Users are ${state}: ${commands.length === 0 ? message : general}.`,
     ...(commands.length > 0 && { rootPassword: { message: root, commands } }),
   };

@@ -5,7 +5,7 @@ import type { RaftRecovery } from '../../api/recovery.ts';
 import { isPutBack, type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
-import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import { formatResume } from './put-back-words.ts';
 import { spanWords } from './time-words.ts';
@@ -96,7 +96,7 @@ function chooseCommand(run: Run, reason: string): string {
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRestore' && isPutBack(run)) return formatResume(run);
   if ((reason === 'StoreNotReady' || reason === 'StoreReadOnly') && store !== undefined)
-    return kubectlCommand('describe', 'RaftSnapshotStore', { ...own, name: store });
+    return describeStoreCommand({ ...own, name: store });
   if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
     return kubectlCommand('edit', 'RaftCluster', cluster);
   if (reason === 'PodsRefused') return kubectlCommand('describe', 'StatefulSet', cluster);

@@ -280,7 +280,7 @@ export interface ClusterDetails extends ClusterRow {
   readonly clientSecret?: string;
   /** Whether users are on, and where root's password is. Absent if the operator does not manage users. */
   readonly users?: string;
-  /** Absent if the operator does not manage users, or has not finished turning them on or off. */
+  /** Absent for an external cluster, and until the operator has turned users on or off. */
   readonly usersState?: 'on' | 'off' | 'not managed';
   /** Present while root's Secret is missing or wrong. The commands, one after the other, give root the password of that Secret. */
   readonly rootPassword?: { readonly message: string; readonly commands: readonly string[] };

@@ -6,7 +6,12 @@ import { deletesHistory, fillNearQuota, type RaftCompactionPolicy } from '../../
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import {
+  describeStoreCommand,
+  kubectlCommand,
+  namedAs,
+  pluginCommand,
+} from '../../../operator/overview/cluster-state.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
 import { CHECK } from '../../../operator/resources/labels.ts';
@@ -172,7 +177,7 @@ function hasJobWritten({ around }: CheckFacts, { metadata }: RaftSnapshotStore):
 
 function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding {
   const ready = findCondition(store.status?.conditions, 'Ready');
-  const command = kubectlCommand('describe', store.kind, namedAs(store));
+  const command = describeStoreCommand(namedAs(store));
   if (ready?.status === 'False' && ready.reason !== 'NotChecked')
     return { result: 'Problem', message: whyNotReady(store), command };
   if (ready?.status !== 'True') return { result: 'Unknown', message: whyNotReady(store) };

@@ -1,4 +1,4 @@
-/** `status`: one cluster on one screen, or a line for each. It reads only objects, so it works while the operator is down. */
+/** `status`: one cluster on one screen, or a line for each. It reads only objects and a member's metrics, so it works while the operator is down. */
 
 import {
   raftCompaction,
