@@ -13,7 +13,7 @@ import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { declaredNameOf, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { STORE_READ_ONLY } from '../resources/stores/store-readiness.ts';
-import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { findMissedData } from './first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, findRefusedClients, isBelowQuota } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
@@ -21,6 +21,7 @@ import { findPodMistakes } from './pod-mistakes.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { ShownTrouble, State } from './shown.ts';
+import { blameStores, dropRepetition, isOfSnapshot, listAwaitedStores } from './store-troubles.ts';
 import { spanWords } from './time-words.ts';
 
 /** Objects in the cluster's namespace, as far as the caller may list them. Those of other clusters are ignored. */
@@ -61,8 +62,9 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const backups = judgeBackups(cluster, { runs: open, policies }, patience, recorded);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const change = findChange(cluster);
-  const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
-  const ofStores = policies.map(adviseOnStore);
+  const ofPolicies = policies.map(
+    (one) => findPolicyTrouble(cluster, one) ?? findChangesTrouble(cluster, one, patience),
+  );
   const mistakes = isLasting(cluster) ? findPodMistakes(cluster) : [];
   const lesser = [
     findMissedData(cluster),
@@ -75,11 +77,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     ...listBackupTroubles(cluster, runs, backups.trouble),
-    // A snapshot that waits for the policy's store would repeat the store's message.
-    ...ofRuns.filter(
-      (one) => isOfSnapshot(one) && !(one.command === backups.trouble?.command && ofStores.includes(one.command)),
-    ),
-    ...policies.map((policy) => findPolicyTrouble(cluster, policy) ?? findChangesTrouble(cluster, policy, patience)),
+    ...[...ofRuns.filter(isOfSnapshot), ...ofPolicies].map((trouble) => dropRepetition(trouble, backups.trouble)),
     ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
   ];
   const found = [
@@ -285,8 +283,9 @@ function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredS
 function findRunTrouble(run: Run, patience: Patience, clusterBytes?: number): ShownTrouble | undefined {
   const { need, message } = judgeRun(run, patience, clusterBytes);
   if (need === undefined) return undefined;
-  const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${need.problem}`;
-  return { isOutage: false, title, message, command: need.command, about: nameWithKind(run) };
+  const { problem, ...advice } = need;
+  const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${problem}`;
+  return { isOutage: false, title, message, ...advice, about: nameWithKind(run) };
 }
 
 /** `open`: the runs that have not ended. */
@@ -303,8 +302,13 @@ function judgeBackups(
   // A cluster that has never served has no data yet, and those of a hibernating one do not change.
   if (!formed || !isLasting(cluster) || isSkipped) return {};
   const named = namedAs(cluster);
-  const warning = (title: string, message: string, command = pluginCommand('snapshot', named), about?: string) => ({
-    trouble: { isOutage: false, title, message, command, ...(about && { about }) },
+  const warning = (
+    title: string,
+    message: string,
+    command = pluginCommand('snapshot', named),
+    more?: Partial<ShownTrouble>,
+  ) => ({
+    trouble: { isOutage: false, title, message, command, ...more },
   });
   if (backedUp?.reason === BACKUP_LOST)
     return warning(
@@ -323,32 +327,23 @@ function judgeBackups(
     return warning(
       lastSnapshot ? 'Backups fail' : 'No backup: snapshots fail',
       backedUp.message,
-      policies.map(adviseOnStore).find(Boolean) ?? pluginCommand('logs', named),
+      pluginCommand('logs', named),
+      blameStores(cluster, listAwaitedStores(policies)),
     );
   if (hibernates(cluster)) return {};
   const lateMs = limitsMs.lateSnapshot + (snapshotDueTime === undefined ? limitsMs.unscheduled : 0);
   if (lastSnapshot && !patience.hasRunOut(lateMs, snapshotDueTime ?? lastSnapshot.time)) return {};
   const lack = lastSnapshot ? 'The backup is overdue' : 'No backup';
   const taking = open.filter((run) => run.kind === 'RaftSnapshot' && run.spec.copyOf === undefined);
-  const states = taking.map((run) => ({ run, ...judgeRun(run, patience) }));
-  const underway = states.find(({ need }) => need === undefined);
-  if (underway) return { change: { title: 'Taking a backup', about: nameWithKind(underway.run) } };
+  const troubles = taking.map((run) => findRunTrouble(run, patience));
+  const underway = taking.find((_, at) => troubles[at] === undefined);
+  if (underway) return { change: { title: 'Taking a backup', about: nameWithKind(underway) } };
   if (recorded.change) return recorded;
-  const [stuck] = states;
-  if (stuck?.need) {
-    const { run, need, message } = stuck;
-    return warning(`${lack}. Snapshot ${run.metadata.name} ${need.problem}`, message, need.command, nameWithKind(run));
-  }
+  const [stuck] = troubles;
+  if (stuck) return { trouble: { ...stuck, title: `${lack}. ${stuck.title}` } };
   const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
   const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
   return warning(lack, `${last}. Take one now${schedule}`);
-}
-
-/** Undefined unless the policy waits for its store. No Job runs then, so there is no log to read. */
-function adviseOnStore(policy: Policy): string | undefined {
-  if (policy.kind !== 'RaftSnapshotPolicy' || policy.spec.suspend) return undefined;
-  if (findCondition(policy.status?.conditions, 'Ready')?.reason !== 'StoreNotReady') return undefined;
-  return describeStoreCommand({ ...namedAs(policy), name: policy.spec.storeName });
 }
 
 /** A bad archive explains why a backup lacks, so it comes first unless the policy has a trouble of its own. */
@@ -469,14 +464,13 @@ function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patie
   const { reason, message, lastTransitionTime } = problem;
   if (!patience.hasRunOut(reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling, lastTransitionTime))
     return undefined;
-  const ofStore = ['StoreAway', 'StoreNotReady'].includes(reason) ? adviseOnStore(policy) : undefined;
-  // The trouble of the backups has the store's message, with its cure.
-  const isTold = ofStore && findCondition(cluster.status.conditions, 'BackedUp')?.reason === 'StoreNotReady';
+  const stores = ['StoreAway', 'StoreNotReady'].includes(reason) ? listAwaitedStores([policy]) : [];
   return {
     isOutage: false,
     title: `Changes are not archived: ${spelledOut(reason).toLowerCase()}`,
-    message: isTold ? 'the store takes no snapshots either' : message,
-    command: ofStore ?? adviseOnChanges(reason, cluster, policy),
+    message,
+    command: adviseOnChanges(reason, cluster, policy),
+    ...blameStores(policy, stores),
     about: nameWithKind(policy),
   };
 }

@@ -1,13 +1,15 @@
 /** Whether a snapshot, restore, recovery or compaction that has not ended works, waits, or needs a person. Pure. */
+
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import { isPutBack, type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
-import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import { formatResume } from './put-back-words.ts';
+import { blameStores } from './store-troubles.ts';
 import { spanWords } from './time-words.ts';
 
 export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
@@ -56,8 +58,8 @@ export interface RunState {
   readonly reason: string;
   readonly message: string;
   readonly isWaiting: boolean;
-  /** Set if it needs a person. `problem` follows its name, as in `waits: volumes too small`. */
-  readonly need?: { readonly problem: string; readonly command: string };
+  /** Set if it needs a person. `problem` follows its name, as in `waits: volumes too small`. `stores`: those that hold it up. */
+  readonly need?: { readonly problem: string; readonly command: string; readonly stores?: readonly string[] };
 }
 
 export function judgeRun(run: Run, patience: Patience, clusterBytes?: number): RunState {
@@ -71,7 +73,9 @@ export function judgeRun(run: Run, patience: Patience, clusterBytes?: number): R
     return { reason, message, isWaiting };
   const what = reason === 'New' ? 'without a status' : spelledOut(reason).toLowerCase();
   const problem = limitMs < step ? `waits: ${what}` : `is stuck: ${what} for over ${spanWords(limitMs)}`;
-  return { reason, message, isWaiting, need: { problem, command: chooseCommand(run, reason) } };
+  const store = ['StoreNotReady', 'StoreReadOnly'].includes(reason) ? storeOf(run) : undefined;
+  const advice = blameStores(run, store ? [store] : []) ?? { command: chooseCommand(run, reason) };
+  return { reason, message, isWaiting, need: { problem, ...advice } };
 }
 
 function stepBegan(run: Run): string | undefined {
@@ -91,12 +95,9 @@ function movesData(run: Run, reason: string): boolean {
 function chooseCommand(run: Run, reason: string): string {
   const own = namedAs(run);
   const cluster = { ...own, name: clusterOf(run) };
-  const store = storeOf(run);
   // No command here accepts a loss: the user has to read the question first.
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRestore' && isPutBack(run)) return formatResume(run);
-  if ((reason === 'StoreNotReady' || reason === 'StoreReadOnly') && store !== undefined)
-    return describeStoreCommand({ ...own, name: store });
   if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
     return kubectlCommand('edit', 'RaftCluster', cluster);
   if (reason === 'PodsRefused') return kubectlCommand('describe', 'StatefulSet', cluster);

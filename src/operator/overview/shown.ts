@@ -30,6 +30,8 @@ export interface ShownTrouble {
   readonly choices?: readonly string[];
   /** The other object that it is about, as Kind/name. */
   readonly about?: string;
+  /** The stores whose fault is its cause. */
+  readonly stores?: readonly string[];
 }
 
 /** The revisions between these two cannot be restored. */

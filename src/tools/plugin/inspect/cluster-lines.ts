@@ -2,7 +2,6 @@
 
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../../operator/overview/changes-words.ts';
-import { describeStoreCommand } from '../../../operator/overview/cluster-state.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -16,6 +15,7 @@ import {
   type SnapshotRow,
   type State,
 } from '../../../operator/overview/shown.ts';
+import { explainsStore } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
@@ -84,7 +84,7 @@ export function clusterLines(
   const isDown = state === 'Down';
   const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
   // The store's own message may differ from that in its trouble, by the time of the next check.
-  const stores = cluster.stores.filter((one) => !troubles.some(({ command }) => command === describeStoreCommand(one)));
+  const stores = cluster.stores.filter((one) => !troubles.some((trouble) => explainsStore(trouble, one.name)));
   const problems = [...(isDown ? [] : cluster.policies), ...stores, ...failed];
   const messages = troubles.map(({ message }) => message);
   const listProblems = (some: readonly { name: string; problem?: string }[]) =>
