@@ -4,7 +4,12 @@ import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { findLastMoment, isOverLimit } from '../../../operator/overview/changes-words.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import {
+  describeStoreCommand,
+  kubectlCommand,
+  namedAs,
+  pluginCommand,
+} from '../../../operator/overview/cluster-state.ts';
 import { findBackupTrouble } from '../../../operator/overview/health.ts';
 import { fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';
@@ -80,7 +85,7 @@ function withBackups(
     return {
       result: 'Problem',
       message: `no backup can be read now: store ${all[0].store.metadata.name} is not ready`,
-      command: kubectlCommand('describe', raftSnapshotStore.kind, namedAs(all[0].store)),
+      command: describeStoreCommand(namedAs(all[0].store)),
     };
   return {
     result: 'Problem',

@@ -4,7 +4,7 @@ import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { describeStoreCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { takenAt } from '../../../operator/overview/lost-histories.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
@@ -95,10 +95,10 @@ function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice)
     case 'Looking':
       return { result: 'Unknown', message: `store ${choice.storeName} has not answered` };
     case 'Silent': {
-      const { name, field, silence } = choice.store;
+      const { field } = choice.store;
       return {
         result: 'Problem',
-        message: `it would wait for store ${name}: ${silence.message}`,
+        ...describeSilence(facts.details, 'it would wait for', choice.store),
         advice: `fix that store, or change ${field}`,
       };
     }
@@ -137,6 +137,13 @@ function describeRestore(
     };
   const [silent] = passedOver;
   return silent
-    ? { result: 'Note', message: `${message}, without an answer from store ${silent.name}: ${silent.silence?.message}` }
+    ? { result: 'Note', ...describeSilence(details, `${message}, without an answer from`, silent) }
     : { result: 'Good', message };
+}
+
+/** The line about the stores has the cure for one that is not ready. */
+function describeSilence({ namespace }: CheckFacts['details'], lead: string, { name, silence }: StoreAnswer) {
+  return silence?.reason === 'StoreNotReady'
+    ? { message: `${lead} store ${name}, which is not ready`, command: describeStoreCommand({ namespace, name }) }
+    : { message: `${lead} store ${name}: ${silence?.message}` };
 }
