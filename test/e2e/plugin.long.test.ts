@@ -176,7 +176,9 @@ test('restore says what it will do, asks, takes the cluster back, and undoes tha
   expect(await tried(line)).toMatch(/right before "\/shop\/a" was last deleted.*Add --yes to go on\n1\n$/s);
   expect((await inTerminal(line, 'n\\n')).join(' ')).toContain('nothing was changed');
   expect(await kubectl.list('raftrestores')).toEqual([]);
-  expect(await inTerminal(line, 'y\\n')).toContain('  kubectl raftsman restore demo -n e2e-plugin undo');
+  const ending = await inTerminal(line, 'y\\n');
+  expect(ending).toContain('  kubectl raftsman restore demo -n e2e-plugin undo');
+  expect(ending.join(' ')).not.toContain('undoOf');
   expect(await etcdctl('get / --prefix')).toBe('/shop/a\n1\n/shop/b\ntwo words\n');
   expect(await tried('kubectl raftsman restore demo -n e2e-plugin undo --yes')).toMatch(
     /^Restored the data of 20.* UTC\. The cluster has 2 keys now\.$.*\n0\n$/ms,

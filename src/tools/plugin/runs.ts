@@ -92,12 +92,13 @@ export async function follow<T extends Run>(
 /** What a run asks a user, without the command for those who answer with kubectl. */
 export const describeQuestion = (run: RaftRestore | RaftRecovery): string => parseQuestionFacts(runRow(run).message);
 
-/** Says how a run has ended, or how far it is. Throws if it has failed. */
-export function report({ screen, flags: { output } }: Session, run: Run): void {
+/** Says how a run has ended, or how far it is. Throws if it has failed. `omitted`: a part of its message that the caller says better. */
+export function report({ screen, flags: { output } }: Session, run: Run, omitted = ''): void {
   const { kind, name, outcome, message } = runRow(run);
   if (output) screen.data(run, output);
   if (outcome === 'Failed') throw new Failure(`${kind} ${name} has failed: ${message}`);
-  if (!output) screen.print(wrapped(`${kind} ${name}: ${isSeen(run) ? message : 'created'}`, screen.columns));
+  if (!output)
+    screen.print(wrapped(`${kind} ${name}: ${isSeen(run) ? message.replace(omitted, '') : 'created'}`, screen.columns));
 }
 
 async function carryOut<T extends Run>(session: Session, type: ResourceType<T>, manifest: T): Promise<T> {

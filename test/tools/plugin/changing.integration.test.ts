@@ -1,9 +1,11 @@
 /** The commands that create or change objects, against a real API server. The tests write each status in the operator's place. */
+
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { configMaps, services } from '../../../src/kube/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { LEADER } from '../../../src/operator/resources/labels.ts';
+import { describeUndo } from '../../../src/operator/resources/replacement/undo-words.ts';
 import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { UsageError } from '../../../src/tools/plugin/flags/flag.ts';
 import { moveLeader } from '../../../src/tools/plugin/move-leader.ts';
@@ -351,10 +353,15 @@ describe('restore', () => {
     expect(question).toMatch(said);
   });
 
-  test.concurrent('at the end, it says how to undo it', async () => {
+  test.concurrent('at the end, it says once how to undo it', async () => {
     const { ended } = begin('restore alone revision 5 --yes --name undoable');
-    await created(kinds.restore, 'undoable');
-    await here.setStatus(kinds.restore, 'undoable', replaced(2));
+    const run = (await created(kinds.restore, 'undoable')) as never;
+    const message = `all is well. ${describeUndo(run, replaced(2).replacement)}`;
+    await here.setStatus(kinds.restore, 'undoable', {
+      ...replaced(2),
+      conditions: [{ ...done.conditions[0], message }],
+    });
+    expect((await ended).printed.trim()).toBe('RaftRestore undoable: all is well');
     expect((await ended).told).toMatch(`00:00:00 UTC:\nkubectl raftsman restore alone -n ${here.namespace} undo`);
   });
 

@@ -11,6 +11,7 @@ import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
 import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
+import { describeUndo } from '../../resources/replacement/undo-words.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
@@ -101,16 +102,11 @@ function failWithRestoredData(underway: Underway, flaw: string): RestorePlan {
   const { restore, replacement, now } = underway;
   const undoUntil = undoTime(restore, now);
   const advice = adviseRestart(nameClients(underway.target.status?.clients));
-  const message = `the members hold the restored data, but ${flaw}. ${advice}. ${describeUndo(underway, undoUntil)}`;
+  const message = `the members hold the restored data, but ${flaw}. ${advice}. ${describeUndo(restore, { ...replacement, undoUntil })}`;
   return planEnd(underway, 'Failed', message, now, {
     clusterName: targetName(restore),
     replacement: { ...replacement, undoUntil },
   });
-}
-
-function describeUndo({ restore, replacement }: Underway, undoUntil: string): string {
-  if (hadNoData(replacement)) return 'No member had data before, so there is no undo';
-  return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;
 }
 
 /** The cluster may be lost before its next snapshot. Its stores must then know which of their changes were given up. */
@@ -170,7 +166,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
     ...doubts,
     adviseRestart(nameClients(target.status?.clients)),
-    describeUndo(underway, undoUntil),
+    describeUndo(restore, { ...replacement, undoUntil }),
   ].join('. ');
   const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
     completed: true,

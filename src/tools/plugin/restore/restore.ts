@@ -25,6 +25,7 @@ import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
 import { REBUILD } from '../../../operator/resources/replacement/question.ts';
+import { describeUndo } from '../../../operator/resources/replacement/undo-words.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
@@ -107,13 +108,13 @@ export async function restore(
   run = await follow(session, raftRestore, run, asks);
   while (outcomeOf(run) === 'Running')
     run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
-  report(session, run);
+  const kept = isRebuild ? undefined : run.status?.replacement;
+  report(session, run, kept?.undoUntil && `. ${describeUndo(run, kept)}`);
   await tellRestored(session, run);
   if (!isNew && !productOf(cluster) && !hasAdvice(run)) tellAffected(session, cluster);
-  const { undoUntil } = run.status?.replacement ?? {};
-  if (undoUntil !== undefined && !isRebuild)
+  if (kept?.undoUntil)
     screen.tell(
-      `To undo this, until ${formatTime(Date.parse(undoUntil))}:`,
+      `To undo this, until ${formatTime(Date.parse(kept.undoUntil))}:`,
       pluginCommand('restore', session.ref(name), 'undo'),
     );
 }
