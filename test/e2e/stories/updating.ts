@@ -54,6 +54,27 @@ export function updating(day: () => Day): void {
   );
 
   test(
+    'a memory limit of 512m is named, and stops no member',
+    async () => {
+      const before = await made(day());
+      const limit = (memory: string | null) =>
+        day().cluster.edit({ podTemplate: { resources: { limits: memory && { memory } } } });
+      await day().step('update to a memory limit with a wrong unit, and back', async () => {
+        await limit('512m');
+        await day().cluster.until('to name the field', patienceMs, ({ status }) => {
+          const { reason, message = '' } = findCondition(status?.conditions, 'Stalled') ?? {};
+          return reason === 'WrongUnit' && message.includes('resources.limits.memory is 512m');
+        });
+        await day().clients.more(500, patienceMs);
+        await limit(null);
+        await day().cluster.calm(before.size);
+      });
+      expect(await made(day())).toEqual(before);
+    },
+    storyMs,
+  );
+
+  test(
     'an image that does not exist stops the update after one member, with the reason, and the old image ends it',
     async () => {
       const before = await made(day());

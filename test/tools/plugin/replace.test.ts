@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { NO_EXTRA_MEMBER, REPLACE } from '../../../src/operator/resources/labels.ts';
 import type { PluginCommand } from '../../../src/tools/plugin/flags/plugin-flags.ts';
 import { replace } from '../../../src/tools/plugin/replace.ts';
@@ -14,15 +14,16 @@ const parseNodes = (words: string) =>
     },
   }));
 
-/** Runs `replace c c-0` against a cluster on the nodes a, b and c, whose member is replaced at once. */
+/** Runs `replace c c-0` against a cluster on the nodes a, b and c. For each of `waitsMs`, the scheduler refuses the new pod that long. */
 async function run({
   replicas = 3,
   nodes = 'a1! b1 c1 d1 e1',
   podTemplate = {},
   volumes = [] as object[],
   stalls = [] as (string | undefined)[],
+  waitsMs = [] as number[],
 }) {
-  const looks = ['old', 'new'].map((id, at) => {
+  const looks: object[] = ['old', 'new'].map((id, at) => {
     const conditions = ['Available', ...(stalls[at] ? ['Stalled'] : [])].map((type) => ({
       type,
       status: 'True',
@@ -32,7 +33,13 @@ async function run({
     const spec = { replicas, podTemplate, storage: { size: '1Gi', storageClassName: 'local' } };
     return { ...clusterOf('c', spec), status: { conditions, members } };
   });
-  const seen = { printed: [] as string[], annotations: {} as Record<string, string> };
+  const unscheduled = {
+    conditions: [{ type: 'Progressing', status: 'True', message: 'c-0 cannot be scheduled' }],
+    members: [{ name: 'c-0', obstacle: 'Unschedulable' }],
+  };
+  looks.splice(1, 0, ...waitsMs.map(() => ({ ...looks[0], status: unscheduled })));
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => waitsMs[waitsMs.length - looks.length] ?? 0);
+  const seen = { steps: [] as string[], printed: [] as string[], annotations: {} as Record<string, string> };
   const session = {
     now: 0,
     signal: new AbortController().signal,
@@ -43,7 +50,11 @@ async function run({
     client: {
       patch: async (_: unknown, __: unknown, patch: { metadata: object }) => Object.assign(seen, patch.metadata),
     },
-    screen: { tell() {}, progress() {}, print: (lines: string[]) => seen.printed.push(...lines) },
+    screen: {
+      tell() {},
+      progress: (_: string, step: string) => seen.steps.push(step),
+      print: (lines: string[]) => seen.printed.push(...lines),
+    },
   };
   await replace(session as unknown as Session, { words: ['c', 'c-0'], flags: {} } as unknown as PluginCommand);
   return seen;
@@ -55,6 +66,11 @@ test.each([
   ['VersionRefused', 'VersionRefused'],
 ])('a stall that is not about the order does not fail it: %s, then %s', async (...stalls) => {
   expect((await run({ stalls })).printed).toEqual(['c-0 serves from a new disk, on node a']);
+});
+
+test('a pod that waits for its new disk is no news for half a minute', async () => {
+  const { steps } = await run({ waitsMs: [29_000, 31_000] });
+  expect(steps).toEqual(['c-0 waits for its disk and a node', 'c-0 cannot be scheduled']);
 });
 
 const free = (node: string, more = {}, phase = 'Available') => ({
