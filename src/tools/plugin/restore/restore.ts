@@ -25,6 +25,7 @@ import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
 import { REBUILD } from '../../../operator/resources/replacement/question.ts';
+import { hadNoData } from '../../../operator/resources/replacement/restore-state.ts';
 import { describeUndo } from '../../../operator/resources/replacement/undo-words.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
@@ -108,7 +109,8 @@ export async function restore(
   run = await follow(session, raftRestore, run, asks);
   while (outcomeOf(run) === 'Running')
     run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
-  const kept = isRebuild ? undefined : run.status?.replacement;
+  const { replacement } = run.status ?? {};
+  const kept = isRebuild || hadNoData(replacement ?? {}) ? undefined : replacement;
   report(session, run, kept?.undoUntil && `. ${describeUndo(run, kept)}`);
   await tellRestored(session, run);
   if (!isNew && !productOf(cluster) && !hasAdvice(run)) tellAffected(session, cluster);
