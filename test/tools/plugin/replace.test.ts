@@ -68,7 +68,7 @@ test.each([
   expect((await run({ stalls })).printed).toEqual(['c-0 serves from a new disk, on node a']);
 });
 
-test('a pod that waits for its new disk is no news for half a minute', async () => {
+test('a pod that waits for its new disk is not called unschedulable for the first 30 seconds', async () => {
   const { steps } = await run({ waitsMs: [29_000, 31_000] });
   expect(steps).toEqual(['c-0 waits for its disk and a node', 'c-0 cannot be scheduled']);
 });
