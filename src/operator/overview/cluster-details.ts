@@ -37,6 +37,7 @@ import type {
   SnapshotRow,
   TimeSpan,
 } from './shown.ts';
+import { shortenRun } from './store-troubles.ts';
 
 export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
@@ -129,7 +130,9 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
         lag: answer && lagOf(answer, answers.values()),
       };
     }),
-    runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
+    runs: runs
+      .filter((run) => outcomeOf(run) === 'Running')
+      .map((run) => shortenRun(runRow(run, now), health.troubles)),
     restores: runs
       .filter((run) => run.kind === 'RaftRestore' && outcomeOf(run) !== 'Running')
       .map((run) => runRow(run, now))

@@ -21,7 +21,7 @@ import { findPodMistakes } from './pod-mistakes.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { ShownTrouble, State } from './shown.ts';
-import { blameStores, dropRepetition, isOfSnapshot, listAwaitedStores } from './store-troubles.ts';
+import { areExplained, blameStore, blameStoresOf, waitsForStore } from './store-troubles.ts';
 import { spanWords } from './time-words.ts';
 
 /** Objects in the cluster's namespace, as far as the caller may list them. Those of other clusters are ignored. */
@@ -62,8 +62,9 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const backups = judgeBackups(cluster, { runs: open, policies }, patience, recorded);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const change = findChange(cluster);
+  const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
   const ofPolicies = policies.map(
-    (one) => findPolicyTrouble(cluster, one) ?? findChangesTrouble(cluster, one, patience),
+    (one) => findPolicyTrouble(cluster, one) ?? findChangesTrouble(cluster, one, patience, backups.trouble),
   );
   const mistakes = isLasting(cluster) ? findPodMistakes(cluster) : [];
   const lesser = [
@@ -77,7 +78,8 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     ...listBackupTroubles(cluster, runs, backups.trouble),
-    ...[...ofRuns.filter(isOfSnapshot), ...ofPolicies].map((trouble) => dropRepetition(trouble, backups.trouble)),
+    ...ofRuns.filter((one) => isOfSnapshot(one) && !areExplained(one.stores, [backups.trouble, ...ofPolicies])),
+    ...ofPolicies,
     ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
   ];
   const found = [
@@ -328,7 +330,7 @@ function judgeBackups(
       lastSnapshot ? 'Backups fail' : 'No backup: snapshots fail',
       backedUp.message,
       pluginCommand('logs', named),
-      blameStores(cluster, listAwaitedStores(policies)),
+      blameStoresOf(policies.filter((one) => one.kind === 'RaftSnapshotPolicy')),
     );
   if (hibernates(cluster)) return {};
   const lateMs = limitsMs.lateSnapshot + (snapshotDueTime === undefined ? limitsMs.unscheduled : 0);
@@ -458,19 +460,26 @@ function findPolicyTrouble({ status }: AnyCluster, policy: Policy): ShownTrouble
 }
 
 /** A pod is replaced within seconds. The snapshot that a policy takes for its changes may need minutes. */
-function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patience): ShownTrouble | undefined {
+function findChangesTrouble(
+  cluster: AnyCluster,
+  policy: Policy,
+  patience: Patience,
+  ofBackups?: ShownTrouble,
+): ShownTrouble | undefined {
   const problem = findChangesProblem(policy);
   if (problem === undefined || !cluster.status?.formed) return undefined;
   const { reason, message, lastTransitionTime } = problem;
   if (!patience.hasRunOut(reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling, lastTransitionTime))
     return undefined;
-  const stores = ['StoreAway', 'StoreNotReady'].includes(reason) ? listAwaitedStores([policy]) : [];
+  const isOfStore =
+    ['StoreAway', 'StoreNotReady'].includes(reason) && policy.kind === 'RaftSnapshotPolicy' && waitsForStore(policy);
+  const ofStore = isOfStore ? blameStore(policy, policy.spec.storeName) : undefined;
   return {
     isOutage: false,
     title: `Changes are not archived: ${spelledOut(reason).toLowerCase()}`,
-    message,
+    message: areExplained(ofStore?.stores, [ofBackups]) ? 'the store takes no snapshots either' : message,
     command: adviseOnChanges(reason, cluster, policy),
-    ...blameStores(policy, stores),
+    ...ofStore,
     about: nameWithKind(policy),
   };
 }

@@ -9,7 +9,7 @@ import { allowTimeFor } from '../../base/time-for-data.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import { formatResume } from './put-back-words.ts';
-import { blameStores } from './store-troubles.ts';
+import { blameStore } from './store-troubles.ts';
 import { spanWords } from './time-words.ts';
 
 export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
@@ -74,7 +74,7 @@ export function judgeRun(run: Run, patience: Patience, clusterBytes?: number): R
   const what = reason === 'New' ? 'without a status' : spelledOut(reason).toLowerCase();
   const problem = limitMs < step ? `waits: ${what}` : `is stuck: ${what} for over ${spanWords(limitMs)}`;
   const store = ['StoreNotReady', 'StoreReadOnly'].includes(reason) ? storeOf(run) : undefined;
-  const advice = blameStores(run, store ? [store] : []) ?? { command: chooseCommand(run, reason) };
+  const advice = store ? blameStore(run, store) : { command: chooseCommand(run, reason) };
   return { reason, message, isWaiting, need: { problem, ...advice } };
 }
 

@@ -30,7 +30,7 @@ export interface ShownTrouble {
   readonly choices?: readonly string[];
   /** The other object that it is about, as Kind/name. */
   readonly about?: string;
-  /** The stores whose fault is its cause. */
+  /** The stores whose message it includes. */
   readonly stores?: readonly string[];
 }
 
@@ -186,6 +186,8 @@ export interface RunRow extends Named {
   readonly problem?: string;
   /** What that person has to type. */
   readonly command?: string;
+  /** The stores that hold it up. */
+  readonly stores?: readonly string[];
 }
 
 export interface PolicyRow extends Named {

@@ -1,31 +1,34 @@
 /** One broken store stops backups, snapshots and changes. The screens give its message, which has the cure, only once. Pure. */
 import { findCondition } from '../../api/conditions.ts';
+import type { AnySnapshotPolicy } from '../../api/policy.ts';
 import type { KubeObject } from '../../kube/objects.ts';
+import { troubleOf } from '../resources/cluster-backups.ts';
 import { describeStoreCommand, namedAs } from './cluster-state.ts';
-import type { Policy } from './rows.ts';
-import type { ShownTrouble } from './shown.ts';
+import type { RunRow, ShownTrouble } from './shown.ts';
 
-export const listAwaitedStores = (policies: readonly Policy[]): string[] =>
-  policies
-    .filter((policy) => policy.kind === 'RaftSnapshotPolicy')
-    .filter(
-      ({ spec, status }) => !spec.suspend && findCondition(status?.conditions, 'Ready')?.reason === 'StoreNotReady',
-    )
-    .map(({ spec }) => spec.storeName);
+export const waitsForStore = ({ spec, status }: AnySnapshotPolicy): boolean =>
+  !spec.suspend && findCondition(status?.conditions, 'Ready')?.reason === 'StoreNotReady';
 
-/** No Job runs while `waiting` waits for a store, so there is no log to advise. Undefined without stores. */
-export function blameStores(waiting: KubeObject, stores: readonly string[]) {
-  const [name] = stores;
-  return name === undefined ? undefined : { stores, command: describeStoreCommand({ ...namedAs(waiting), name }) };
+/** No Job runs until the store is ready, so the command points to the store, and not to a log. */
+export const blameStore = (waiting: KubeObject, name: string) => ({
+  stores: [name],
+  command: describeStoreCommand({ ...namedAs(waiting), name }),
+});
+
+/** For the message of `BackedUp`. After a failed snapshot, that has the failure in place of the store's message. */
+export function blameStoresOf(policies: readonly AnySnapshotPolicy[]) {
+  const waiting = policies.filter(waitsForStore);
+  const stores = waiting.filter((one) => troubleOf(one)?.reason === 'StoreNotReady').map(({ spec }) => spec.storeName);
+  return waiting[0] && { ...blameStore(waiting[0], waiting[0].spec.storeName), stores };
 }
 
-export const explainsStore = (trouble: ShownTrouble | undefined, store: string): boolean =>
-  trouble?.stores?.includes(store) ?? false;
+/** Whether `troubles` include the messages of these stores. */
+export const areExplained = (
+  stores: readonly string[] | undefined,
+  troubles: readonly (ShownTrouble | undefined)[],
+): boolean => stores?.every((store) => troubles.some((one) => one?.stores?.includes(store))) ?? false;
 
-/** `trouble` without what the trouble of the backups has said. A snapshot that waits for the same store adds nothing. */
-export function dropRepetition(trouble?: ShownTrouble, ofBackups?: ShownTrouble): ShownTrouble | undefined {
-  if (!trouble?.stores?.every((store) => explainsStore(ofBackups, store))) return trouble;
-  return isOfSnapshot(trouble) ? undefined : { ...trouble, message: 'the store takes no snapshots either' };
+export function shortenRun(run: RunRow, troubles: readonly ShownTrouble[]): RunRow {
+  const others = troubles.filter(({ about }) => about !== `${run.kind}/${run.name}`);
+  return areExplained(run.stores, others) ? { ...run, message: `it waits for store ${run.stores}` } : run;
 }
-
-export const isOfSnapshot = ({ about }: ShownTrouble): boolean => about?.startsWith('RaftSnapshot/') ?? false;

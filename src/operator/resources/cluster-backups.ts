@@ -144,7 +144,7 @@ function outcomeOf(
 const NONE_YET = 'NoSnapshotYet';
 
 /** Why a policy's cluster is not backed up. */
-export function troubleOf({ status }: RaftSnapshotPolicy): Explanation | undefined {
+export function troubleOf({ status }: Pick<RaftSnapshotPolicy, 'status'>): Explanation | undefined {
   const degraded = findCondition(status?.conditions, 'Degraded');
   if (degraded?.status === 'True' && degraded.reason === 'RunsFail') return degraded;
   const ready = findCondition(status?.conditions, 'Ready');

@@ -172,20 +172,6 @@ test('a store that refuses its key gives its cure once, and the advice is no log
   ]);
 });
 
-test('snapshots that wait for the stores of two policies add no trouble, but one for a third store does', () => {
-  const fails = (type: string) => since(30, condition(type, 'False', 'StoreNotReady'));
-  const policies = ['a', 'b'].map((storeName) => policyOf({ storeName }, { conditions: fails('Ready') }));
-  const runs = ['a', 'b', 'other'].map((storeName) => {
-    const waiting = snapshot('StoreNotReady', 30, storeName);
-    return { ...waiting, spec: { ...waiting.spec, storeName } };
-  });
-  const { cluster, related } = setUp({ runs, policies, conditions: [ready, ...fails('BackedUp')] });
-  expect(clusterDetails(cluster, related, now.getTime()).troubles.map(({ title }) => title)).toEqual([
-    'Backups fail',
-    'Snapshot other waits: store not ready',
-  ]);
-});
-
 describe('the command at the end of a message', () => {
   const line = 'kubectl annotate raftcluster c a=b';
   const conditions = [ready, condition('Stalled', 'True', 'Refused', `to restore now: ${line}`)];

@@ -1,10 +1,11 @@
 /** What `spec.autoRestore` would do if the cluster were lost now, and its files applied again. Pure. */
+
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { describeStoreCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { takenAt } from '../../../operator/overview/lost-histories.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
@@ -17,8 +18,9 @@ import {
 } from '../../../operator/rebuild/choose-backup.ts';
 import { isRestored } from '../../../operator/resources/cluster-backups.ts';
 import { isSound } from '../../../operator/resources/restorable.ts';
-import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
+import { asChecked, storeFor, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
+import { checkStores } from './upkeep.ts';
 
 export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): AskedStore[] =>
   listAskedStores(
@@ -98,7 +100,7 @@ function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice)
       const { field } = choice.store;
       return {
         result: 'Problem',
-        ...describeSilence(facts.details, 'it would wait for', choice.store),
+        message: `it would wait for ${describeSilence(facts, choice.store)}`,
         advice: `fix that store, or change ${field}`,
       };
     }
@@ -122,11 +124,12 @@ function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice)
 }
 
 function describeRestore(
-  { now, details }: CheckFacts,
+  facts: CheckFacts,
   { spec, status }: RaftCluster,
   { storeName, found, history }: ChosenBackup,
   passedOver: readonly StoreAnswer[],
 ): CheckFinding {
+  const { now, details } = facts;
   const verb = spec.autoRestore?.mode === 'Confirm' ? 'offer you' : 'restore';
   const message = `it would ${verb} the data of ${fromNow(new Date(history.until).toISOString(), now)}, from store ${storeName}`;
   if (status?.clusterId !== undefined && found.clusterId !== status.clusterId)
@@ -137,13 +140,14 @@ function describeRestore(
     };
   const [silent] = passedOver;
   return silent
-    ? { result: 'Note', ...describeSilence(details, `${message}, without an answer from`, silent) }
+    ? { result: 'Note', message: `${message}, without an answer from ${describeSilence(facts, silent)}` }
     : { result: 'Good', message };
 }
 
-/** The line about the stores has the cure for one that is not ready. */
-function describeSilence({ namespace }: CheckFacts['details'], lead: string, { name, silence }: StoreAnswer) {
-  return silence?.reason === 'StoreNotReady'
-    ? { message: `${lead} store ${name}, which is not ready`, command: describeStoreCommand({ namespace, name }) }
-    : { message: `${lead} store ${name}: ${silence?.message}` };
+/** The line about the stores has only the worst one, and only of those that take backups. */
+function describeSilence(facts: CheckFacts, { name, silence }: StoreAnswer): string {
+  const store = facts.around.stores.find(({ metadata }) => metadata.name === name);
+  const isTold =
+    store && silence?.reason === 'StoreNotReady' && checkStores(facts)?.message.endsWith(whyNotReady(store));
+  return isTold ? `store ${name}, which is not ready (see "store" below)` : `store ${name}: ${silence?.message}`;
 }

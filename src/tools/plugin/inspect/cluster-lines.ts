@@ -15,7 +15,7 @@ import {
   type SnapshotRow,
   type State,
 } from '../../../operator/overview/shown.ts';
-import { explainsStore } from '../../../operator/overview/store-troubles.ts';
+import { areExplained } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
@@ -84,7 +84,7 @@ export function clusterLines(
   const isDown = state === 'Down';
   const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
   // The store's own message may differ from that in its trouble, by the time of the next check.
-  const stores = cluster.stores.filter((one) => !troubles.some((trouble) => explainsStore(trouble, one.name)));
+  const stores = cluster.stores.filter((one) => !areExplained([one.name], troubles));
   const problems = [...(isDown ? [] : cluster.policies), ...stores, ...failed];
   const messages = troubles.map(({ message }) => message);
   const listProblems = (some: readonly { name: string; problem?: string }[]) =>
@@ -109,10 +109,11 @@ export function clusterLines(
     ...wrapped(facts.join(', '), columns),
     ...wrapped(access.join(', '), columns),
     ...(cluster.restored ? wrapped(cluster.restored, columns) : []),
-    ...troubles.flatMap(({ isOutage, title, message, command, choices }) => [
+    ...troubles.flatMap(({ isOutage, title, message, command, choices, stores: broken }) => [
       '',
       ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
-      ...(choices ? withChoices(message, choices) : text(message)),
+      // The cure of a store stands nowhere else, so it is not cut.
+      ...(choices || broken?.length ? withChoices(message, choices ?? []) : text(message)),
       ...toType(command),
     ]),
     ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),

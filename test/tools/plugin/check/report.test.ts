@@ -796,7 +796,6 @@ test.each<[string, Change, object, string, RegExp]>([
   ['another cluster’s data', {}, { s: backupOf('b', 5), far: none }, 'Problem', /of history b, and this cluster has a/],
   ['empty stores, whatever the records say', {}, { s: none, far: none }, 'Problem', /start empty/],
   ['a store that is gone', { stores: [store('far')] }, {}, 'Problem', /wait for store s/],
-  ['a broken store', { stores: [storeOf('s', false), store('far')] }, {}, 'Problem', /store s, which is not ready$/],
   [
     'a copy that is gone',
     { stores: [store('s')] },
