@@ -1,4 +1,5 @@
 /** A namespace is lost twice under a writer. Only the Secret and production.yaml are applied again. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../src/api/cluster.ts';
@@ -7,6 +8,7 @@ import { S3Store } from '../../src/archives/stores/s3/s3.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
+import { asNode20 } from '../tools/plugin/launch.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -167,7 +169,12 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
       },
       { everyMs: 2_000, withinMs: 300_000 },
     );
-  const forecast = async () => JSON.parse(await type('check demo -o json || true')).lines.rebuild;
+  // The machine's own Node.js may be too old to read archives.
+  await reader.type(`ln -s '${process.execPath}' bin/node`);
+  const forecast = async (options = '') => {
+    const line = `PATH=$PWD/bin:$PATH NODE_OPTIONS='${options}' kubectl raftsman check demo -o json || true`;
+    return JSON.parse(await reader.type(line)).lines.rebuild;
+  };
   try {
     await apply(lost);
     await ready(there, 'demo');
@@ -190,6 +197,10 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
     expect(await forecast()).toEqual({
       result: 'Good',
       message: expect.stringMatching(/^it would restore .* from store backups$/),
+    });
+    expect(await forecast(asNode20()['NODE_OPTIONS'])).toEqual({
+      result: 'Unknown',
+      message: expect.stringContaining('were not read from here (that needs Node.js 22.15 or newer)'),
     });
 
     await removeNamespace(there);

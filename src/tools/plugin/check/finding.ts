@@ -22,6 +22,8 @@ export interface CheckFacts {
   readonly times: readonly MemberTimes[];
   /** What the stores have answered that this machine could read, by their names. */
   readonly backups?: ReadonlyMap<string, FoundBackups> | undefined;
+  /** Why it could not read the others. */
+  readonly whyUnread?: ReadonlyMap<string, string>;
   /** The policies of the namespace that select many clusters. */
   readonly fleets?: Surroundings['policies'];
   /** Absent if they were not read. */

@@ -41,7 +41,7 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   const finding = describeChoice(facts, cluster, choice);
   const unread = new Set(answers.flatMap(({ name, found }) => (found && !facts.backups?.has(name) ? name : [])));
   if (unread.size === 0 || choice.kind === 'Silent') return finding;
-  const notRead = `store ${joinNames([...unread])} was not read from here`;
+  const notRead = describeUnread(facts, [...unread]);
   // A RaftCluster that was created again, or has lost its status, does not know of its restore. Only the archives do.
   if (choice.kind === 'Unclear' && chooseBackup(ask(true), cluster).kind !== 'Unclear') {
     const message = `the operator's records do not say whether the newest backups continue the older ones, and ${notRead}`;
@@ -50,6 +50,12 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   // A store may hold more than this Kubernetes has records of.
   const message = `${finding.message}. This rests on the operator's records: ${notRead}`;
   return { ...finding, result: finding.result === 'Note' ? 'Note' : 'Unknown', message };
+}
+
+function describeUnread({ whyUnread }: CheckFacts, names: readonly string[]): string {
+  const causes = [...new Set(names.flatMap((name) => whyUnread?.get(name) ?? []))].join('; ');
+  const stores = names.length === 1 ? `store ${names[0]} was` : `stores ${joinNames(names)} were`;
+  return `${stores} not read from here${causes && ` (${causes})`}`;
 }
 
 function listAnswers(facts: CheckFacts, asked: AskedStore, asRestored: boolean): StoreAnswer[] {

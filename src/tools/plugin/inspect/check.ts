@@ -72,7 +72,7 @@ export async function gatherReports(
     const details = clusterDetails(cluster, { ...around, policies: [...own.policies, ...fleets] }, now);
     const asked = reads.stores && isOwn(cluster) ? listRebuildStores(cluster, around) : [];
     return checkCluster({
-      backups: await readBackups(session, details.name, asked),
+      ...(await readBackups(session, details.name, asked)),
       cluster,
       around,
       details,

@@ -820,7 +820,7 @@ test.each<[string, Change, object, string, RegExp]>([
     },
     {},
     'Unknown',
-    /^the operator's records do not say whether .* store s and far was not read from here$/,
+    /^the operator's records do not say whether .* stores s and far were not read from here$/,
   ],
 ])('a rebuild with %s', (_, change, answers, result, words) => {
   const facts = factsOf({ spec: { autoRestore: { storeName: 's' } }, status: { clusterId: 'a' }, ...change });
