@@ -8,7 +8,7 @@ import { S3Store } from '../../src/archives/stores/s3/s3.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
-import { asNode20 } from '../tools/plugin/launch.ts';
+import { asNode20 } from '../tools/plugin/old-node.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';

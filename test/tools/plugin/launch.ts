@@ -32,17 +32,3 @@ export function forwardingTo(url: string): string {
   writeFileSync(join(folder, 'kubectl'), kubectl.join('\n'), { mode: 0o700 });
   return folder;
 }
-
-/** Variables with which the tests' Node.js has two traits of version 20: few listeners for a signal, and no zstd. */
-export function asNode20(): NodeJS.ProcessEnv {
-  const file = join(newFolder(), 'node-20.cjs');
-  writeFileSync(
-    file,
-    `globalThis.AbortController = class extends AbortController {
-      constructor() { super(); require('node:events').setMaxListeners(10, this.signal); }
-    };
-    const zlib = require('node:zlib');
-    for (const name of Object.keys(zlib)) if (/zstd/i.test(name)) delete zlib[name];`,
-  );
-  return { NODE_OPTIONS: `--require ${file}` };
-}

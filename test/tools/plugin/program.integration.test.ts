@@ -17,7 +17,8 @@ import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
-import { asNode20, forwardingTo, launchWith, oneFile } from './launch.ts';
+import { forwardingTo, launchWith, oneFile } from './launch.ts';
+import { asNode20 } from './old-node.ts';
 import { external, kubeconfigWith, serving, start } from './typing.ts';
 
 let server: Plane;

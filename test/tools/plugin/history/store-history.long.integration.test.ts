@@ -12,7 +12,8 @@ import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
 import { placeFor, s3Server, startMember, useStore } from '../../follow/following.ts';
 import { jobsOf } from '../../jobs/store-jobs.ts';
-import { asNode20, launchWith } from '../launch.ts';
+import { launchWith } from '../launch.ts';
+import { asNode20 } from '../old-node.ts';
 
 let server: Plane;
 let here: Place;
