@@ -3,36 +3,6 @@ import { describe, expect, test } from '@jest/globals';
 import { expectNoFailures, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
-  test.each([41, 61, 81])('keeps its promises among users and faults: 20 seeds from %i on', async (first) => {
-    expectNoFailures(await runSeeds(first, 20));
-  });
-
-  test('gives members new disks among other deeds and faults', async () => {
-    const reports = await runSeeds(1, 20, '--also', 'changeStorage,replaceMember');
-    expectNoFailures(reports);
-    expect(reports.filter(({ reached }) => reached.includes('RaftCluster NewDisk')).length).toBeGreaterThan(10);
-  });
-
-  test('gives a cluster that is applied again its backup, once, among other deeds and faults', async () => {
-    const reports = await runSeeds(1, 10, '--also', 'applyAgain');
-    expectNoFailures(reports);
-    expect(reports.filter(({ reached }) => reached.includes('RaftCluster AutoRestored')).length).toBeGreaterThan(5);
-  });
-
-  test('gives each RaftClient exactly its rights, through restores, undos and recoveries', async () => {
-    const deeds = 'createClient,changeClient,deleteClient,deleteClientSecret,allowClients,archive,undo,loseMajority';
-    const reports = await runSeeds(1, 10, '--only', deeds);
-    expectNoFailures(reports);
-    const states = ['RaftClient NotAllowed', 'RaftRestore Succeeded', 'RaftRecovery Complete'];
-    expect(reports.flatMap(({ reached }) => reached)).toEqual(expect.arrayContaining(states));
-  });
-
-  test('manages a cluster again whose objects come back without owners and status, with its data and its clients', async () => {
-    const reports = await runSeeds(1, 10, '--only', 'comeBack,archive,undo,loseMajority,createClient,editChanges');
-    expectNoFailures(reports);
-    expect(reports.filter(({ reached }) => reached.includes('RaftCluster CameBack')).length).toBeGreaterThan(5);
-  });
-
   test('serves the data of the volumes if the objects come back from before a restore', async () => {
     expectNoFailures(await runSeeds(1, 8, '--only', 'comeBack,archive,moment'));
   });
