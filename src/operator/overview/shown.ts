@@ -190,6 +190,8 @@ export interface RunRow extends Named {
   readonly stores?: readonly string[];
 }
 
+export const isAbout = ({ about }: ShownTrouble, run: RunRow): boolean => about === `${run.kind}/${run.name}`;
+
 export interface PolicyRow extends Named {
   readonly kind: string;
   /** Absent: it selects clusters by their labels. */

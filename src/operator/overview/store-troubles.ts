@@ -4,7 +4,7 @@ import type { AnySnapshotPolicy } from '../../api/policy.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { troubleOf } from '../resources/cluster-backups.ts';
 import { describeStoreCommand, namedAs } from './cluster-state.ts';
-import type { RunRow, ShownTrouble } from './shown.ts';
+import { isAbout, type RunRow, type ShownTrouble } from './shown.ts';
 
 export const waitsForStore = ({ spec, status }: AnySnapshotPolicy): boolean =>
   !spec.suspend && findCondition(status?.conditions, 'Ready')?.reason === 'StoreNotReady';
@@ -29,6 +29,6 @@ export const areExplained = (
 ): boolean => stores?.every((store) => troubles.some((one) => one?.stores?.includes(store))) ?? false;
 
 export function shortenRun(run: RunRow, troubles: readonly ShownTrouble[]): RunRow {
-  const others = troubles.filter(({ about }) => about !== `${run.kind}/${run.name}`);
+  const others = troubles.filter((trouble) => !isAbout(trouble, run));
   return areExplained(run.stores, others) ? { ...run, message: `it waits for store ${run.stores}` } : run;
 }

@@ -16,6 +16,7 @@ import {
   describeKept,
   describeMember,
   describeRestoreTest,
+  isAbout,
   type KeptAsideRow,
   type MemberRow,
   type RunRow,
@@ -81,7 +82,6 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
   ];
   const link = (title: string) =>
     html`<a href="#/cluster/${namespace}/${name}/${title.toLowerCase()}" aria-current=${title === current ? 'page' : nothing}>${title}</a>`;
-  const isAbout = ({ about }: ShownTrouble, run: RunRow) => about === `${run.kind}/${run.name}`;
   const others = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
   const runs = others.filter(({ problem }) => problem === undefined);
   const wrong = [

@@ -11,6 +11,7 @@ import {
   describeMember,
   describeRestoreTest,
   describeState,
+  isAbout,
   type RunRow,
   type SnapshotRow,
   type State,
@@ -93,7 +94,7 @@ export function clusterLines(
       messages.push(problem);
       return text(`${name}: ${problem}`);
     });
-  const runs = cluster.runs.filter((run) => !troubles.some(({ about }) => about === `${run.kind}/${run.name}`));
+  const runs = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
   const runLines = (run: RunRow) => {
     const title = `${run.kind} ${run.name}${run.source ? ` of ${run.part ? `${run.part} from ` : ''}${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
     if (isDown && run.isWaiting && run.kind !== 'RaftRecovery') return text(`${title}: ${run.step.toLowerCase()}`);
