@@ -1,6 +1,6 @@
-/** What a restore to a time costs in all its pods, with one member: beside the way by hand, or beside the last release. */
+/** What a restore to a time costs in all its pods, with one member: beside the way by hand, or beside 0.6.0. */
 import { join } from 'node:path';
-import { released } from '../../test/e2e/released.ts';
+import { beforeSeeds } from '../../test/e2e/released.ts';
 import { programAt } from '../../test/member/first-release.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { writeChangeObjects } from './archived-changes.ts';
@@ -67,7 +67,7 @@ export const benchMoment = (peer: Peer, rounds: number, engines: readonly Engine
         setting.costs.clear();
         for (let round = 0; round < rounds; round++) {
           await setting.measure(engine, () => restoreAndCompare(setting, backup.pods, backup.job));
-          await setting.measure(peer === 'byHand' ? 'by hand' : released.version, () => restorePeer(backup));
+          await setting.measure(peer === 'byHand' ? 'by hand' : beforeSeeds.version, () => restorePeer(backup));
         }
         verdicts.push(...report(peer, setting, backup));
       }
@@ -85,7 +85,7 @@ async function prepareByHand(setting: Setting, folder: string, megabytes: number
 }
 
 async function prepareReleased(setting: Setting) {
-  const program = await programAt(released.commit);
+  const program = await programAt(beforeSeeds.commit);
   return ({ pods, job }: Backup) => restoreAndCompare(setting, { ...pods, program }, job);
 }
 

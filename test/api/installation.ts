@@ -9,7 +9,7 @@ import { type KubernetesMinor, readyKubernetes } from '../../hack/kubernetes/par
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { unpackPackages } from '../../hack/kubernetes/ready.ts';
 import type { Manifest } from '../../src/api/kinds.ts';
-import { beforeChanges, beforeClients, beforeInterim, released } from '../e2e/released.ts';
+import { beforeChanges, beforeClients, beforeInterim, beforeSeeds, released } from '../e2e/released.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { examples } from './manifests.ts';
@@ -25,6 +25,7 @@ const releases = [
   'a3100798',
   beforeInterim.commit,
   beforeClients.commit,
+  beforeSeeds.commit,
   released.commit,
 ];
 

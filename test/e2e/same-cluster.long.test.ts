@@ -1,5 +1,5 @@
 /**
- * A cluster of each engine begins under the last release, and comes back in four ways. Applications in another namespace have read their
+ * A cluster of each engine begins under a release without CA seeds, and comes back in four ways. Applications in another namespace have read their
  * Secrets once, and work again by themselves each time.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -18,7 +18,7 @@ import type { Kubectl } from './kubectl.ts';
 import { anywhere, helm, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
 import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
 import { newPluginUser } from './plugin-user.ts';
-import { bringReleased, type Released } from './released.ts';
+import { beforeSeeds, bringReleased, type Released } from './released.ts';
 import { image } from './setup.ts';
 import { type Application, startApplication } from './stubborn-application.ts';
 import { onCluster, type Target } from './target.ts';
@@ -122,7 +122,7 @@ const atBoth = (work: (site: Site) => Promise<unknown>) => Promise.all(sites.map
 
 beforeAll(async () => {
   bucket = await startS3({ address: localNode(kubeconfig()).addresses.host });
-  [old] = await Promise.all([bringReleased(), withoutRaftsman()]);
+  [old] = await Promise.all([bringReleased(beforeSeeds), withoutRaftsman()]);
   await install({ ...release(), ...old, values: localValues }, patienceMs);
   shop = await newNamespace('e2e-same-shop');
   for (const type of ['Embedded', 'Etcd'])
@@ -135,7 +135,7 @@ afterAll(async () => {
 });
 
 test(
-  'clusters of the last release get a copy of their CA with the upgrade, and no etcd restarts for it',
+  'clusters of 0.6.0 get a copy of their CA with the upgrade, and no etcd restarts for it',
   async () => {
     await atBoth(async (site) => {
       const { there, type } = site;
@@ -236,7 +236,7 @@ test(
 );
 
 test.each([
-  ['back to the last release, which manages what was taken back', 1, () => old.image],
+  ['back to 0.6.0, which manages what was taken back', 1, () => old.image],
   ['forward again', 2, () => image],
 ])(
   'helm rollback goes %s',

@@ -10,7 +10,7 @@ import { persistentVolumeClaims, pods, type Secret, secrets } from '../../../../
 import type { Live } from '../../../../src/kube/objects.ts';
 import { ownerlessLabels } from '../../../../src/operator/resources/labels.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
-import { released } from '../../../e2e/released.ts';
+import { beforeSeeds } from '../../../e2e/released.ts';
 import { until } from '../../../setup/until.ts';
 import { allKinds, bringBack, removeObjects, saveObjects } from '../../resources/bring-back.ts';
 import { put, valueAt } from '../../resources/data.ts';
@@ -73,7 +73,7 @@ test.concurrent('a RaftClient takes back its Secret with new credentials, which 
     }
 
     await ground.stopOperator();
-    const stop = await startReleased(server, ground, released.commit);
+    const stop = await startReleased(server, ground, beforeSeeds.commit);
     try {
       for (const { apply, spec } of apps) await apply({ ...spec, access: [right('/shop/', 'Read')] });
       // That release writes the Secret again, without the keys that it does not know.
