@@ -105,6 +105,8 @@ export const families: Vocabulary['families'] = [
     codes: {
       CLI_USAGE: 'The flags or arguments of `raftsman archive` are wrong. See its `--help`.',
       JOB_USAGE: "A Job's flags are wrong. Check that the Job runs the same version as the operator.",
+      POD_IN_OTHER_NAMESPACE:
+        'The pod of a member or a Job was copied from another namespace, and has ended before it could reach the original. Delete the copy. See [Velero](../recover/velero.md).',
       JOB_FAILED: 'A Job failed with an error that has no code of its own. Read the message.',
       JobFailed:
         "A Job failed without a result. If Kubernetes gives a reason, such as `DeadlineExceeded`, that is the code instead. Check the pod's events and memory limit.",

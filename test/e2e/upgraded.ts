@@ -1,6 +1,7 @@
 /** A cluster whose clients write while the operator is upgraded. */
 import { expect } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
+import { GUARDED } from '../../src/operator/resources/labels.ts';
 import { Clients } from '../clients/clients.ts';
 import { patienceMs } from '../setup/until.ts';
 import { policyWithChanges, untilArchived } from './archiving.ts';
@@ -25,6 +26,7 @@ export class Upgraded {
   #archivedSince: string | undefined;
   #clients: Clients | undefined;
   #processes: readonly string[] = [];
+  #wasGuarded = false;
   #data: readonly KeyValue[] = [];
 
   static async of(kubectl: Kubectl, engine: string, images: Images): Promise<Upgraded> {
@@ -60,6 +62,7 @@ export class Upgraded {
     });
     await this.#clients.more(20, patienceMs);
     this.#processes = await this.#listProcesses();
+    this.#wasGuarded = (await cluster.pods()).every(({ metadata }) => metadata.annotations?.[GUARDED] !== undefined);
   }
 
   /** Changes when a pod is replaced, or its container restarts. */
@@ -77,7 +80,10 @@ export class Upgraded {
     });
   }
 
-  /** Members of etcd have our image only in an init container. The operator does not replace them for that, so a user restarts them. */
+  /**
+   * Members of etcd have our image only in an init container. The operator does not replace them for that, so a user restarts them. But it
+   * does replace those that lack the namespace guard.
+   */
   async #restart(): Promise<void> {
     const { kubectl } = this.#cluster;
     const set = `statefulset/${this.#cluster.name}`;
@@ -95,7 +101,7 @@ export class Upgraded {
 
   /** Resolves when the new operator has replaced the members, and these have acknowledged writes. */
   async becomeNew(): Promise<void> {
-    if (this.#engine === 'Etcd') await this.#restart();
+    if (this.#engine === 'Etcd' && this.#wasGuarded) await this.#restart();
     await this.#cluster.until(`to run ${this.#images.to}`, patienceMs, async () => {
       const members = await this.images();
       return (

@@ -5,7 +5,7 @@ kind: Job
 metadata:
   name: {{ include "raftsman.name" . }}-uninstall
   namespace: {{ include "raftsman.namespace" . }}
-  {{- $labels := dict "app.kubernetes.io/component" "uninstall" }}
+  {{- $labels := dict "app.kubernetes.io/component" "uninstall" "velero.io/exclude-from-backup" "true" }}
   {{- $hook := dict "helm.sh/hook" "pre-delete" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed" }}
   {{- include "raftsman.metadata" (dict "root" . "labels" $labels "annotations" $hook) | nindent 2 }}
 spec:

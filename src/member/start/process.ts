@@ -1,6 +1,7 @@
 /** `raftsman node`: one member as a process. */
 import { setFlagsFromString } from 'node:v8';
 import { createLog } from '../../base/log.ts';
+import { findMisplaced } from '../../base/namespace-guard.ts';
 import { spareMemoryAtRest } from '../../base/release-memory.ts';
 import { version } from '../../base/version.ts';
 import type { ConfigFile } from '../flags/config-file.ts';
@@ -62,6 +63,8 @@ export async function runNode(argv: readonly string[], io: NodeIo = processIo())
   keepCallsYoung();
   spareMemoryAtRest({ largestHeapBytes });
   try {
+    const misplaced = findMisplaced(io.environment);
+    if (misplaced) throw new NodeError(misplaced.code, misplaced.message);
     const asked = askedFirst(argv, io.environment);
     if (asked.version) {
       io.stdout(`raftsman ${version}\n`);

@@ -56,6 +56,13 @@ export const FIND_ARCHIVES = 'raftsman.dev/find-archives';
 export const ACCEPT_KEY_DROP = 'raftsman.dev/accept-key-drop';
 /** Velero puts this label on everything that it restores. */
 export const BROUGHT_BACK = 'velero.io/restore-name';
+/**
+ * Keeps an object out of Velero's backups. It is for work that cannot continue after a restore: the operator deletes such an object when it
+ * comes back, and Velero would then wait for hours to fill its volumes.
+ */
+export const NOT_BACKED_UP: Labels = { 'velero.io/exclude-from-backup': 'true' };
+/** For the objects of a cluster: those of a restore test stay out of Velero's backups. */
+export const backupLabels = (cluster: KubeObject): Labels => (isLasting(cluster) ? {} : NOT_BACKED_UP);
 /** On a cluster that a RaftRestore created: the UID of that restore. No restore has created a cluster without it. */
 export const RESTORE_UID = 'raftsman.dev/restore-uid';
 /** On disks and the configuration: the initial-cluster token under which the data on them was first written. */
@@ -81,6 +88,8 @@ export const TEMPLATE = 'raftsman.dev/runs';
  * are on the configuration.
  */
 export const ASKED = 'raftsman.dev/asked';
+/** On member pods that have the namespace guard in an init container: their namespace. The hash of what members run leaves these containers out. */
+export const GUARDED = 'raftsman.dev/guarded-namespace';
 /** On member pods of the first version: a hash of their whole template. */
 export const FIRST_TEMPLATE = 'raftsman.dev/template';
 /** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */

@@ -8,7 +8,7 @@ import { controllerOf, type Key, keyBeside, keyOf, type Live, ownedBy, refOf } f
 import { seedNameOf } from '../resources/ca-seed.ts';
 import { type Role, secretNames } from '../resources/certificates.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
-import { clusterMarks, objectLabels } from '../resources/labels.ts';
+import { backupLabels, clusterMarks, objectLabels } from '../resources/labels.ts';
 import { clusterNames } from '../resources/names.ts';
 import type { Credentials } from '../resources/tls-state.ts';
 import { adopt, mayManage } from '../runtime/adoption.ts';
@@ -238,7 +238,7 @@ export function ownSecret(
     metadata: {
       name,
       namespace: metadata.namespace ?? 'default',
-      labels: objectLabels(metadata.name, 'member'),
+      labels: { ...objectLabels(metadata.name, 'member'), ...backupLabels(cluster) },
       annotations,
       ownerReferences: [ownedBy(cluster)],
     },

@@ -12,7 +12,7 @@ import { NamedError } from './archives-by-name.ts';
 import type { Env, Output } from './command-io.ts';
 import type { FailureWithVerdict, RunVerb } from './job.ts';
 import { type JobFlags, parseJob } from './job-flags.ts';
-import { leaveTerminationMessage } from './job-report.ts';
+import { leaveTerminationMessage, terminationPathOf } from './job-report.ts';
 import { runWithProgress } from './run-with-progress.ts';
 
 /**
@@ -43,7 +43,7 @@ export async function runArchiveJob(
   }
 
   const stop = new AbortController();
-  const messagePath = env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';
+  const messagePath = terminationPathOf(env);
   let unreached: string | undefined;
   let outcome: JobOutcome | FailureWithVerdict;
   try {

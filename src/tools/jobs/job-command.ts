@@ -1,3 +1,4 @@
+import { findMisplaced } from '../../base/namespace-guard.ts';
 import { collectLess } from '../../base/release-memory.ts';
 import type { Env, Output } from './command-io.ts';
 
@@ -10,6 +11,8 @@ export async function runJob(
   env: Env = process.env,
   output: Output = { stdout: (text) => process.stdout.write(text), stderr: (text) => process.stderr.write(text) },
 ): Promise<number> {
+  const misplaced = findMisplaced(env);
+  if (misplaced) return (await import('./misplaced-job.ts')).endMisplaced(misplaced, argv[0], env, output);
   if (argv[0] === 'prepare') {
     const { runPrepare } = await import('./prepare/prepare-command.ts');
     collectLess();

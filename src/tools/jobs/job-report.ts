@@ -11,6 +11,7 @@ import {
   toWritten,
 } from '../../archives/contract/job-result.ts';
 import type { Log } from '../../base/log.ts';
+import type { Env } from './command-io.ts';
 
 /** The progress of a job, for its progress server. */
 export class Tracker {
@@ -97,3 +98,5 @@ export async function leaveTerminationMessage(path: string, outcome: JobOutcome,
     log.warn('cannot leave a termination message', { path, error });
   }
 }
+
+export const terminationPathOf = (env: Env): string => env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';

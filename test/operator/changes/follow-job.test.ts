@@ -114,7 +114,11 @@ test('no store finds the credentials of another under their usual names', () => 
   const { created } = plan(observe({ ...stores, policies: [policy({ copies: [{ storeName: 'away' }] })] }));
   const names = readPod(created).containers[0]!.env.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(['TARGET_AWS_ACCESS_KEY_ID', 'COPY1_AWS_ACCESS_KEY_ID']));
-  expect(names.filter((name) => !/^(TARGET|COPY1|MALLOC)_/.test(name))).toEqual(['RAFTSMAN_KUBERNETES_CA']);
+  expect(names.filter((name) => !/^(TARGET|COPY1|MALLOC)_/.test(name))).toEqual([
+    'RAFTSMAN_KUBERNETES_CA',
+    'RAFTSMAN_MADE_FOR_NAMESPACE',
+    'RAFTSMAN_RUNS_IN_NAMESPACE',
+  ]);
 });
 
 test('the name of the Job fits into a label, whatever the name of its store', () => {

@@ -179,6 +179,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     for (const { name, value, valueFrom } of container.env ?? []) {
       if (value !== undefined) environment[name] = value;
       if (valueFrom?.fieldRef?.fieldPath === 'metadata.name') environment[name] = pod.metadata.name;
+      if (valueFrom?.fieldRef?.fieldPath === 'metadata.namespace') environment[name] = namespace;
       const secret = valueFrom?.secretKeyRef;
       if (secret) {
         const found = await client[secret.optional ? 'find' : 'get'](secrets, { namespace, name: secret.name });

@@ -10,7 +10,7 @@ import { checksumFlag, keyFlag, literal } from '../../../engines/member-containe
 import { controllerOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, ManifestOf } from '../../../kube/shapes.ts';
 import { type JobServer, jobManifest } from '../../resources/jobs/job-manifest.ts';
-import { MANAGED_BY, PROOF } from '../../resources/labels.ts';
+import { MANAGED_BY, NOT_BACKED_UP, PROOF } from '../../resources/labels.ts';
 import { proofName } from '../../resources/names.ts';
 import { wantedKeys } from './proof-outcome.ts';
 import type { ProofAction, ProofObserved } from './proof-types.ts';
@@ -86,7 +86,7 @@ export function proofRestore(observed: ProofObserved): ManifestOf<AsWritten<Raft
     metadata: {
       name,
       namespace: metadata.namespace ?? 'default',
-      labels: { [MANAGED_BY]: 'raftsman', [PROOF]: metadata.name },
+      labels: { [MANAGED_BY]: 'raftsman', [PROOF]: metadata.name, ...NOT_BACKED_UP },
       ownerReferences: [ownedBy(snapshot)],
     },
     spec: {

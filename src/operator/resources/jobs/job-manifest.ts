@@ -42,8 +42,9 @@ import {
   jobRoles,
   rootSecretName,
 } from '../certificates.ts';
-import { type Component, type Labels, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
+import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
 import { listBulkVariables } from '../pods/bulk-variables.ts';
+import { withNamespaceGuard } from '../pods/guarded-container.ts';
 import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
 import { jobResources } from '../pods/pod-resources.ts';
 import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
@@ -173,7 +174,7 @@ export function jobManifest(input: JobInput): JobManifest {
   );
   const allAnnotations = { ...keepNode(verb), ...annotations };
   const metadata: PodTemplateSpec['metadata'] = {
-    labels: { ...labels, ...ownLabels },
+    labels: { ...labels, ...ownLabels, ...NOT_BACKED_UP },
     ...(Object.keys(allAnnotations).length > 0 && { annotations: allAnnotations }),
   };
   const pod: PodSpec = {
@@ -217,7 +218,7 @@ export function jobManifest(input: JobInput): JobManifest {
     metadata: {
       name: input.name,
       namespace: input.namespace,
-      labels: { ...objectLabels(input.cluster, input.component), ...input.labels },
+      labels: { ...objectLabels(input.cluster, input.component), ...input.labels, ...NOT_BACKED_UP },
       // The hash leaves out the arguments: Kubernetes accepts, schedules and starts a pod whatever they are.
       annotations: {
         ...(storeName === undefined ? {} : { [STORE]: storeName }),
@@ -227,7 +228,10 @@ export function jobManifest(input: JobInput): JobManifest {
     },
     spec: {
       ...limitTries(verb),
-      template: { metadata, spec: { ...pod, containers: [{ ...container, args }] } },
+      template: {
+        metadata,
+        spec: { ...pod, containers: [withNamespaceGuard({ ...container, args }, input.namespace)] },
+      },
     },
   };
 }

@@ -13,7 +13,15 @@ import { ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
-import { NO_CLAIM, NODE_DISK, PROOF, RESTORE, RESTORE_REVISION, RESTORE_UID } from '../../resources/labels.ts';
+import {
+  NO_CLAIM,
+  NODE_DISK,
+  NOT_BACKED_UP,
+  PROOF,
+  RESTORE,
+  RESTORE_REVISION,
+  RESTORE_UID,
+} from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
 import { counted, listedMember } from '../../resources/units.ts';
@@ -318,7 +326,9 @@ function restoredCluster(
     metadata: {
       name,
       namespace: restore.metadata.namespace ?? 'default',
-      ...(proof === undefined ? {} : { labels: { [PROOF]: proof }, ownerReferences: [ownedBy(restore)] }),
+      ...(proof === undefined
+        ? {}
+        : { labels: { [PROOF]: proof, ...NOT_BACKED_UP }, ownerReferences: [ownedBy(restore)] }),
       annotations: {
         [RESTORE]: restore.metadata.name,
         [RESTORE_UID]: restore.metadata.uid,

@@ -289,6 +289,13 @@ spec:
                   name: cred
                   key: AWS_SECRET_ACCESS_KEY
                   optional: true
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082
@@ -349,6 +356,13 @@ spec:
               value: "true"
             - name: RAFTSMAN_RESTORE_ARCHIVE_VERIFIED
               value: "true"
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: client
               containerPort: 2379

@@ -298,6 +298,13 @@ spec:
                   key: initial-cluster-state
             - name: UV_THREADPOOL_SIZE
               value: "8"
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: client
               containerPort: 2379

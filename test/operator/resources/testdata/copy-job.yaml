@@ -12,9 +12,10 @@ metadata:
     raftsman.dev/cluster: c
     app.kubernetes.io/version: VERSION
     raftsman.dev/snapshot: "n"
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: away
-    raftsman.dev/runs: d2572393b0b2b222
+    raftsman.dev/runs: 20950e45bc43baad
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -48,6 +49,7 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
         raftsman.dev/snapshot: "n"
+        velero.io/exclude-from-backup: "true"
       annotations:
         karpenter.sh/do-not-disrupt: "true"
     spec:
@@ -102,6 +104,13 @@ spec:
                 secretKeyRef:
                   name: away
                   key: AWS_SECRET_ACCESS_KEY
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

@@ -45,6 +45,7 @@ spec:
         raftsman.dev/runs: a65895bb7311c84e
         raftsman.dev/asked: "1871e53053085710"
         raftsman.dev/image: quay.io/coreos/etcd:v3.5.35
+        raftsman.dev/guarded-namespace: default
         raftsman.dev/restore-template: a67610181c7e7c3f
     spec:
       automountServiceAccountToken: false
@@ -131,6 +132,13 @@ spec:
                   name: cred
                   key: AWS_SECRET_ACCESS_KEY
                   optional: true
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

@@ -12,9 +12,10 @@ metadata:
     raftsman.dev/cluster: c
     app.kubernetes.io/version: VERSION
     raftsman.dev/snapshot: "n"
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 9ee71ab2e6ac13f2
+    raftsman.dev/runs: 9765976b789dc192
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -48,6 +49,7 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
         raftsman.dev/snapshot: "n"
+        velero.io/exclude-from-backup: "true"
       annotations:
         karpenter.sh/do-not-disrupt: "true"
     spec:
@@ -93,6 +95,13 @@ spec:
                   name: kube-root-ca.crt
                   key: ca.crt
                   optional: true
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

@@ -1,7 +1,7 @@
 /** The parts of a pod's spec that the model obeys. */
 import { configMaps, type Pod, pods } from '../../../../src/kube/kinds.ts';
 import type { ObjectMeta, ResourceType } from '../../../../src/kube/objects.ts';
-import type { ApiServer } from './api-server.ts';
+import { type ApiServer, namespace } from './api-server.ts';
 
 interface Variable {
   readonly name: string;
@@ -52,7 +52,8 @@ export function commandOf(api: ApiServer, pod: string, container: Container): Co
   const expand = (text: string) =>
     text.replace(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name === undefined ? '$' : (env[name] ?? whole)));
   for (const { name, value = '', valueFrom: { fieldRef, configMapKeyRef: from } = {} } of container.env ?? []) {
-    const found = from ? api.find(configMaps, from.name)?.data?.[from.key] : fieldRef ? pod : expand(value);
+    const field = fieldRef && (fieldRef.fieldPath === 'metadata.namespace' ? namespace : pod);
+    const found = from ? api.find(configMaps, from.name)?.data?.[from.key] : (field ?? expand(value));
     if (found !== undefined) env[name] = found;
     else if (!from?.optional) return undefined;
   }

@@ -20,6 +20,7 @@ import type {
   StatefulSetSpec,
 } from '../../../../kube/shapes.ts';
 import {
+  backupLabels,
   CLUSTER,
   followerLabels,
   KEPT,
@@ -111,7 +112,7 @@ function head(input: ClusterInput, apiVersion: string, kind: string, name: strin
     metadata: {
       name,
       namespace: metadata.namespace ?? 'default',
-      labels: objectLabels(metadata.name, 'member'),
+      labels: { ...objectLabels(metadata.name, 'member'), ...backupLabels(input.cluster) },
       ...(annotations === undefined ? {} : { annotations }),
       ownerReferences: [input.owner],
     },
@@ -213,7 +214,11 @@ function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf
   const born: Born = input.born ?? {
     selector: ownSelector(metadata.name),
     // The label marks the disks of a proof, which hold no user's data, even if only the disks are left.
-    labels: { ...ownerlessLabels(metadata.name), ...(proof === undefined ? {} : { [PROOF]: proof }) },
+    labels: {
+      ...ownerlessLabels(metadata.name),
+      ...(proof === undefined ? {} : { [PROOF]: proof }),
+      ...backupLabels(input.cluster),
+    },
     // Stays on the disk when the cluster is deleted: a new cluster that takes the disk over knows whose data it is.
     annotations: { [TOKEN]: input.token, ...KEPT },
     size: String(storage.size),

@@ -24,6 +24,8 @@ import type {
 import { certificatesMount, certificatesVolume, memberTls, rootSecretName } from '../../../resources/certificates.ts';
 import {
   ASKED,
+  backupLabels,
+  GUARDED,
   IMAGE,
   type Labels,
   LINEAGE,
@@ -36,6 +38,7 @@ import {
   TRUST,
 } from '../../../resources/labels.ts';
 import { clusterNames, DISK, memberHost, schemeOf } from '../../../resources/names.ts';
+import { isGuardVariable, withNamespaceGuard } from '../../../resources/pods/guarded-container.ts';
 import { furnitureOf, podFields, withTemplateSettings } from '../../../resources/pods/pod-fields.ts';
 import { initResources } from '../../../resources/pods/pod-resources.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
@@ -107,6 +110,9 @@ export function memberTemplate(input: TemplateInput): {
   const secured = schemeOf(cluster) === 'https';
   const container = secured ? withMount(parts.container) : parts.container;
   const restart = cluster.metadata.annotations?.[RESTART];
+  const { namespace = 'default' } = cluster.metadata;
+  // A member that always has an init container runs a program of others, which knows no guard.
+  const isGuardedByInit = initContainers.length > 0;
   const hashes: Labels = {
     // Members that read the CAs they trust only at their start are replaced when these change.
     ...(input.trust === undefined || reloadsTrust ? {} : { [TRUST]: input.trust }),
@@ -114,6 +120,7 @@ export function memberTemplate(input: TemplateInput): {
     [TEMPLATE]: runsHash(pods, parts.container),
     [ASKED]: askedHash(cluster),
     [IMAGE]: String(container.image),
+    ...(isGuardedByInit && { [GUARDED]: namespace }),
     ...(restore ? { [RESTORE_TEMPLATE]: hashOf(restore) } : {}),
     ...(input.lineage ? { [LINEAGE]: String(input.lineage.number) } : {}),
   };
@@ -126,7 +133,7 @@ export function memberTemplate(input: TemplateInput): {
   // These resources follow from the member's own, which the hash covers: to count them as well would replace members for nothing.
   const resources = initResources(pods);
   const init = (restore?.initContainers ?? initContainers).map((one) =>
-    resources === undefined ? one : { ...one, resources },
+    withNamespaceGuard(resources === undefined ? one : { ...one, resources }, namespace),
   );
   const volumes = [
     ...(secured ? [certificatesVolume(cluster, ['server', 'peer'], input.trust)] : []),
@@ -135,13 +142,14 @@ export function memberTemplate(input: TemplateInput): {
   ];
   return {
     metadata: {
-      labels: { ...template?.labels, ...podLabels(cluster.metadata.name, 'member') },
+      labels: { ...template?.labels, ...podLabels(cluster.metadata.name, 'member'), ...backupLabels(cluster) },
       annotations: { ...annotations, ...hashes },
     },
     spec: {
       ...pod,
       ...(init.length > 0 ? ({ initContainers: init } satisfies Partial<PodSpec>) : {}),
-      containers: [whole],
+      // The hash leaves the guard out: members get it with the image that knows it, and a fixed older image has no use for it.
+      containers: [isGuardedByInit ? whole : withNamespaceGuard(whole, namespace)],
       ...(volumes.length > 0 ? { volumes } : {}),
     },
   };
@@ -252,7 +260,7 @@ export function withLineageOf(wanted: PodTemplateSpec, kept: PodTemplateSpec): P
   const member: Container = {
     ...present,
     args: swapping(present.args, next.args, isLineageFlag),
-    env: swapping(present.env, next.env, isLineageVariable),
+    env: swapping(present.env, next.env, (one) => isLineageVariable(one) || isGuardVariable(one)),
   };
   const initContainers = (wanted.spec.initContainers ?? []).map((one) => furnishedLike(member, next, one));
   const mounted = [member, ...initContainers].flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));

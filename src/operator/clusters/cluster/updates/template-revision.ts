@@ -1,6 +1,7 @@
 /**
  * What members run, and which part of it users asked for. Members are replaced when that changes, and for nothing else: not for how an
- * image is pulled, for what runs before a member, or for how Kubernetes looks after it. Pure.
+ * image is pulled, for what runs before a member, or for how Kubernetes looks after it. The one exception is a pod without the namespace
+ * guard. Pure.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
@@ -12,6 +13,7 @@ import type { Container } from '../../../../kube/shapes.ts';
 import {
   ASKED,
   FIRST_TEMPLATE,
+  GUARDED,
   IMAGE,
   type Labels,
   RESTART,
@@ -82,8 +84,12 @@ export function outdated(pod: Live<Pod>, { annotations, before, crash }: WantedT
   const has = pod.metadata.annotations ?? {};
   if (isToRestart(has, annotations) || needsLook(pod, crash)) return true;
   if (!formed && has[RESTORE_TEMPLATE] !== annotations[RESTORE_TEMPLATE]) return true;
-  return runBy(has, before) !== annotations[TEMPLATE];
+  return lacksGuard(has, annotations) || runBy(has, before) !== annotations[TEMPLATE];
 }
+
+/** Backups copy the pods that run, so a guard that is only in the template protects nothing. No user has asked for it: see `isUnasked`. */
+const lacksGuard = (has: Labels, annotations: Labels): boolean =>
+  annotations[GUARDED] !== undefined && has[GUARDED] === undefined;
 
 /**
  * Whether a member ends again and again for a reason that only its disk can tell. An init container examines the disk, but runs only in a

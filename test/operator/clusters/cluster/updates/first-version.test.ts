@@ -13,7 +13,7 @@ import {
 import { wantedOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 import { beforeOf } from '../../../../../src/operator/clusters/cluster/updates/first-version.ts';
 import { isUnasked, outdated } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
-import { FIRST_TEMPLATE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
+import { FIRST_TEMPLATE, GUARDED, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, condition, meta, now, settings } from '../../../resources/objects.ts';
 import { running } from '../scene.ts';
 
@@ -46,6 +46,8 @@ interface Found {
   readonly isSeen?: boolean;
   readonly pod?: Template;
   readonly more?: Partial<ClusterInput>;
+  /** Otherwise the pod counts as guarded: a missing guard would hide every other reason to replace a member of etcd. */
+  readonly lacksGuard?: true;
 }
 
 /** Today's operator reconciles, records what it finds, reconciles again when the spec is `spec`, and then once more. */
@@ -75,7 +77,11 @@ function look(name: Name, spec: object, found: Found = {}) {
     apiVersion: 'v1',
     kind: 'Pod',
     ...pod,
-    metadata: { ...meta('demo-0'), ...pod.metadata },
+    metadata: {
+      ...meta('demo-0'),
+      ...pod.metadata,
+      annotations: { ...pod.metadata.annotations, ...(!found.lacksGuard && { [GUARDED]: 'default' }) },
+    },
   } as Live<Pod>;
   const judge = (input: ClusterInput) => {
     const wanted = wantedOf(input);
@@ -96,6 +102,12 @@ test.each(cases)('%s: is replaced at once after a change of the spec, also after
   expect(look(name, high, { first: spec })).toMatchObject(asked);
   expect(look(name, spec, { first: high })).toMatchObject(asked);
   expect(look(name, { ...spec, engine }, { first: spec })).toMatchObject(asked);
+});
+
+test('without the namespace guard, only a member of etcd is replaced, and it waits for its turn', () => {
+  const name = 'embedded of its own image, restored';
+  expect(look(name, specs[name], { lacksGuard: true }).isOld).toBe(false);
+  expect(look('etcd', etcd, { lacksGuard: true })).toMatchObject({ isOld: true, isUnasked: true });
 });
 
 test('is replaced when the operator has another version, or other CAs', () => {

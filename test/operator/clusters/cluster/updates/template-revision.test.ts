@@ -10,10 +10,11 @@ import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/c
 import { planUpdate } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
 import {
   askedHash,
+  isUnasked,
   outdated,
   runsHash,
 } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
-import { ASKED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
+import { ASKED, GUARDED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, meta, now, settings, viewsOf } from '../../../resources/objects.ts';
 
 function input(spec: object = {}, more: Partial<ClusterInput> = {}, metadata: object = {}): ClusterInput {
@@ -171,6 +172,26 @@ describe('members are replaced', () => {
     const next = input({}, { settings: { ...settings, image: 'raftsman:next' } });
     expect(replaces(input(), next)).toBe(true);
     expect(memberTemplate(next).metadata.annotations[ASKED]).toBe(memberTemplate(input()).metadata.annotations[ASKED]);
+  });
+});
+
+describe('pods from before the namespace guard', () => {
+  function unguarded(spec: object): Live<Pod> {
+    const template = memberTemplate(input(spec));
+    const { [GUARDED]: _, ...annotations } = template.metadata.annotations;
+    return podOf({ ...template, metadata: { annotations } });
+  }
+
+  test('are replaced if they run etcd, and that counts as an update of the operator', () => {
+    expect(outdated(unguarded(etcd), wantedOf(input(etcd)), true)).toBe(true);
+    expect(isUnasked(unguarded(etcd), wantedOf(input(etcd)))).toBe(true);
+    expect(replaces(input(etcd), input(etcd))).toBe(false);
+  });
+
+  test('stay if they run a fixed image of ours, which would ignore the guard', () => {
+    const fixed = { engine: { image: 'raftsman:0.7.0' } };
+    expect(outdated(unguarded(fixed), wantedOf(input(fixed)), true)).toBe(false);
+    expect(memberTemplate(input(fixed)).metadata.annotations[TEMPLATE]).toBe('2f425ac77689576e');
   });
 });
 

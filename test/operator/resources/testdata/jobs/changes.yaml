@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-28aac443
+  name: s-changes-4bfafd31
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -14,9 +14,10 @@ metadata:
     raftsman.dev/changes: s
     changes.raftsman.dev/c: "true"
     changes.raftsman.dev/d: "true"
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: f90f44648bc06ce7
+    raftsman.dev/runs: c128ec3cda7a35cd
     raftsman.dev/clusters: c,d
     raftsman.dev/copies: away/1
     raftsman.dev/attempt: "0"
@@ -41,6 +42,7 @@ spec:
         raftsman.dev/changes: s
         changes.raftsman.dev/c: "true"
         changes.raftsman.dev/d: "true"
+        velero.io/exclude-from-backup: "true"
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
     spec:
@@ -135,6 +137,13 @@ spec:
               value: "16384"
             - name: MALLOC_TOP_PAD_
               value: "0"
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

@@ -11,9 +11,10 @@ metadata:
     app.kubernetes.io/managed-by: raftsman
     raftsman.dev/cluster: c
     app.kubernetes.io/version: VERSION
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 1c05882d66e8eaa7
+    raftsman.dev/runs: f350cb5b994e46ee
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +47,7 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+        velero.io/exclude-from-backup: "true"
       annotations:
         karpenter.sh/do-not-disrupt: "true"
     spec:
@@ -73,6 +75,13 @@ spec:
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

@@ -11,9 +11,10 @@ metadata:
     app.kubernetes.io/managed-by: raftsman
     raftsman.dev/cluster: c
     app.kubernetes.io/version: VERSION
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 024d48f3129af3b0
+    raftsman.dev/runs: b46ff3b7ae2f8f36
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -46,6 +47,7 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+        velero.io/exclude-from-backup: "true"
       annotations:
         karpenter.sh/do-not-disrupt: "true"
     spec:
@@ -80,6 +82,13 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.ephemeral-storage
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082

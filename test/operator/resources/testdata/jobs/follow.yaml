@@ -11,9 +11,10 @@ metadata:
     app.kubernetes.io/managed-by: raftsman
     raftsman.dev/cluster: c
     app.kubernetes.io/version: VERSION
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: ebe6c3e9d04d2283
+    raftsman.dev/runs: 2e87f709f5f29808
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -32,6 +33,7 @@ spec:
         app.kubernetes.io/part-of: raftsman
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c
+        velero.io/exclude-from-backup: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -61,6 +63,13 @@ spec:
                   name: kube-root-ca.crt
                   key: ca.crt
                   optional: true
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082
