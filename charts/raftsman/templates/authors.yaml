@@ -26,6 +26,57 @@ spec:
         resources: [{{ .resource }}]
 {{- end }}
 
+{{- /*
+A CEL list with the paths of all fields below "root" that are not plain. "plain" has a line for each object: its path, and its plain fields.
+So a new field is guarded at any depth, if each plain field that is an object has its own line. test/operator/start/judged-fields.ts checks that.
+*/}}
+{{- define "raftsman.notPlain" -}}
+[]
+{{- range $path, $fields := fromYaml .plain }}
+{{- $path = trimSuffix "." (printf "%s%s" $.root $path) }}
++ dyn(object).?{{ replace "." ".?" $path }}.orValue({}).filter(field, !(field in {{ toJson $fields }})).map(field, '{{ $path }}.' + string(field))
+{{- end }}
+{{- end }}
+
+{{- define "raftsman.plainTarget" }}
+.: [newCluster]
+.newCluster: [name, spec]
+.newCluster.spec: [replicas, engine, storage, log, tls, networkPolicy, maintenanceWindow, paused]
+.newCluster.spec.engine: [type, version, quotaBytes, embedded, etcd]
+.newCluster.spec.engine.embedded: [heartbeatMilliseconds, electionMilliseconds, users, compareMembers]
+.newCluster.spec.engine.embedded.users: [enabled]
+.newCluster.spec.engine.etcd: [heartbeatMilliseconds, electionMilliseconds, users]
+.newCluster.spec.engine.etcd.users: [enabled]
+.newCluster.spec.storage: [size, storageClassName, retention]
+.newCluster.spec.storage.retention: [whenScaled, whenDeleted]
+.newCluster.spec.log: [snapshotThreshold, snapshotPeriodSeconds, trailingLogs]
+.newCluster.spec.tls: [mode, managed]
+.newCluster.spec.tls.managed: [caDays, caOverlapDays, caGeneration, certificateDays, renewBeforeDays]
+.newCluster.spec.networkPolicy: [enabled]
+.newCluster.spec.maintenanceWindow: [schedule, timeZone, durationMinutes]
+{{- end }}
+
+{{- define "raftsman.plainStore" }}
+.: [s3, azure, gcs, archives, compression, encryption, earlierArchives, readOnly]
+.s3: [bucket, prefix, endpoint, region, forcePathStyle, credentialsSecret, ca, proxy, encryption]
+.s3.credentialsSecret: [name, accessKeyIdKey, secretAccessKeyKey, sessionTokenKey]
+.s3.ca: [configMap, secret]
+.s3.ca.configMap: [name, key]
+.s3.ca.secret: [name, key]
+.s3.proxy: [url, noProxy]
+.s3.encryption: [algorithm, kmsKeyId, bucketKey]
+.azure: [account, container, prefix, endpoint, credentialsSecret]
+.azure.credentialsSecret: [name]
+.gcs: [bucket, prefix, endpoint, credentialsSecret]
+.gcs.credentialsSecret: [name, key]
+.encryption: [secretName, keyId]
+{{- end }}
+
+{{- define "raftsman.plainVerification" }}
+.: [mode, every, schedule, storage, timeoutMinutes, expect]
+.storage: [size, storageClassName]
+{{- end }}
+
 {{- if and (include "raftsman.isOn" .Values.restoreNeedsUpdate) (not (include "raftsman.namespaces" .)) }}
 {{- $clusters := "authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)" }}
 {{- /* "confirmed" lets members delete the replaced data, and "outcome" becomes the object's status. Only the operator may write a status. */}}
@@ -73,22 +124,17 @@ spec:
       expression: dyn(object.spec.target.newCluster.spec)
     - name: mayCreate
       expression: {{ $clusters }}.check('create').allowed()
-    # The lists name the plain fields, so that a new field is guarded.
     - name: guarded
       expression: >-
-        variables.spec.filter(field, !(field in ['replicas', 'engine', 'storage', 'log', 'tls', 'networkPolicy', 'maintenanceWindow', 'paused']))
-        + variables.spec.engine.filter(field, !(field in ['type', 'version', 'quotaBytes', 'embedded', 'etcd'])).map(field, 'engine.' + field)
-        {{- range list "embedded" "etcd" }}
-        + variables.spec.engine.{{ . }}.filter(field, !(field in ['heartbeatMilliseconds', 'electionMilliseconds', 'compareMembers']
-        || (field == 'users' && variables.spec.engine.{{ . }}.users == {'enabled': true}))).map(field, 'engine.{{ . }}.' + field)
+        {{- include "raftsman.notPlain" (dict "root" "spec.target" "plain" (include "raftsman.plainTarget" .)) | nindent 8 }}
+        {{- /* These fields are plain only with the value that protects the data. */}}
+        {{- range $path, $value := dict "tls.mode" "Managed" "networkPolicy.enabled" true "engine.embedded.users.enabled" true "engine.etcd.users.enabled" true }}
+        + (variables.spec.?{{ replace "." ".?" $path }}.orValue({{ toJson $value }}) == {{ toJson $value }} ? [] : ['spec.target.newCluster.spec.{{ $path }}'])
         {{- end }}
-        + variables.spec.storage.filter(field, !(field in ['size', 'storageClassName', 'retention'])).map(field, 'storage.' + field)
-        + variables.spec.tls.filter(field, !(field == 'managed' || (field == 'mode' && variables.spec.tls.mode == 'Managed'))).map(field, 'tls.' + field)
-        + variables.spec.networkPolicy.filter(field, !(field == 'enabled' && variables.spec.networkPolicy.enabled)).map(field, 'networkPolicy.' + field)
   validations:
     - expression: size(variables.guarded) == 0 || variables.mayCreate
       reason: Forbidden
-      messageExpression: "'spec.target.newCluster.spec.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
+      messageExpression: "variables.guarded.join(', ') + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
     - expression: "!{{ $marksAsTest }} || variables.mayCreate"
       reason: Forbidden
       message: The label raftsman.dev/proof needs the right to create RaftClusters. Leave it out.
@@ -140,19 +186,34 @@ spec:
     - name: spec
       expression: dyn(object.spec)
     - name: guarded
-      expression: variables.spec.filter(field, !(field in ['s3', 'azure', 'gcs', 'archives', 'compression', 'encryption', 'earlierArchives']))
+      expression: >-
+        {{- include "raftsman.notPlain" (dict "root" "spec" "plain" (include "raftsman.plainStore" .)) | nindent 8 }}
+    - name: place
+      expression: "has(variables.spec.s3) ? 's3' : has(variables.spec.azure) ? 'azure' : 'gcs'"
     - name: credentials
       expression: variables.spec.?s3.or(variables.spec.?azure).or(variables.spec.?gcs).?credentialsSecret.?name.orValue('')
+    - name: keys
+      expression: variables.spec.?encryption.?secretName.orValue('')
+    # The same keys open no further archives while the store's place and its limit to a namespace stay.
+    - name: opensTheSame
+      expression: >-
+        oldObject != null && dyn(oldObject.spec).?encryption.?secretName.orValue('') == variables.keys
+        && {{ range $at, $field := list "s3" "azure" "gcs" "archives" }}{{ if $at }} && {{ end }}dyn(oldObject.spec).?{{ $field }} == variables.spec.?{{ $field }}{{ end }}
   validations:
     - expression: size(variables.guarded) == 0
       reason: Forbidden
-      messageExpression: "'spec.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters or pods'"
+      messageExpression: "variables.guarded.join(', ') + ': this needs the right to create RaftClusters or pods'"
     - expression: variables.credentials != ''
       reason: Forbidden
       message: A store without credentialsSecret uses the identity of pods. That needs the right to create RaftClusters or pods.
     - expression: authorizer.group('').resource('secrets').namespace(request.namespace).name(string(variables.credentials)).check('get').allowed()
       reason: Forbidden
-      messageExpression: "'credentialsSecret: the store sends Secret ' + string(variables.credentials) + ' to its server, and you are not allowed to get that Secret'"
+      messageExpression: "'spec.' + variables.place + '.credentialsSecret.name: the store sends Secret ' + string(variables.credentials) + ' to its server, and you are not allowed to get that Secret'"
+    - expression: >-
+        variables.keys == '' || variables.opensTheSame
+        || authorizer.group('').resource('secrets').namespace(request.namespace).name(string(variables.keys)).check('get').allowed()
+      reason: Forbidden
+      messageExpression: "'spec.encryption.secretName: the store decrypts archives with Secret ' + string(variables.keys) + ', and you are not allowed to get that Secret'"
 
 {{- include "raftsman.authorPolicy" (dict "root" . "name" "policies" "resource" "raftsnapshotpolicies") }}
   matchConditions:
@@ -160,11 +221,14 @@ spec:
       expression: has(object.spec.verification) && (oldObject == null || object.spec.?verification != oldObject.spec.?verification)
   variables:
     - name: guarded
-      expression: dyn(object.spec.verification).filter(field, !(field in ['mode', 'every', 'schedule', 'storage', 'timeoutMinutes', 'expect']))
+      expression: >-
+        {{- include "raftsman.notPlain" (dict "root" "spec.verification" "plain" (include "raftsman.plainVerification" .)) | nindent 8 }}
+        + dyn(object.spec.verification).?expect.orValue([]).map(item, item.filter(field, !(field in ['key', 'prefix', 'atLeast'])))
+        .filter(fields, size(fields) > 0).map(fields, 'spec.verification.expect.' + string(fields[0]))
   validations:
     - expression: size(variables.guarded) == 0 || {{ $clusters }}.check('create').allowed()
       reason: Forbidden
-      messageExpression: "'spec.verification.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
+      messageExpression: "variables.guarded.join(', ') + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
 
 {{- include "raftsman.authorPolicy" (dict "root" . "name" "snapshots" "resource" "raftsnapshots") }}
   variables:

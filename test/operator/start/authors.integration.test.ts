@@ -17,6 +17,7 @@ import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
 import { condition, LONG_AGO, Place } from '../page/world.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
+import { type Fields, judged, listPaths } from './judged-fields.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 const OPERATOR = 'system:serviceaccount:default:raftsman';
@@ -165,6 +166,28 @@ test.each<[Kind, object, object]>([
   expect(await create('narrow', ...object)).toBe('allowed');
 });
 
+test.each(judged)('a narrow account may set every plain field of a $kind', async ({ kind, wrap, plain }) => {
+  for (const example of plain) expect(await create('narrow', kind, wrap(example))).toBe('allowed');
+});
+
+test.each(
+  judged.flatMap(({ kind, root, wrap, guarded }) =>
+    Object.entries(guarded).map(([path, example]) => ({ kind, path: `${root}.${path}`, spec: wrap(example) })),
+  ),
+)('a narrow account may not set $path of a $kind', async ({ kind, path, spec }) => {
+  expect((await create('narrow', kind, spec)).split('denied request: ')[1] ?? 'allowed').toContain(path);
+  expect(await create('owner', kind, spec)).toBe('allowed');
+});
+
+test('the keys of an encrypted store are guarded only against a change that makes them open other archives', async () => {
+  const patch = (spec: object) => as('narrow', (client) => client.patch(kinds.store, here.ref('sealed'), { spec }));
+  const spec = { ...bucket('own'), archives: 'OwnNamespace', encryption: { secretName: 'other' } };
+  await create('owner', 'store', spec, { name: 'sealed' });
+  for (const change of [{ s3: { prefix: 'a' } }, { archives: 'AnyNamespace' }, { encryption: { secretName: 'third' } }])
+    expect(await patch(change)).toMatch(/403.*spec.encryption.secretName/);
+  expect(await patch({ readOnly: true, compression: 'Zstd', encryption: { keyId: 'next' } })).toBe('allowed');
+});
+
 const confirmed = { metadata: { annotations: { 'raftsman.dev/confirmed': 'true' } } };
 test.each<[Kind, object, object]>([
   ['restore', { source, target: { cluster: { name: 'demo' } } }, confirmed],
@@ -286,4 +309,51 @@ test("the manual's colleague puts keys back and recovers, but only in the named 
   expect(await create('colleague', 'snapshot', take)).toBe('allowed');
   expect(await create('colleague', 'recovery', { clusterName: 'demo' })).toBe('allowed');
   expect(await create('colleague', 'recovery', { clusterName: 'other' })).toContain('not allowed to update');
+});
+
+const definitions: ResourceType<Manifest> = {
+  group: 'apiextensions.k8s.io',
+  version: 'v1',
+  kind: 'CustomResourceDefinition',
+  plural: 'customresourcedefinitions',
+  namespaced: false,
+};
+
+/** The schema with a field `future` in every object. */
+function withFuture({ properties, items, ...rest }: Fields): Fields {
+  const inner = Object.entries(properties ?? {}).map(([name, field]) => [name, withFuture(field)]);
+  return {
+    ...rest,
+    ...(items && { items: withFuture(items) }),
+    ...(properties && { properties: { ...Object.fromEntries(inner), future: { type: 'boolean' } } }),
+  };
+}
+
+/** The example with `future` in the object at this path, or undefined if that is no object. */
+function setFuture(value: unknown, [name, ...rest]: readonly string[]): object | undefined {
+  if (Array.isArray(value)) {
+    const last = setFuture(value.at(-1), name === undefined ? [] : [name, ...rest]);
+    return last && value.with(-1, last);
+  }
+  if (typeof value !== 'object' || value === null) return undefined;
+  if (name === undefined) return { ...value, future: true };
+  const inner = setFuture((value as Record<string, unknown>)[name], rest);
+  return inner && { ...value, [name]: inner };
+}
+
+// It changes the CRDs, so it comes last.
+test.each(judged)('a field of a later version is guarded at any depth of a $kind', async (subject) => {
+  const { kind, root, wrap, plain } = subject;
+  const definition = await server.client.get(definitions, { name: `${kinds[kind].plural}.raftsman.dev` });
+  type Version = { schema: { openAPIV3Schema: { properties: { spec: Fields } } } };
+  const { properties } = (definition['spec'] as { versions: Version[] }).versions[0]!.schema.openAPIV3Schema;
+  properties.spec = withFuture(properties.spec);
+  await server.client.replace(definitions, definition);
+  // The API server drops the field until it serves the new schema.
+  await until(async () => /denied/.test(await create('narrow', kind, wrap({ ...plain[0], future: true }))));
+  for (const example of plain)
+    for (const path of new Set(listPaths(example))) {
+      const later = setFuture(example, path.split('.'));
+      if (later) expect(await create('narrow', kind, wrap(later))).toContain(`${root}.${path}.future`);
+    }
 });
