@@ -20,6 +20,8 @@ export const reasons: Vocabulary['reasons'] = {
     MembersNotReady: 'Some members do not serve. `kubectl raftsman status` shows what each waits for.',
   },
   'RaftCluster: `Ready`': {
+    AwaitingUsers:
+      'The members of a new cluster serve, but [its Service admits no client](../run/users.md#a-new-cluster) until its users are as spec says. If this lasts, do what `UsersReady` says.',
     ServiceMissing:
       'The members serve, but the Service for clients does not exist. If Kubernetes refuses it, the message quotes why: check quotas and admission rules. A paused cluster gets it when you resume it.',
   },

@@ -14,6 +14,9 @@ export const notSeenYet: UsersReport = {
   message: 'the data of this cluster are replaced, and the operator has not seen their users yet',
 };
 
+/** The reason once authentication is on, and the users of RaftClients are as these say. */
+export const ENABLED = 'Enabled';
+
 /** Whether the operator cannot turn users on without a person. Members that refuse the operator have them on. */
 export const staysOff = (report: UsersReport | undefined): boolean =>
   report?.status === 'False' && report.reason !== 'AuthenticationRequired';
@@ -64,13 +67,6 @@ export const resetsRoot = (cluster: RaftCluster): boolean =>
 /** Whether the members of a new cluster may be about to do that, so that the Secret must exist before their pods. */
 export const needsRootSecret = (cluster: RaftCluster): boolean =>
   resetsRoot(cluster) && (firstArchiveOf(cluster) ?? cluster.spec.autoRestore) !== undefined && !cluster.status?.formed;
-
-/**
- * Whether clients have to wait for the users of a cluster that starts from an archive. It has the CA of the lost one, and the archive may have
- * users that were revoked since, or have authentication off.
- */
-export const correctsFirstUsers = (cluster: RaftCluster): boolean =>
-  wantsUsers(cluster) === true && firstArchiveOf(cluster) !== undefined;
 
 export class UsersState {
   readonly #known = new Map<Key, KnownUsers & { readonly uid: string; readonly lineage: number }>();

@@ -6,7 +6,7 @@ import { lettingIn } from '../../engines/missing-rights.ts';
 import { type Advice, advise } from '../resources/advice.ts';
 import { rootSecretName } from '../resources/certificates.ts';
 import { SET_PASSWORD } from '../resources/labels.ts';
-import { type UsersReport, wantsUsers } from '../resources/users-state.ts';
+import { ENABLED, type UsersReport, wantsUsers } from '../resources/users-state.ts';
 
 /** The key of root's Secret for the password that root has in an older archive. */
 export const OLD_PASSWORD = 'old-password';
@@ -103,7 +103,7 @@ const withRoot = (report: UsersReport, root: Advice): UsersReport => ({
   ...root,
   message: `${report.message}; ${root.message}`,
 });
-export const turnedOn = (root: Advice): UsersReport => withRoot(yes('Enabled', 'clients must be etcd users'), root);
+export const turnedOn = (root: Advice): UsersReport => withRoot(yes(ENABLED, 'clients must be etcd users'), root);
 export const foundOn = (root: Advice): UsersReport => withRoot(asTheyAre, root);
 
 export const turnedOff = yes('Disabled', 'every client that can connect may read and write everything');

@@ -2,7 +2,8 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type Endpoint, OPERATOR_USER } from '../../engines/engine.ts';
 import { commonNameOf } from '../../engines/missing-rights.ts';
-import { keyOf, type Live } from '../../kube/objects.ts';
+import type { Pod } from '../../kube/kinds.ts';
+import { controllerOf, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
 import type { Dependencies, Views } from '../resources/dependencies.ts';
 import { isMember, lineageOn } from '../resources/labels.ts';
 import { replacementOf } from '../resources/replacement/lock.ts';
@@ -80,7 +81,9 @@ export function observeUsers(
   const { views, certificates, users } = deps;
   const endpoints = views.pods
     .byIndex('cluster', keyOf(cluster))
-    .filter((pod) => isMember(pod) && lineageOn(pod.metadata) >= memory.lineage)
+    .filter(
+      (pod) => isMember(pod) && lineageOn(pod.metadata) >= memory.lineage && !isOfEarlierCluster(cluster, pod, views),
+    )
     .flatMap((pod) => certificates.endpoint(cluster, pod) ?? []);
   const present = endpoints.length === 0 ? 'absent' : 'present';
   const observed: UsersObserved = {
@@ -94,6 +97,14 @@ export function observeUsers(
     found: memory.sure?.found ?? {},
   };
   return { observed, endpoints };
+}
+
+/** Members of a deleted cluster of this name may still run, and accept the same CA. Their users say nothing about those of a new one. */
+function isOfEarlierCluster(cluster: Live<RaftCluster>, pod: Live<Pod>, views: Views): boolean {
+  const owner = controllerOf(pod);
+  if (cluster.status?.formed || owner === undefined) return false;
+  const statefulSet = views.statefulSets.get(keyBeside(cluster, owner.name));
+  return statefulSet?.metadata.uid !== owner.uid || controllerOf(statefulSet)?.uid !== cluster.metadata.uid;
 }
 
 /** Only a restore checks the Secret as it begins, when it also reads the roster. An earlier check may have missed a new password. */

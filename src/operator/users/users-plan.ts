@@ -13,7 +13,6 @@ import type { Turn } from '../resources/replacement/users-turn.ts';
 import {
   type Admission,
   admitUnless,
-  correctsFirstUsers,
   notSeenYet,
   staysOff,
   type UsersReport,
@@ -165,7 +164,8 @@ function planEntry(observed: UsersObserved): UsersPlan {
 function planFromSpec(observed: UsersObserved): UsersPlan {
   const { cluster, identity, isRenewed, found } = observed;
   const wanted = wantsUsers(cluster);
-  const mayChange = (cluster.status?.formed === true || correctsFirstUsers(cluster)) && !cluster.spec.paused;
+  // Clients of a new cluster wait for its users (client-gate.ts), and one member may never start.
+  const mayChange = (cluster.status?.formed === true || wanted === true) && !cluster.spec.paused;
   if (wanted && identity === 'nameless') return conclude(observed, nameless(secretsOf(cluster).operator));
   // To turn users on without its own certificate would shut the operator out.
   if ((wanted !== undefined && !mayChange) || (wanted && identity === 'pending'))

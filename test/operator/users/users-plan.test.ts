@@ -135,7 +135,12 @@ test.each<[Partial<Case>, string]>([
     `greet askWhetherOn ${check} ${end} | LeftAsTheyAre | authentication | calmly`,
   ],
   [{ members: 'locked' }, `greet enter greet askWhetherOn ${on}`],
-  [{ members: 'locked', cluster: 'forming' }, 'greet enter greet | LeftAsTheyAre | authentication | soon'],
+  [{ members: 'locked', cluster: 'paused' }, 'greet enter greet | LeftAsTheyAre | users+authentication | soon'],
+  [
+    { members: 'locked', cluster: 'forming', wanted: false },
+    'greet enter greet | LeftAsTheyAre | authentication | soon',
+  ],
+  [{ cluster: 'forming', areOn: false }, `greet askWhetherOn choosePassword turnOn ${on}`],
   [{ members: 'barred' }, 'greet enter | AuthenticationRequired | admit | backOff'],
   [{ members: 'barred', identity: 'nameless' }, 'greet | AuthenticationRequired | admit | backOff'],
   [{ ...off, identity: 'nameless' }, 'greet | CertificateNameless | authentication | backOff'],
@@ -207,7 +212,7 @@ describe('in every combination', () => {
   const isFree = ({ turn }: Case) => turn === 'free' || turn === 'opening';
   const canWork = (given: Case) =>
     isFree(given) &&
-    given.cluster === 'running' &&
+    (given.cluster === 'running' || (given.cluster === 'forming' && given.wanted === true)) &&
     ['accepting', 'locked'].includes(given.members) &&
     ['certificate', 'password'].includes(given.identity);
   const lacksConsent = ({ identity, past, secret, areOn }: Case) =>

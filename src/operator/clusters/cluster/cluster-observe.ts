@@ -25,6 +25,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { controllerOf, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import type { Related } from '../../overview/health.ts';
+import { isAwaitingUsers } from '../../resources/client-gate.ts';
 import type { Dependencies, Views } from '../../resources/dependencies.ts';
 import { type Forecast, Growth } from '../../resources/growth.ts';
 import { CLUSTER, FORMED, isMember, TOKEN } from '../../resources/labels.ts';
@@ -38,7 +39,7 @@ import { replacersOf } from '../../resources/replacement/kept-aside.ts';
 import { holderEnded, replacementOf, type WantedData } from '../../resources/replacement/lock.ts';
 import { findFullest } from '../../resources/space.ts';
 import type { TlsState } from '../../resources/tls-state.ts';
-import { correctsFirstUsers, type UsersReport } from '../../resources/users-state.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
 import { type Latest, readAgain } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
@@ -94,8 +95,8 @@ export interface ClusterObserved {
   readonly tls?: Extract<TlsState, { kind: 'on' }>;
   /** The state of the members' users, if there is something to report. */
   readonly users?: UsersReport;
-  /** The Service for clients is not created yet: see `correctsFirstUsers`. */
-  readonly awaitsUsers?: boolean;
+  /** The Service for clients admits none yet: see `isAwaitingUsers`. */
+  readonly awaitsUsers?: boolean | undefined;
   readonly clients?: ClientList;
   /** How far other clusters are with an update of the operator; absent if there are none. A function, because few plans need it. */
   readonly pace?: () => UpdatePace;
@@ -169,6 +170,7 @@ export async function observeCluster(
   const getsDisks = getsNewDisks(cluster, bornWith(children.statefulSet), disks, deps.clock.now());
   const present = children.statefulSet?.spec.replicas ?? 0;
   const coming = diskNames(cluster.metadata.name, cluster.spec.replicas + Number(getsDisks)).slice(present);
+  const users = deps.users.of(cluster, replacement?.lineage?.number);
   return {
     cluster,
     children,
@@ -178,8 +180,8 @@ export async function observeCluster(
     ...(await classesOf(deps, cluster, disks, getsDisks, signal)),
     store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
     tls: tls.kind === 'on' ? tls : undefined,
-    users: deps.users.of(cluster, replacement?.lineage?.number),
-    ...(!children.client && correctsFirstUsers(cluster) && { awaitsUsers: !deps.users.settled(cluster).isSettled }),
+    users,
+    awaitsUsers: isAwaitingUsers({ cluster, service: children.client, pods, users }),
     clients: listClients(cluster, views.clients.byIndex('cluster', key), deps.manages),
     views: withoutMember(answers, memory.removed),
     snapshots: views.snapshots.cache.byIndex('cluster', key),

@@ -9,6 +9,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import { recordHealth } from '../../overview/health.ts';
+import { shutService } from '../../resources/client-gate.ts';
 import { ASKED, DATA_VERSION, EXTRA, FORMED, KEPT, LINEAGE, MEMBER, OUTDATED, TOKEN } from '../../resources/labels.ts';
 import { DISK, diskNames, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods/pods.ts';
@@ -143,7 +144,6 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       nextExpiryMs(remembered.keptAside, now),
       isWaking ? WAKES_MS : undefined,
       isReopening ? REOPENS_MS : undefined,
-      observed.awaitsUsers ? CLUSTER_RECHECK_MS : undefined,
     ),
   };
 }
@@ -309,7 +309,8 @@ function applies(
   return PARTS.flatMap((part): ClusterAction[] => {
     const there = children[part];
     const object = objects[part];
-    if (part === 'client' && awaitsUsers) return [];
+    if (part === 'client' && awaitsUsers)
+      return there ? [{ kind: 'apply', part, object: shutService(objects.client) }] : [];
     // Spec has fields that this operator does not know. They may let fewer clients in, so the existing policy stays.
     if (part === 'networkPolicy' && there && metadata.unknownFields !== undefined) return [];
     if (object === undefined)

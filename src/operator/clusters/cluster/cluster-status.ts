@@ -165,10 +165,10 @@ function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterSt
 
 /** Only data that clients have used count. The status keeps this, since an operator may restart during a restore. */
 function servedWithoutUsers(facts: StatusFacts): boolean {
-  const { users, cluster } = facts.input.observed;
+  const { users, cluster, awaitsUsers } = facts.input.observed;
   const before = cluster.status?.servedWithoutUsers === true;
   if (users === undefined || users.status === 'Unknown') return before;
-  const isShut = facts.input.members.some(({ status }) => status && keepsClientsOut(status));
+  const isShut = awaitsUsers || facts.input.members.some(({ status }) => status && keepsClientsOut(status));
   const serves = cluster.status?.operation?.type !== 'Restore' && !isShut && available(facts).status === 'True';
   return serves ? staysOff(users) : before && users.status === 'False';
 }
@@ -350,6 +350,9 @@ function available({ input, leader, serve, cause, quorum, writable }: StatusFact
   return { status: 'False', reason: input.formed ? 'QuorumLost' : 'MembersStarting', message };
 }
 
+const AWAITING_USERS =
+  'The Service admits clients once authentication is on, and the users of deleted RaftClients are gone: see the condition UsersReady';
+
 function readyCondition(facts: StatusFacts): ConditionBody {
   const { input, ready, leader, serve, why } = facts;
   const { blocked, formed, members, observed } = input;
@@ -362,10 +365,8 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   // The cluster is as spec says once the last pod is gone.
   if (hibernates(input))
     return { status: stopping(input).length === 0 ? 'True' : 'False', reason: 'Hibernated', message: hibernated };
-  if (ready === replicas && observed.awaitsUsers !== undefined && observed.refused === undefined) {
-    const message = `${serve}. Clients get their Service once the operator has corrected the users of the backup`;
-    return { status: 'False', reason: 'MembersStarting', message };
-  }
+  if (facts.writable === 'yes' && observed.awaitsUsers !== undefined && observed.refused === undefined)
+    return { status: 'False', reason: 'AwaitingUsers', message: `${serve}${why}. ${AWAITING_USERS}` };
   if (ready === replicas && observed.children.client === undefined) {
     const missing = `Service "${clusterNames(observed.cluster.metadata.name).client}" for clients does not exist`;
     const cause = observed.refused === undefined ? '' : `: ${observed.refused}`;

@@ -2,6 +2,7 @@
  * Reconciles RaftClients: writes the Secret once the members have the user. The controller of users changes the members, since it
  * knows when a restore allows that. It also removes the user of a deleted RaftClient, so no finalizer is needed.
  */
+
 import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -11,6 +12,7 @@ import { type Secret, secrets, services } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyBeside, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
 import { isOwnerAlive } from '../../../kube/owners.ts';
 import { secretNames } from '../../resources/certificates.ts';
+import { admitsClients } from '../../resources/client-gate.ts';
 import { anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER } from '../../resources/labels.ts';
 import { clusterNames } from '../../resources/names.ts';
@@ -136,7 +138,9 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
   /** Empty if the client asks for none. Undefined while its first value is unknown. */
   function markerOf({ client, cluster, there }: Admitted): Record<string, string> | undefined {
     if (!client.spec.restoreMarker) return {};
-    const hasService = views.services.get(keyBeside(cluster, clusterNames(cluster.metadata.name).client)) !== undefined;
+    const hasService = admitsClients(
+      views.services.get(keyBeside(cluster, clusterNames(cluster.metadata.name).client)),
+    );
     const value = restoreMarker({ client, cluster, hasService, before: there && textAt(there, RESTORE_MARKER) });
     return value === undefined ? undefined : { [RESTORE_MARKER]: value };
   }

@@ -20,7 +20,7 @@ export function servedIdOf({ status }: RaftCluster): string | undefined {
 interface Marked {
   readonly client: RaftClient;
   readonly cluster: RaftCluster;
-  /** A cluster that starts from an archive gets its Service for clients last. */
+  /** The Service of a new cluster admits clients last. */
   readonly hasService: boolean;
   /** The value in the Secret. */
   readonly before: string | undefined;
