@@ -124,6 +124,10 @@ export const reasons: Vocabulary['reasons'] = {
       "A disk with a member's name may hold data that exist nowhere else, so only you may [delete it](../run/disks.md#disks-of-members-removed-by-force). The message has the command.",
     NameTaken:
       'An object that the operator did not create has a name that the cluster needs. Delete it, or choose another name for the cluster.',
+    CopyOfAnotherNamespace:
+      'The objects are [a copy from another namespace](../recover/velero.md#into-a-second-namespace), so the operator keeps the members stopped. The message has the command for a real clone.',
+    AwaitingVolumes:
+      "Velero still [fills the members' volumes](../recover/velero.md#into-the-same-namespace). Wait. If this lasts, check its restore.",
     WaitingForRemoval: 'Kubernetes is still deleting an earlier cluster of this name. Wait.',
     PlainTextMembers:
       '`spec.tls.mode` asks for certificates, but the members were created without them. Restore a snapshot into a new cluster.',

@@ -30,8 +30,8 @@ export type ContainerStatus = { readonly name: string } & Partial<
 export interface Pod extends KubeObject {
   readonly spec: Scheduling &
     Pick<PodSpec, 'nodeName'> & {
-      readonly initContainers?: readonly Partial<Pick<Container, 'name' | 'restartPolicy'>>[];
-      readonly containers?: readonly Partial<Pick<Container, 'name' | 'image' | 'args' | 'resources'>>[];
+      readonly initContainers?: readonly Partial<Pick<Container, 'name' | 'restartPolicy' | 'env'>>[];
+      readonly containers?: readonly Partial<Pick<Container, 'name' | 'image' | 'args' | 'env' | 'resources'>>[];
     };
   readonly status?: Omit<Wire<k8s.V1PodStatus>, 'phase' | 'initContainerStatuses' | 'containerStatuses'> & {
     readonly phase?: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';

@@ -11,6 +11,7 @@ import { allowTimeFor } from '../../base/time-for-data.ts';
 import { listAdvised, separateCommand } from '../resources/advice.ts';
 import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { declaredNameOf, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
+import { NAMESPACE_COPY } from '../resources/pods/brought-back.ts';
 import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { STORE_READ_ONLY } from '../resources/stores/store-readiness.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
@@ -51,6 +52,8 @@ interface Change {
 export const nameWithKind = ({ kind, metadata }: Run | Policy): string => `${kind}/${metadata.name}`;
 
 export function judgeCluster(cluster: AnyCluster, related: Related, now: number): Health {
+  const copy = findCopyTrouble(cluster);
+  if (copy) return { state: 'Warning', summary: copy.title, troubles: [copy] };
   const patience = new Patience(now);
   const { runs, policies } = selectOwn(cluster, related);
   const recorded = readRecorded(cluster, [...runs, ...policies]);
@@ -96,6 +99,19 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const calm = hibernates(cluster) ? 'Hibernated' : summary === undefined ? 'Healthy' : 'Changing';
   const state = troubles[0] === undefined ? calm : troubles[0].isOutage ? 'Down' : 'Warning';
   return { state, summary, about, troubles, changesAt: patience.endsAt };
+}
+
+/** All other troubles of a copy follow from this one, and their cures are for the original. */
+function findCopyTrouble(cluster: AnyCluster): ShownTrouble | undefined {
+  const { reason, message = '' } = findCondition(cluster.status?.conditions, 'Stalled') ?? {};
+  if (reason !== NAMESPACE_COPY) return undefined;
+  const command = kubectlCommand('describe', cluster.kind, namedAs(cluster));
+  return {
+    isOutage: false,
+    title: 'It is a copy from another namespace',
+    command,
+    ...separateCommand(cluster, message),
+  };
 }
 
 /** The first of its troubles that puts the cluster's backups in doubt. */

@@ -56,6 +56,12 @@ export function memberHost(cluster: string, namespace: string, member: string): 
   return `${member}.${clusterNames(cluster).peers}.${namespace}.svc`;
 }
 
+/** The namespace in the first `memberHost` of this cluster that the text has. */
+export function namespaceInHosts(cluster: string, text: string): string | undefined {
+  const [, after = ''] = text.split(`.${clusterNames(cluster).peers}.`, 2);
+  return /^([a-z0-9-]+)\.svc\b/.exec(after)?.[1];
+}
+
 /**
  * Which of a cluster's members this is, by its peer address. That is known before the member has published its name.
  * Undefined: none of them.

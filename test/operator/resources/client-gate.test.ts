@@ -54,6 +54,6 @@ test.each([
   const member = memberPod('c', 0);
   const ownerReferences = [{ ...set, name: 'c', uid, controller: true }];
   const pods = { byIndex: () => [{ ...member, metadata: { ...member.metadata, ownerReferences } }] };
-  const deps = fakeDependencies({ views: { pods, statefulSets: view({ ...set, metadata, spec: {} }) } });
+  const deps = fakeDependencies({ views: { pods, statefulSets: view({ ...set, metadata }) } });
   expect(observeUsers(deps, cluster, recall(deps, cluster, undefined)).observed.members).toBe(members);
 });

@@ -65,6 +65,7 @@ export const patience: LeaseTimings = {
 };
 
 interface GroundOptions {
+  /** Pods never run, and claims get no volume. */
   readonly withoutNode?: boolean;
   /** The clock of the operator's node is wrong by this much. Without it, the operator takes `ground.clock` for the API server's time. */
   readonly nodeAheadMs?: number;
@@ -146,6 +147,7 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
   clock.aheadMs = options.nodeAheadMs ?? 0;
   const operatorClient = createClient(server.connection, options.nodeAheadMs ? { clock } : {});
   const node = standInNode(client, namespace, options.podNetwork);
+  if (options.withoutNode) await node.stop();
   const log: Log = createLog({
     level: process.env['RAFTSMAN_TEST_LOG'] ? 'debug' : 'error',
     format: 'text',

@@ -58,6 +58,7 @@ import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { MemberPolls, type Postponed } from './members/ask-members.ts';
 import { statusesIn, unreachableIn } from './members/cluster-members.ts';
 import { deleteLeftPods, endPods, performStep, proveSize } from './perform-step.ts';
+import { stopCopy } from './stop-copy.ts';
 import { UpdatingClusters } from './updates/operator-update.ts';
 
 export const CLUSTER_CONTROLLER = 'cluster';
@@ -83,6 +84,7 @@ export function clusterController(deps: Dependencies): ClusterController {
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const now = new Date(context.now);
+    await stopCopy(deps, key, context);
     const cluster = views.clusters.get(key);
     deleted.note(key, cluster, context.now);
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {

@@ -7,6 +7,7 @@ import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
+import { isBeingFilled, NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { isSound } from '../../resources/restorable.ts';
@@ -78,9 +79,21 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   const acts = blocked === undefined && !cluster.spec.paused;
   const decision = { autoRestore, membership, newDisks, update, bypass: passing?.bypass, blocked, acts, loss };
   if (!acts) return { ...decision, work: {} };
+  const filling = awaitVolumes(observed);
+  if (filling) return { ...decision, work: filling };
   const work = workOf(observed, facts, decision, now);
   const known = { voters: membership.voters, outdated: update.outdated };
   return { ...decision, work: withCures(observed, facts, known, work, now) };
+}
+
+/** A new pod would start on a volume that is half filled, and Velero would wait for hours for the old one. */
+function awaitVolumes({ pods }: ClusterObserved): ClusterWork | undefined {
+  const names = pods.filter(isBeingFilled).map(({ metadata }) => metadata.name);
+  if (names.length === 0) return undefined;
+  return waiting(
+    'AwaitingVolumes',
+    `Velero still fills the volumes of ${names.sort().join(', ')}. The operator changes no member until it is done. If this lasts, check its restore: kubectl get podvolumerestores -A`,
+  );
 }
 
 function planLossAndUpdate(observed: ClusterObserved, facts: ClusterFacts, membership: MembershipPlan, now: Date) {
@@ -98,12 +111,14 @@ function planPassingUpdate(observed: ClusterObserved, facts: ClusterFacts, membe
 
 /** While the data are replaced, members come and go. What was known before stays. */
 function lossOf(
-  { cluster, replacement, snapshots, lastHeard = () => new Map() }: ClusterObserved,
-  { members, formed }: ClusterFacts,
+  { cluster, pods, replacement, snapshots, lastHeard = () => new Map() }: ClusterObserved,
+  { members, formed, ownership }: ClusterFacts,
   { voters }: MembershipPlan,
   now: Date,
 ): QuorumLoss | undefined {
-  if (cluster.spec.replicas === 0) return undefined;
+  if (cluster.spec.replicas === 0 || ownership.blocked?.reason === NAMESPACE_COPY) return undefined;
+  // These members will bring their data.
+  if (pods.some(isBeingFilled)) return undefined;
   if (replacement?.lineage && proofOfQuorum(members) !== 'serves') return cluster.status?.quorumLoss;
   const hasSnapshot = snapshots.some(isSound);
   return quorumLoss({ cluster, members, formed, voters, hasSnapshot, heard: lastHeard, now });

@@ -31,7 +31,7 @@ import { WAKES_MS } from './members/quorum.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { isDisk } from './objects/cluster-ownership.ts';
-import { bornWith, findOutdatedMark, isExtraDisk, isUnbound } from './objects/disks.ts';
+import { bornWith, findOutdatedMark, isBlank, isExtraDisk } from './objects/disks.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import { buildVersionNote } from './updates/data-version.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
@@ -338,7 +338,7 @@ function applies(
 function unbound({ cluster, children, disks }: ClusterObserved): ClusterAction[] {
   if (children.statefulSet !== undefined) return [];
   return disks
-    .filter((disk) => isDisk(cluster, disk.metadata.name) && isUnbound(disk))
+    .filter((disk) => isDisk(cluster, disk.metadata.name) && isBlank(disk))
     .map(({ metadata: { name, uid, resourceVersion } }) => ({ kind: 'dropClaim', name, uid, resourceVersion }));
 }
 
@@ -350,7 +350,7 @@ function extraDisks({ cluster, children, disks }: ClusterObserved, { size, list 
   const hasLeft = (disk: Live<PersistentVolumeClaim>) => isExtraDisk(disk) && heldOn(disk)?.as === 'left';
   return disks
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && !inUse.includes(metadata.name))
-    .filter((disk) => disk.metadata.deletionTimestamp === undefined && (hasLeft(disk) || isUnbound(disk)))
+    .filter((disk) => disk.metadata.deletionTimestamp === undefined && (hasLeft(disk) || isBlank(disk)))
     .map(({ metadata: { name, uid, resourceVersion } }) => ({ kind: 'dropClaim', name, uid, resourceVersion }));
 }
 

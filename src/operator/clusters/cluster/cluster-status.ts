@@ -26,6 +26,7 @@ import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from '../../resourc
 import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
 import { clusterNames } from '../../resources/names.ts';
 import { isCompared } from '../../resources/odd-members.ts';
+import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
@@ -358,7 +359,7 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   const { blocked, formed, members, observed } = input;
   const { replicas } = observed.cluster.spec;
   // These messages end with a command, and no member exists.
-  if (blocked && input.autoRestore && !formed)
+  if (blocked && ((input.autoRestore && !formed) || blocked.reason === NAMESPACE_COPY))
     return { status: 'False', reason: blocked.reason, message: blocked.message };
   if (blocked) return { status: 'False', reason: blocked.reason, message: `${blocked.message} (${serve})` };
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
@@ -488,6 +489,7 @@ const STALLED: ReadonlySet<string> = new Set([
   'BackupFound',
   'BackupUnclear',
   'CertificateNameless',
+  NAMESPACE_COPY,
   'DataKeptAside',
   'DataLost',
   'DiskCannotGrow',

@@ -21,7 +21,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { GROWN, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { BROUGHT_BACK, GROWN, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf, ordinalOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods/pods.ts';
 import { admitClients } from '../../resources/replacement/admit-clients.ts';
@@ -441,7 +441,7 @@ export async function endPods(
 
 /**
  * Members' pods have no owner while the operator creates their StatefulSet again. If a user deletes the RaftCluster in
- * that moment, Kubernetes leaves them running.
+ * that moment, Kubernetes leaves them running. A pod that Velero has restored has no owner either, but its cluster is still to come.
  */
 export async function deleteLeftPods(
   { client, views }: Dependencies,
@@ -452,7 +452,8 @@ export async function deleteLeftPods(
   const left = views.pods
     .byIndex('cluster', cluster)
     .filter((pod) => isMember(pod) && ordinalOf(name, pod.metadata.name) !== undefined)
-    .filter(({ metadata }) => !metadata.ownerReferences?.length && metadata.deletionTimestamp === undefined);
+    .filter(({ metadata }) => !metadata.ownerReferences?.length && metadata.deletionTimestamp === undefined)
+    .filter(({ metadata }) => metadata.labels?.[BROUGHT_BACK] === undefined);
   if (left.length === 0) return;
   const { peers, statefulSet } = clusterNames(name);
   // A user who wants to keep the members deletes with --cascade=orphan, which leaves their Service.

@@ -6,6 +6,7 @@ import { memberContainer } from '../../../engines/member-containers.ts';
 import type { ContainerStatus, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { findOriginalOfPods, isRestoreWait } from './brought-back.ts';
 
 export const JOB_CONTAINER = 'job';
 
@@ -15,6 +16,8 @@ export const findOwn = <T extends { readonly name?: unknown }>(containers: reado
 
 /** What the operator keeps of a pod. All the rest of a spec takes several times as much memory. */
 export function briefly(pod: Live<Pod>): Live<Pod> {
+  // The evidence of a copy is in its spec.
+  if (findOriginalOfPods(pod, pod.spec) !== undefined) return pod;
   const { nodeName, containers, initContainers = [] } = pod.spec;
   const own = findOwn(pod.status?.containerStatuses);
   const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always').map(({ name }) => name);
@@ -34,7 +37,9 @@ export function briefly(pod: Live<Pod>): Live<Pod> {
     image: container.image,
     ...(memory && { resources: { limits: { memory } } }),
   };
-  return { ...pod, spec: { nodeName, containers: kept && [kept] }, status };
+  const waits = initContainers.filter(isRestoreWait).map(({ name }) => ({ name }));
+  const spec = { nodeName, containers: kept && [kept], ...(waits.length > 0 && { initContainers: waits }) };
+  return { ...pod, spec, status };
 }
 
 /** The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no spec names. */

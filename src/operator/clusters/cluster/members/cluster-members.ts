@@ -8,6 +8,7 @@ import type { Crash } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
+import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
 import { findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
@@ -193,6 +194,7 @@ function stateOf(
   const obstacle = obstacleOf(pod);
   if (obstacle !== undefined)
     return { state: away, message: `${obstacle}${withoutVolume(input, name)}${adviseOnSpread(obstacle)}` };
+  if (isBeingFilled(pod)) return { state: 'Starting', message: 'Velero fills its volume' };
   if ((pod.status?.phase ?? 'Pending') === 'Pending') return { state: 'Starting', message: 'its pod is starting' };
   if (answered && view.failures < SILENT_AFTER) return ofAnswer(input, name, view, answered, newest);
   // Kubernetes probes each member in another way, and without a certificate. If the probe succeeds while the member refuses the operator,

@@ -8,9 +8,10 @@ import { DISK, ordinalOf } from '../../../resources/names.ts';
 import { mayManage } from '../../../runtime/adoption.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
-import { isUnbound } from './disks.ts';
+import { isBlank } from './disks.ts';
+import { type CopyInput, findNamespaceCopy } from './namespace-copy.ts';
 
-type OwnershipInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'foreignDisks'>;
+type OwnershipInput = CopyInput & Pick<ClusterObserved, 'disks' | 'foreignDisks'>;
 
 export interface Ownership {
   readonly token: string;
@@ -29,6 +30,9 @@ export function ownershipOf(input: OwnershipInput): Ownership {
   const config = children.config && isOurs(cluster, children.config) ? children.config : undefined;
   const born = children.statefulSet && isOurs(cluster, children.statefulSet) && diskToken(children.statefulSet);
   const token = born || (tokens[0] ?? (config && tokenOf(config)) ?? fresh);
+  const copy = findNamespaceCopy(input, kept);
+  // Only the original has formed, so no screen advises a recovery or a restore of these members.
+  if (copy) return { token, formed: status?.formed === true, blocked: copy };
   const blocked = inTheWay(input, { kept, tokens, usesOld: token !== fresh });
   const formed =
     status?.formed === true ||
@@ -168,4 +172,4 @@ export function isDisk({ metadata }: Live<RaftCluster>, name: string): boolean {
 
 /** The claims with the names of this cluster's disks that may hold data. */
 export const listKeptDisks = ({ cluster, disks }: Pick<OwnershipInput, 'cluster' | 'disks'>) =>
-  disks.filter((disk) => isDisk(cluster, disk.metadata.name) && !isUnbound(disk));
+  disks.filter((disk) => isDisk(cluster, disk.metadata.name) && !isBlank(disk));

@@ -9,6 +9,7 @@ import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { EXTRA, GROWN, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
 import { DISK, diskNames, diskOf, ordinalOf } from '../../../resources/names.ts';
+import { mayBringData } from '../../../resources/pods/brought-back.ts';
 import type { ClusterWork } from '../cluster-step.ts';
 
 export interface DisksInput {
@@ -56,9 +57,12 @@ export function bornWith(statefulSet: Live<StatefulSet> | undefined): Born | und
 export const isExtraDisk = (disk: Live<PersistentVolumeClaim> | undefined): boolean =>
   disk?.metadata.annotations?.[EXTRA] !== undefined;
 
-/** The claim has never had a volume, so it holds no data. */
+/** The claim has never had a volume. */
 export const isUnbound = ({ metadata, spec, status }: Live<PersistentVolumeClaim>): boolean =>
   status?.phase === 'Pending' && spec.volumeName === undefined && metadata.deletionTimestamp === undefined;
+
+/** The claim holds no data, and waits for none. */
+export const isBlank = (disk: Live<PersistentVolumeClaim>): boolean => isUnbound(disk) && !mayBringData(disk);
 
 /** The capacity of the largest of the members' volumes. */
 export function largestDisk(
