@@ -145,7 +145,7 @@ test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test: also days
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) hack/kubernetes/main.ts build
-	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager enforcer
+	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server cert-manager enforcer velero velero-plugin-for-aws
 	@$(RUN) test/archives/stores/azure/azurite-build.ts
 	@$(RUN) hack/kubernetes/main.ts etcd-images
 

@@ -10,6 +10,8 @@ export const versions = {
   registry: '3.1.3',
   certManager: '1.21.3',
   kubeRouter: '2.1.0',
+  velero: '1.18.3',
+  veleroAws: '1.14.3',
 } as const;
 
 /** The minor versions of Kubernetes that Raftsman supports and that conda-forge has ready built. */
@@ -152,6 +154,20 @@ export const goParts = {
     output: 'enforcer',
     version: versions.kubeRouter,
     names: ['enforcer'],
+  },
+  velero: {
+    module: 'build-velero',
+    package: 'github.com/vmware-tanzu/velero/cmd/velero',
+    output: 'velero',
+    version: versions.velero,
+    names: ['velero'],
+  },
+  'velero-plugin-for-aws': {
+    module: 'build-velero',
+    package: 'github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws',
+    output: 'velero-plugin-for-aws',
+    version: versions.veleroAws,
+    names: ['velero-plugin-for-aws'],
   },
   // Kubernetes is built with this version.
   ...etcd('3.6.8', 'build'),
