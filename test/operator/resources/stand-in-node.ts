@@ -203,7 +203,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
   const launch = async (pod: Live<Pod>, container: Container, state: Running, more: Record<string, string>) => {
     const environment = await environmentOf(pod, container);
     const args = argumentsOf(pod, container, state.ip).map((argument) =>
-      argument.replaceAll(/\$\((\w+)\)/g, (whole, name: string) => environment[name] ?? whole),
+      argument.replaceAll(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name ? (environment[name] ?? whole) : '$')),
     );
     const etcd = container.command && basename(container.command[0]!);
     const ours = ['--disable-warning=ExperimentalWarning', `--import=${pathToFileURL(standInNames)}`, mainFile];

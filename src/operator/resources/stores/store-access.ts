@@ -13,6 +13,7 @@ import {
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../../archives/stores/store-spec.ts';
 import type { EnvVar, SecretKeySelector, Volume, VolumeMount } from '../../../kube/shapes.ts';
+import { literalJson } from '../pods/literal-text.ts';
 
 /** Where a `volume` store is mounted. */
 const STORE_MOUNT = '/store';
@@ -63,9 +64,9 @@ export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = f
       ? [
           { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
           // Kubernetes only inserts variables that are defined before.
-          { name: 'RAFTSMAN_STORE', value: JSON.stringify({ ...passed, namespace: `$(${NAMESPACE})` }) },
+          { name: 'RAFTSMAN_STORE', value: `${literalJson(passed).slice(0, -1)},"namespace":"$(${NAMESPACE})"}` },
         ]
-      : [{ name: 'RAFTSMAN_STORE', value: JSON.stringify(passed) }];
+      : [{ name: 'RAFTSMAN_STORE', value: literalJson(passed) }];
   const secret = secretOf(spec);
   const optional = optionalSecret || secret?.oneOf !== undefined;
   for (const [name, key] of Object.entries(secret?.variables ?? {})) {
