@@ -78,6 +78,7 @@ const meeting = (to: TestMember, purpose: Meeting['purpose'] = 'messages'): Meet
   from: ids.get('m2')!,
   to: ids.get(to.name)!,
   peerUrls: [peerUrl(cluster.members[2]!)],
+  process: 'this test',
 });
 
 /** A connection after a valid greeting. */

@@ -32,6 +32,8 @@ export interface Meeting {
   readonly to: MemberId;
   /** The dialer's addresses, for a member that does not know it yet. */
   readonly peerUrls: readonly string[];
+  /** See `Party`. */
+  readonly process?: string | undefined;
 }
 
 /** A member without data asks for its id. */
@@ -57,6 +59,8 @@ export interface Welcome {
   readonly level: number;
   /** It accepts the purpose `urgent`, unlike 0.5.0 and earlier. This is no level, because nothing stored depends on it. */
   readonly takesUrgent: boolean;
+  /** See `Party`. */
+  readonly process?: string | undefined;
 }
 
 export type No = { readonly ok: false; readonly reason: string; readonly why?: Refusal };
@@ -76,6 +80,9 @@ export class RefusedError extends Error {
 }
 
 const nobody = 'the connection does not begin with a greeting';
+
+const processFrom = (value: unknown): string | undefined =>
+  typeof value === 'string' && value.length <= 100 ? value : undefined;
 
 export function parseHello(control: Record<string, unknown> | undefined): Hello {
   const { protocol, version: theirs, purpose, clusterId, from, to, name } = control ?? {};
@@ -97,6 +104,7 @@ export function parseHello(control: Record<string, unknown> | undefined): Hello 
     from: asMemberId(from),
     to: asMemberId(to),
     peerUrls: peerUrls ?? [],
+    process: processFrom(control?.['process']),
   };
 }
 
@@ -124,6 +132,7 @@ export async function dial(
       knowsYou: answer['knowsYou'] === true,
       level: levelFrom(answer['level']),
       takesUrgent: answer['takesUrgent'] === true,
+      process: processFrom(answer['process']),
     },
   };
 }

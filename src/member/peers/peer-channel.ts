@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { FrameError, FrameReader, frameOf, maxFrameBytes } from './peer-frames.ts';
 
 const signOfLife = frameOf(Uint8Array.of(0));
-const signOfLifeEveryMs = 1000;
+export const signOfLifeEveryMs = 1000;
 const silenceMs = 5000;
 /** The most that the other side can make this member hold before it has said who it is. */
 const maxFirstFrameBytes = 64 << 10;
@@ -61,6 +61,16 @@ export class Channel {
   /** Bytes accepted by `send` that the kernel has not taken yet. */
   get waitingBytes(): number {
     return this.#socket.writableLength;
+  }
+
+  /** The address of the other side. A socket that listens for both families reports IPv4 with a prefix, which is left out. */
+  get address(): string {
+    return `${this.#socket.remoteAddress}`.replace(/^::ffff:(?=\d+\.)/, '');
+  }
+
+  /** When bytes last arrived, by `performance.now()`. */
+  get heardAt(): number {
+    return this.#heardAt;
   }
 
   get isClosed(): boolean {
@@ -118,6 +128,10 @@ export class Channel {
     });
   }
 
+  sendSignOfLife(): void {
+    if (this.#socket.writableLength === 0) this.#socket.write(signOfLife);
+  }
+
   pause(): void {
     this.#socket.pause();
   }
@@ -143,7 +157,7 @@ export class Channel {
     // A side that holds the other back hears nothing. It must still be heard, as that can last for a whole snapshot.
     const silent = this.#socket.isPaused() ? 0 : performance.now() - this.#heardAt;
     if (silent > silenceMs) this.close(new Error(`nothing was heard for ${Math.round(silent)} ms`));
-    else if (this.#socket.writableLength === 0) this.#socket.write(signOfLife);
+    else this.sendSignOfLife();
   }
 }
 

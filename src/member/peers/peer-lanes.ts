@@ -40,6 +40,11 @@ export class Lanes {
     return this.#main.url;
   }
 
+  /** The address that the main link has reached, while it is up. */
+  get address(): string | undefined {
+    return this.#main.address;
+  }
+
   linkFor(type: WireMessage['type']): Link {
     return isUrgent(type) && this.#urgent?.takes ? this.#urgent : this.#main;
   }

@@ -57,6 +57,11 @@ export class Link {
     return this.#channel !== undefined && this.#channel.waitingBytes <= maxWaitingBytes;
   }
 
+  /** The address that it has reached, while it is up. */
+  get address(): string | undefined {
+    return this.#channel?.address;
+  }
+
   send(frame: Uint8Array): void {
     this.#channel?.send(frame);
   }

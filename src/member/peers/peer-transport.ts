@@ -1,4 +1,5 @@
 /** Messages to and from the other members. What comes in is checked. What is not valid is counted, and logged once. */
+import { randomUUID } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { listenOn } from '../../etcd/listening.ts';
@@ -17,6 +18,8 @@ import {
   protocolVersion,
   type Welcome,
 } from './hello.ts';
+import { type Caller, IdClaims } from './id-claims.ts';
+import { compareParties, type Party } from './judge-claim.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
 import { knownLevel } from './member-level.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from './message-codec.ts';
@@ -64,15 +67,20 @@ export interface TransportCounters {
   badFrames: number;
   droppedMessages: number;
   refusedConnections: number;
+  /** Connections that were refused because another process is the member whose ID they claim. */
+  idConflicts: number;
 }
 
 interface Outgoing {
   readonly lanes: Lanes;
   readonly urls: readonly string[];
   readonly lookups: NameLookups;
+  /** These never use the address from which a process has connected: that may be a copy. */
+  readonly strictLookups: NameLookups;
 }
 
 const greetingWithinMs = 5000;
+const probeWithinMs = 1500;
 /** How many members that this one does not know yet may send to it: more than can join between two appends. */
 const maxStrangers = 16;
 
@@ -80,7 +88,7 @@ const count = (bytes: Map<MemberId, number>, member: MemberId, more: number): vo
   void bytes.set(member, (bytes.get(member) ?? 0) + more);
 
 export class PeerTransport {
-  readonly counters: TransportCounters = { badFrames: 0, droppedMessages: 0, refusedConnections: 0 };
+  readonly counters: TransportCounters = { badFrames: 0, droppedMessages: 0, refusedConnections: 0, idConflicts: 0 };
   /** Bytes of messages to and from each member. */
   readonly sentBytes = new Map<MemberId, number>();
   readonly receivedBytes = new Map<MemberId, number>();
@@ -94,7 +102,7 @@ export class PeerTransport {
   /** What each peer answered when this member connected to it. */
   readonly #welcomes = new Map<MemberId, Welcome>();
   /** Connections on which a peer sends. */
-  readonly #hearing = new Map<MemberId, Channel>();
+  readonly #hearing = new Map<MemberId, Caller>();
   /** Connections on which a peer sends urgent messages. Each ends with the one in `#hearing`. */
   readonly #hearingUrgent = new Map<MemberId, Channel>();
   /** The address from which each peer last connected. */
@@ -104,6 +112,12 @@ export class PeerTransport {
   readonly #servers: Server[] = [];
   readonly #incoming = new Set<Channel>();
   readonly #complaints: OnceLog;
+  readonly #process = randomUUID();
+  readonly #claims = new IdClaims({
+    holderOf: (id) => this.#hearing.get(id),
+    linkedOf: (id) => this.#linked(id),
+    askUrl: (id, givenUp) => this.#askUrl(id, givenUp),
+  });
 
   constructor(self: TransportSelf, handlers: TransportHandlers, log: Log) {
     this.#self = self;
@@ -198,7 +212,25 @@ export class PeerTransport {
 
   #meeting(to: MemberId, purpose: Meeting['purpose']): Meeting {
     const { clusterId, memberId: from, peerUrls } = this.#self;
-    return { purpose, clusterId, from, to, peerUrls };
+    return { purpose, clusterId, from, to, peerUrls, process: this.#process };
+  }
+
+  #linked(id: MemberId): Party | undefined {
+    const [welcome, address] = [this.#welcomes.get(id), this.#links.get(id)?.lanes.address];
+    return welcome && address !== undefined ? { address, process: welcome.process } : undefined;
+  }
+
+  #askUrl(id: MemberId, givenUp: AbortSignal): Promise<Party> {
+    const { urls = [], strictLookups } = this.#links.get(id) ?? {};
+    const [meeting, { certificates }] = [this.#meeting(id, 'probe'), this.#self];
+    return Promise.any(
+      urls.map(async (url) => {
+        const { channel, welcome } = await dial(url, meeting, probeWithinMs, certificates, strictLookups, givenUp);
+        const { address } = channel;
+        channel.close();
+        return { address, process: welcome.process };
+      }),
+    );
   }
 
   #link(id: MemberId, urls: readonly string[]): void {
@@ -215,7 +247,10 @@ export class PeerTransport {
       lookups,
       onUp: (welcome) => {
         this.#welcomes.set(id, welcome);
-        this.#bothWays(id);
+        // A copy may have connected while there was nothing to compare it with. It dials again, and is judged then.
+        const holder = this.#hearing.get(id);
+        if (holder && compareParties(holder, this.#linked(id)) === 'other') holder.channel.close();
+        else this.#bothWays(id);
       },
       onDown: () => this.#down(id),
       onEnded: () => this.#handlers.onEnded(id),
@@ -223,7 +258,7 @@ export class PeerTransport {
         if (error.why === 'removed') this.#handlers.onRemoved(id);
       },
     });
-    this.#links.set(id, { lanes, urls, lookups });
+    this.#links.set(id, { lanes, urls, lookups, strictLookups: new NameLookups() });
   }
 
   /** Closes the link. A member that was removed from the cluster is told so first: nothing else may ever tell it. */
@@ -231,6 +266,7 @@ export class PeerTransport {
     const { lanes } = this.#links.get(id)!;
     this.#links.delete(id);
     this.#seen.delete(id);
+    if (!this.#peers.has(id)) this.#claims.forget(id);
     if (this.#handlers.wasRemoved(id)) lanes.closeWith({ removed: true });
     else lanes.close();
     if (this.#welcomes.has(id)) this.#down(id);
@@ -270,32 +306,63 @@ export class PeerTransport {
   }
 
   #greet(channel: Channel, hello: Hello, address: string): void {
+    // Nothing that it sends counts until it is welcome.
+    channel.handOver({ onPayload: () => {}, onClose: (error) => this.#closed(channel, error, address) });
+    const answer = (last: HelloAnswer | JoinAnswer): void => {
+      channel.sendControl(last);
+      channel.end();
+    };
     const objection = this.#objection(hello);
     if (objection !== undefined) {
       this.counters.refusedConnections++;
       const from = hello.purpose === 'join' ? hello.name : hello.from;
       this.#complaints.warn('refused a connection', { address, from, reason: objection.reason });
-      channel.handOver({ onPayload: () => {}, onClose: (error) => this.#closed(channel, error, address) });
-      channel.sendControl(objection);
-      channel.end();
+      answer(objection);
       return;
     }
     if (hello.purpose === 'join') {
-      channel.handOver({ onPayload: () => {}, onClose: (error) => this.#closed(channel, error, address) });
-      void this.#handlers.onJoin(hello).then((answer) => {
-        channel.sendControl(answer);
-        channel.end();
-      });
+      void this.#handlers.onJoin(hello).then(answer);
       return;
     }
     const { from, purpose } = hello;
-    if (purpose === 'urgent' && !this.#hearing.has(from)) {
-      // The main connection has just ended, and the peer will dial both again.
-      channel.close();
+    const caller = { channel, address: channel.address, process: hello.process };
+    const refuse = (keptAddress: string): void => answer(this.#conflict(from, keptAddress, caller.address));
+    if (purpose === 'messages') {
+      const admit = (atUrl: Party | undefined): void => {
+        if (atUrl) this.#leaveOtherProcess(from, atUrl);
+        this.#welcome(caller, hello);
+      };
+      this.#claims.judge(from, caller, { admit, refuse });
       return;
     }
+    const keptAddress = purpose === 'probe' ? undefined : this.#claims.findKeptAgainst(from, caller);
+    if (keptAddress !== undefined) refuse(keptAddress);
+    // The main connection has just ended, and the peer will dial both again.
+    else if (purpose === 'urgent' && !this.#hearing.has(from)) channel.close();
+    else this.#welcome(caller, hello);
+  }
+
+  #conflict(member: MemberId, keptAddress: string, refusedAddress: string): No {
+    this.counters.idConflicts++;
+    this.#complaints.warn(
+      'two processes claim the ID of one member: stop the refused one, which may run on a copy of its data',
+      { member, keptAddress, refusedAddress },
+    );
+    return { ok: false, reason: `another process is member ${member}, at ${keptAddress}` };
+  }
+
+  /** Dials again if the link leads to another process than the peer's URL does: to one that has vanished, or to a copy. */
+  #leaveOtherProcess(id: MemberId, atUrl: Party): void {
+    const [linked, urls] = [this.#linked(id), this.#links.get(id)?.urls];
+    if (!linked || !urls || compareParties(linked, atUrl) === 'same') return;
+    this.#unlink(id);
+    this.#link(id, urls);
+  }
+
+  #welcome(caller: Caller, { from, purpose, peerUrls }: Meeting): void {
+    const { channel } = caller;
     const onClose = (error: Error | undefined): void => {
-      if (this.#hearing.get(from) === channel) this.#silent(from);
+      if (this.#hearing.get(from) === caller) this.#silent(from);
       if (this.#hearingUrgent.get(from) === channel) this.#hearingUrgent.delete(from);
       this.#closed(channel, error, from);
     };
@@ -306,16 +373,18 @@ export class PeerTransport {
       knowsYou: this.#handlers.knows(from),
       level: knownLevel,
       takesUrgent: true,
+      process: this.#process,
     } satisfies HelloAnswer);
     switch (purpose) {
       case 'messages':
-        // A member has one connection for each purpose, so its earlier one is of no use any more.
-        this.#hearing.get(from)?.close();
-        this.#hearing.set(from, channel);
-        this.#seen.set(from, address);
-        this.#announced.set(from, hello.peerUrls);
+        // A member has one connection for each purpose, so its earlier ones are of no use any more.
+        this.#hearing.get(from)?.channel.close();
+        this.#hearingUrgent.get(from)?.close();
+        this.#hearing.set(from, caller);
+        this.#seen.set(from, caller.address);
+        this.#announced.set(from, peerUrls);
         // A member that this one does not know yet may be its leader, or want its vote.
-        if (!this.#peers.has(from) && hello.peerUrls.length > 0) this.#link(from, hello.peerUrls);
+        if (!this.#peers.has(from) && peerUrls.length > 0) this.#link(from, peerUrls);
         this.#bothWays(from);
         break;
       case 'urgent':

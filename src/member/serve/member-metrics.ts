@@ -188,6 +188,11 @@ export class NodeMetrics {
       () => transport.counters.droppedMessages,
     );
     counter('raftsman_peer_refused_total', 'Connections of strangers.', () => transport.counters.refusedConnections);
+    counter(
+      'raftsman_peer_id_conflicts_total',
+      'Connections of a second process with the ID of a member.',
+      () => transport.counters.idConflicts,
+    );
     counter('raftsman_client_refused_total', 'Clients without what TLS asks.', () => clients.refusedConnections);
     counter(
       'raftsman_client_certificates_refused_total',

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { createLog } from '../../../src/base/log.ts';
-import { askToJoin, dial, type JoinRequest, type Meeting } from '../../../src/member/peers/hello.ts';
+import { askToJoin, dial, type JoinRequest, type Meeting, protocolVersion } from '../../../src/member/peers/hello.ts';
 import type { ClusterMember } from '../../../src/member/peers/member-ids.ts';
 import { knownLevel } from '../../../src/member/peers/member-level.ts';
-import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
+import { encodeMessage, type WireMessage } from '../../../src/member/peers/message-codec.ts';
+import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
 import { type Peers, PeerTransport, type TransportHandlers } from '../../../src/member/peers/peer-transport.ts';
 import { dialUrl } from '../../../src/member/peers/tls-connections.ts';
@@ -195,7 +196,7 @@ describe('two members', () => {
     await make(members[0]!).start();
     const { channel, welcome } = await dial(members[0]!.peerUrls[0]!, meeting('probe'), 1000);
     channel.close();
-    expect(welcome).toEqual({ knowsYou: true, level: knownLevel, takesUrgent: true });
+    expect(welcome).toEqual({ knowsYou: true, level: knownLevel, takesUrgent: true, process: expect.any(String) });
     await expect(
       dial(members[0]!.peerUrls[0]!, { ...meeting('probe'), to: asMemberId('ff') }, 1000),
     ).rejects.toMatchObject({
@@ -285,6 +286,82 @@ describe('members that come and go', () => {
       genesis: { token: 't', members, level: 0 },
     });
     expect(first.joins).toMatchObject([request]);
+  });
+});
+
+describe('two processes with one ID', () => {
+  /** A main connection of a1 as 0.7.0 opens it, from this address. It sends a heartbeat without waiting for the answer. */
+  function dialAsOld(port: number, localAddress: string, round: number, purpose: Meeting['purpose'] = 'messages') {
+    const socket = connect({ port, host: '127.0.0.1', localAddress });
+    const { promise: answer, resolve } = Promise.withResolvers<unknown>();
+    const channel = new Channel(socket, { onPayload: (payload) => resolve(controlOf(payload)), onClose: resolve });
+    channel.sendControl({ protocol: protocolVersion, version: '0.7.0', ...meeting(purpose) });
+    channel.send(encodeMessage({ ...heartbeat(round), from: asMemberId('a1'), to: asMemberId('a0') }));
+    channel.flush();
+    return { channel, answer };
+  }
+
+  /** The member a0, and a listener of 0.7.0 at the URL of a1, which is 127.0.0.1. */
+  async function besideOld() {
+    const { members, make, ports } = await twoMembers();
+    const server = createServer((socket) => {
+      const channel: Channel = new Channel(socket, {
+        onPayload: () => channel.sendControl({ ok: true, knowsYou: true }),
+        onClose: () => {},
+      });
+    });
+    await once(server.listen(ports[1], '127.0.0.1').unref(), 'listening');
+    const first = make(members[0]!);
+    await first.start();
+    return { first, server, port: ports[0]! };
+  }
+
+  test('both of 0.7.0: the one that answers stays, and nothing of the other is heard on any connection', async () => {
+    const { first, server, port } = await besideOld();
+    const real = dialAsOld(port, '127.0.0.1', 1);
+    expect(await real.answer).toMatchObject({ ok: true });
+    for (const purpose of ['messages', 'messages', 'urgent', 'snapshot', 'leases'] as const)
+      expect(await dialAsOld(port, '127.0.0.2', 2, purpose).answer).toMatchObject({ ok: false });
+    expect(real.channel.isClosed).toBe(false);
+    expect(first.received).toMatchObject([{ round: 1 }]);
+    expect(first.events.filter((event) => event !== 'up a1')).toEqual([]);
+    expect(first.transport.counters.idConflicts).toBe(5);
+    expect(first.lines.filter((line) => line.includes('two processes'))).toEqual([
+      expect.stringContaining('"keptAddress":"127.0.0.1","refusedAddress":"127.0.0.2"'),
+    ]);
+    server.close();
+  });
+
+  test('both of 0.7.0: a copy that came first gives way to the one at the member’s URL', async () => {
+    const { server, port } = await besideOld();
+    const copy = dialAsOld(port, '127.0.0.2', 1);
+    await copy.answer;
+    expect(await dialAsOld(port, '127.0.0.1', 2).answer).toMatchObject({ ok: true });
+    await until('the copy is cut off', async () => copy.channel.isClosed);
+    expect(await dialAsOld(port, '127.0.0.2', 3).answer).toMatchObject({ ok: false });
+    server.close();
+  });
+
+  test('a member that restarts does not wait for the end of its earlier connection, and causes no warning', async () => {
+    const { members, make } = await twoMembers();
+    const first = make(members[0]!);
+    await first.start();
+    // This connection never times out, so only the answer at the member's URL can replace it.
+    const { channel } = await dial(members[0]!.peerUrls[0]!, { ...meeting('messages'), process: 'earlier' }, 60_000);
+    const again = make(members[1]!);
+    await again.start();
+    await until('both ways', async () => again.events.includes('up a0') && first.events.includes('up a1'));
+    await until('the earlier connection has ended', async () => channel.isClosed);
+    expect(first.transport.counters.idConflicts).toBe(0);
+  });
+
+  test('one with the ID of the member that it dials is refused', async () => {
+    const { members, make } = await twoMembers();
+    const first = make(members[0]!);
+    await first.start();
+    const own = { ...meeting('messages'), from: members[0]!.id };
+    await expect(dial(members[0]!.peerUrls[0]!, own, 60_000)).rejects.toThrow('it claims to be this very member');
+    expect(first.events).toEqual([]);
   });
 });
 

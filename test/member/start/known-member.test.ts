@@ -47,8 +47,13 @@ async function startPair() {
     transport.send({ type: 'heartbeat', from, to, term: asTerm(9), commit: asIndex(0), round: 0 });
     transport.flush();
   };
-  const dialAgain = () =>
-    dial(own!, { purpose: 'messages', clusterId, from, to, peerUrls: [other!] }, 30_000, undefined);
+  /** As the process that is connected already. */
+  async function dialAgain() {
+    const probe = await dial(other!, { purpose: 'probe', clusterId, from: to, to: from, peerUrls: [own!] }, 30_000);
+    probe.channel.close();
+    const { process } = probe.welcome;
+    return dial(own!, { purpose: 'messages', clusterId, from, to, peerUrls: [other!], process }, 30_000);
+  }
   return { member, seen, connect, lead, dialAgain };
 }
 
