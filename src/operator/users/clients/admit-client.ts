@@ -87,6 +87,9 @@ export function treatClient(client: RaftClient, cluster: AnyCluster, users: read
   return { user: 'stays', secret: 'stays', why: { reason: 'SpecNotKnown', message: unknown } };
 }
 
+/** How much of a RaftClient's namespace and name is in the name of its user. */
+const READABLE_LENGTH = 34;
+
 /**
  * At most 64 characters, for a certificate. No name of a cluster, a member, root or the operator has a dot. Another RaftClient
  * or password gives another name, so a user that a restore brings back is either right or not wanted.
@@ -98,7 +101,13 @@ export function userNameOf(
   const hash = createHash('sha256')
     .update(`${uid} ${password ?? ''}`)
     .digest('hex');
-  return `raftsman.${`${namespace}.${name}`.slice(0, 34)}.${hash.slice(0, 20)}`;
+  return `raftsman.${`${namespace}.${name}`.slice(0, READABLE_LENGTH)}.${hash.slice(0, 20)}`;
 }
 
 export const isDeclaredName = (user: string): boolean => /^raftsman\..+\.[0-9a-f]{20}$/.test(user);
+
+/** The namespace of a declared user's RaftClient, as far as its name has it, unless that can be `namespace`. */
+export function findOtherHome(user: string, namespace: string): string | undefined {
+  const home = isDeclaredName(user) ? user.split('.')[1] : undefined;
+  return home === namespace.slice(0, READABLE_LENGTH) ? undefined : home;
+}

@@ -26,6 +26,7 @@ import { writeSecret } from '../../tls/issue-certificates.ts';
 import { findPattern, treatClient } from './admit-client.ts';
 import { type Admitted, certify, clientSecret, isClientOrphan, withoutNeedlessChange } from './client-secret.ts';
 import { type ClientReport, reportClient } from './client-status.ts';
+import { describeEmptied, emptied, findOrigin, withoutOrigin } from './copied-secret.ts';
 import type { DeclaredUsers } from './declared-users.ts';
 import { RESTORE_MARKER, restoreMarker, servedIdOf } from './restore-marker.ts';
 import { hasMarks, withoutTemplate } from './secret-template.ts';
@@ -45,6 +46,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
 
   async function reconcile(key: Key, context: ReconcileContext) {
     const client = views.clients.get(key);
+    await emptyCopy(key, client, context);
     if (!client || client.metadata.deletionTimestamp !== undefined) {
       declared.forgetClient(key);
       return {};
@@ -55,14 +57,24 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       return { state: 'Stalled', reason, message: messageOf(error), requeueAfterMs: RECHECK_MS };
     });
     if (outcome === undefined) return {};
-    const { state, reason, message, requeueAfterMs } = outcome;
-    const status = reportClient(client, outcome, new Date(context.now));
+    const { state, reason, requeueAfterMs } = outcome;
+    const copy = state === 'Ready' ? undefined : describeEmptied(views.secrets.get(key));
+    const message = copy === undefined ? outcome.message : `${outcome.message}. ${copy}`;
+    const status = reportClient(client, { ...outcome, message }, new Date(context.now));
     if (!same(status, client.status)) await writeStatus(deps.client, raftClient, views.clients, client, status);
     if (state === 'Stalled' && reason !== findCondition(client.status?.conditions, 'Ready')?.reason)
       deps.events.record(client, warning(reason, 'WatchUsers', message));
     const pattern = status.observedGeneration === client.status?.observedGeneration ? undefined : findPattern(client);
     if (pattern) deps.events.record(client, warning('PrefixLikePattern', 'WatchUsers', pattern));
     return { requeueAfterMs };
+  }
+
+  async function emptyCopy(key: Key, client: Live<RaftClient> | undefined, { log }: ReconcileContext): Promise<void> {
+    const secret = views.secrets.get(key);
+    const origin = secret && findOrigin(secret, client);
+    if (!secret || origin === undefined) return;
+    views.secrets.wrote(await deps.client.replace<Secret>(secrets, emptied(secret, origin)));
+    log.warn('emptied the Secret of a RaftClient, because it is a copy from another namespace', { origin });
   }
 
   /** Undefined if nothing new is known. */
@@ -99,7 +111,8 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     // After a restart of the operator or a restore, the members are asked within seconds.
     const { metadata, status } = client;
     const wasReady = isTrue(status?.conditions, 'Ready') && status?.observedGeneration === metadata.generation;
-    if (wasReady && there && status?.user === user.name && cluster.status?.formed) return undefined;
+    if (wasReady && there && !describeEmptied(there) && status?.user === user.name && cluster.status?.formed)
+      return undefined;
     const message = `the members of RaftCluster "${key}" do not have these rights yet. They get them once the cluster serves, is not paused, and has the condition UsersReady`;
     return { state: 'Reconciling', reason: 'ClusterNotReady', message };
   }
@@ -120,7 +133,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     const wanted = withoutNeedlessChange(clientSecret(admitted, { ...files, ...marker }), there);
     if (!there) await createOrAdopt(client, wanted);
     else if (!same(wanted.data, there.data) || !hasMarks(there.metadata, wanted.metadata))
-      await writeSecret(deps, client, wanted, withoutTemplate(there));
+      await writeSecret(deps, client, wanted, withoutOrigin(withoutTemplate(there)));
     // A Secret that is deleted before the next reconcile must get another password too.
     declared.forgetClient(keyOf(client));
     const message = `Secret "${client.metadata.name}" has ${Object.keys(wanted.data ?? {}).join(', ')}${adviseCertificate(cluster)}`;
@@ -158,7 +171,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     if (!found || !isClientOrphan(found) || !(await isOwnerAlive(deps.client, client.metadata.namespace, owner)))
       return writeSecret(deps, client, wanted, undefined);
     const adopted = { ...found, metadata: { ...found.metadata, ownerReferences: [owner] } };
-    await writeSecret(deps, client, wanted, withoutTemplate(adopted));
+    await writeSecret(deps, client, wanted, withoutOrigin(withoutTemplate(adopted)));
   }
 
   return {
