@@ -1,32 +1,34 @@
 /** All that people are shown of one cluster. Pure. */
 
 import { type AnyCluster, engineOf, isExternal, productOf, quotaOf, type RaftCluster } from '../../api/cluster.ts';
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
 import { apiVersion } from '../../api/meta.ts';
-import { HEARTBEAT, isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
+import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
-import { readAdvice, separateCommand } from '../resources/advice.ts';
 import { secretsOf } from '../resources/certificates.ts';
 import { describeKeyDrops } from '../resources/holds.ts';
-import { CONFIRMED, declaredNameOf, isLasting, LEADER } from '../resources/labels.ts';
+import { CONFIRMED } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import type { Finding } from './finding.ts';
+import { findHeartbeat } from './findings/heartbeat-findings.ts';
+import { readRootAdvice } from './findings/note-findings.ts';
 import { describeRecentStart } from './first-start-words.ts';
-import { type Health, judgeCluster, type Related } from './health.ts';
+import { type Health, judgeCluster } from './health.ts';
 import { listLostHistories, markLost } from './lost-histories.ts';
-import { findCrowdedNode } from './majority.ts';
-import { describeRestore, listOtherWriters } from './past-words.ts';
+import { describeRestore } from './past-words.ts';
 import { areOfKubernetes, formatPutBacks } from './put-back-words.ts';
+import { type Related, selectOwn } from './related.ts';
 import { listRestorableSpans } from './restorable-spans.ts';
-import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
+import { outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
 import type {
   ClusterDetails,
   ClusterRow,
@@ -37,7 +39,8 @@ import type {
   SnapshotRow,
   TimeSpan,
 } from './shown.ts';
-import { shortenRun } from './store-troubles.ts';
+import { findingsAt, isAbout, type ShownFinding } from './shown.ts';
+import { weigh } from './weights.ts';
 
 export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
@@ -77,11 +80,10 @@ function clusterRow(cluster: AnyCluster, { state, summary, troubles }: Health): 
 export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: number): ClusterDetails {
   const { metadata, status } = cluster;
   const { answers = new Map<string, MemberStatus>() } = around;
-  const runs = around.runs.filter((run) => clusterOf(run) === metadata.name && isLasting(run));
+  const { runs, stores } = selectOwn(cluster, around);
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
   const snapshots = markLost(cluster, taken, snapshotRows(taken));
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
-  const used = new Set([...policies.flatMap(({ stores }) => stores), ...taken.map(({ spec }) => spec.storeName)]);
   const archiving = around.policies.filter(
     (one): one is RaftSnapshotPolicy =>
       one.kind === 'RaftSnapshotPolicy' && !isFleet(one) && one.spec.clusterName === metadata.name,
@@ -90,11 +92,10 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const changes = chooseChanges(archiving, now, around.archived);
   const restorableSpans = changes && listRestorableSpans(changes);
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
-  const stores = around.stores.filter(({ metadata }) => used.has(metadata.name));
-  const otherWriters = listOtherWriters(metadata.name, stores, archiving);
+  const findings = health.findings.map(showFinding);
+  const otherWriters = findings.filter(({ id }) => id === 'SecondWriter').map(({ message }) => message);
   const isKubernetes = areOfKubernetes(taken);
   const odd = listOddMembers(cluster);
-  const crowded = findCrowdedNode(cluster);
   const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
@@ -112,9 +113,10 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     revision: largest(answers, 'revision') ?? status?.revision,
     quotaBytes,
     fullTime: status?.alarms?.some(({ type }) => type === 'NoSpace') ? undefined : status?.fullTime,
+    findings,
     troubles: health.troubles,
-    notes: notesOn(cluster, health),
-    crowding: crowded && `writes stop if node ${crowded.name} fails: it has ${crowded.members.length} members`,
+    notes: findingsAt({ findings }, 'goingOn').map(({ message }) => message),
+    crowding: findings.find(({ id }) => id === 'Crowded')?.message,
     memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, obstacle, node }) => {
       const answer = answers.get(name);
       return {
@@ -132,7 +134,11 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     }),
     runs: runs
       .filter((run) => outcomeOf(run) === 'Running')
-      .map((run) => shortenRun(runRow(run, now), health.troubles)),
+      .map((run) => runRow(run, now))
+      .map((row) => ({
+        ...row,
+        message: findings.find((one) => one.id === 'RunOpen' && isAbout(one, row))?.message ?? row.message,
+      })),
     restores: runs
       .filter((run) => run.kind === 'RaftRestore' && outcomeOf(run) !== 'Running')
       .map((run) => runRow(run, now))
@@ -161,21 +167,6 @@ function findOldestBackup(snapshots: readonly SnapshotRow[], spans: readonly Tim
   const good = snapshots.filter(({ restoresFrom, isOfLostHistory }) => restoresFrom.length > 0 && !isOfLostHistory);
   const times = [...good.map(({ time }) => time), ...spans.map(({ from }) => from)];
   return times.sort((a, b) => Date.parse(a) - Date.parse(b))[0];
-}
-
-function findHeartbeat(own: readonly RaftSnapshotPolicy[], all: Related['policies']): ClusterDetails['heartbeat'] {
-  const senders = new Set(own.map(declaredNameOf));
-  const beats = all
-    .filter((one) => one.kind === 'RaftSnapshotPolicy' && one.spec.heartbeat && senders.has(one.metadata.name))
-    .map(({ metadata, status }) => {
-      const {
-        status: sent,
-        reason,
-        message = 'the operator has not tried yet',
-      } = findCondition(status?.conditions, HEARTBEAT) ?? {};
-      return { isSent: sent === 'True', reason, message: `policy ${metadata.name}: ${message}` };
-    });
-  return beats.find(({ isSent }) => !isSent) ?? beats[0];
 }
 
 function findRestoreTest(
@@ -261,39 +252,20 @@ function describeAccess(
   };
 }
 
-/** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
 function describeUsers(cluster: RaftCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
-  const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
-  const { words, commands } = readAdvice(cluster, message);
-  const [general, root = words] = words.split('; ');
+  const { reason = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
+  const { general, root, commands } = readRootAdvice(cluster);
   const state = ({ Enabled: 'on', Disabled: 'off' } as const)[reason];
   return {
     usersState: state ?? (wantsUsers(cluster) === undefined ? 'not managed' : undefined),
-    users: state && `Users are ${state}: ${commands.length === 0 ? message : general}.`,
+    users: state && `Users are ${state}: ${general}.`,
     ...(commands.length > 0 && { rootPassword: { message: root, commands } }),
   };
 }
 
-function notesOn({ metadata, status }: AnyCluster, { troubles }: Health): string[] {
-  const progressing = findCondition(status?.conditions, 'Progressing');
-  const isTold = ['UpToDate', 'External', 'QuorumLost', 'Restoring'].includes(progressing?.reason ?? '');
-  // Members that do not start are a trouble by then, and no progress.
-  const isStalled = troubles.some(
-    ({ message, about }) =>
-      [progressing?.message, separateCommand({ status }, progressing?.message ?? '').message].includes(message) ||
-      (progressing?.reason === 'StartingMembers' && !about),
-  );
-  const leader = metadata.annotations?.[LEADER];
-  return [
-    ...(progressing === undefined || isTold || isStalled || isTrue(status?.conditions, 'Stalled')
-      ? []
-      : [progressing.message]),
-    ...(leader === undefined
-      ? []
-      : [
-          `the annotation ${LEADER} asks that ${leader} leads${listOddMembers({ status }).includes(leader) ? ', but its data differ' : ''}`,
-        ]),
-  ];
+function showFinding({ tells: _, follows: __, brief: ___, ...finding }: Finding): ShownFinding {
+  const { health, place, check } = weigh(finding);
+  return { ...finding, health, place, check };
 }
 
 function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {

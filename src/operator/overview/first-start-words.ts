@@ -5,7 +5,7 @@ import { DAY_MS } from '../../base/time-units.ts';
 import { ACCEPT_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
-import type { ShownTrouble } from './shown.ts';
+import type { Trouble } from './finding.ts';
 import { formatUtc } from './time-words.ts';
 
 export function restoreLastCommand(
@@ -43,13 +43,13 @@ export function describeRecentStart({ status }: AnyCluster, now: number): string
   return firstStart && now - Date.parse(firstStart.time) < 7 * DAY_MS ? describeFirstStart(firstStart) : undefined;
 }
 
-export function findMissedData(cluster: AnyCluster): ShownTrouble | undefined {
+export function findMissedData(cluster: AnyCluster): Trouble | undefined {
   const { missed, taken } = cluster.status?.firstStart ?? {};
   if (missed === undefined) return undefined;
   const accept = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(nameLoss(missed))}`;
   const start = taken ? `with the data of ${formatUtc(taken.time)} from store ${taken.storeName}` : 'empty';
   return {
-    isOutage: false,
+    id: 'MissedData',
     title: 'A store has data that it lacks',
     message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start. To accept the loss instead, type "${accept}". To restore now:`,
     command: restoreLastCommand(cluster, missed),

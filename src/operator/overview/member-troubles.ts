@@ -6,8 +6,8 @@ import { allowTimeFor } from '../../base/time-for-data.ts';
 import { findDifference, listOddMembers } from '../resources/odd-members.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
+import type { Cause, Trouble } from './finding.ts';
 import { limitsMs, type Patience } from './patience.ts';
-import type { ShownTrouble } from './shown.ts';
 
 const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, string>> = {
   PodRefused: 'Kubernetes refuses pods',
@@ -15,7 +15,17 @@ const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, stri
   CannotStart: 'Members cannot start',
 };
 
-export function findMemberTrouble(cluster: AnyCluster, patience: Patience): ShownTrouble | undefined {
+export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+  const trouble = judgeMembers(cluster, patience);
+  if (trouble === undefined) return undefined;
+  const { quorumLoss, conditions } = cluster.status ?? {};
+  const tells: Cause[] = ['members'];
+  if (quorumLoss) tells.push('majority');
+  if (trouble.message === findCondition(conditions, 'Progressing')?.message) tells.push('progress');
+  return { ...trouble, tells };
+}
+
+function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefined {
   const { status } = cluster;
   const named = namedAs(cluster);
   const [available, ready, degraded, progressing] = ['Available', 'Ready', 'Degraded', 'Progressing'].map((type) =>
@@ -30,24 +40,24 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Show
   if (available?.reason === 'Restoring') {
     const about = status?.operation?.holder;
     if (cause && hasLasted())
-      return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
+      return { id: 'RestoreStuck', title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
     const limitMs = limitsMs.clientsOut + allowTimeFor(status?.sizeBytes);
     if (!patience.hasRunOut(limitMs, available.lastTransitionTime, status?.operation?.since)) return undefined;
     const title = 'The restore is stuck, and keeps clients out';
-    return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command, about };
+    return { id: 'RestoreStuck', title, message: describeAbsent(status?.members) || available.message, command, about };
   }
   // A restore has just let clients in, and the probes have not noticed yet.
   if (degraded?.reason === 'Restoring') return undefined;
   if (status?.quorumLoss) {
     // A recovery needs new pods too, and these members return with their data.
     if (obstacle?.kind === 'PodRefused')
-      return { isOutage: true, title: 'The majority is lost: Kubernetes refuses pods', message, command };
+      return { id: 'MajorityLost', title: 'The majority is lost: Kubernetes refuses pods', message, command };
     const { lack, members, message: ways, allDataLost } = status.quorumLoss;
     if (allDataLost) {
       const why =
         'no member has its data any more. Bring their volumes back, or restore its backup under the same name:';
       return {
-        isOutage: true,
+        id: 'AllDisksLost',
         title: 'All disks are lost',
         message: why,
         command: pluginCommand('restore', named, 'last moment'),
@@ -59,12 +69,12 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Show
         lack === 'DiskSpace' && progressing?.reason === 'DiskCannotGrow'
           ? [progressing.message, pluginCommand('snapshots', named)]
           : [ways, kubectlCommand('edit', cluster.kind, named)];
-      return { isOutage: true, title, message: `${cure}; ${message}`, command: next };
+      return { id: 'OutOfResources', title, message: `${cure}; ${message}`, command: next };
     }
     if (members.length === 1 && !status.members?.some(({ state }) => state === 'Lost'))
-      return { isOutage: true, title: 'Its only member is down', message: `${message}; ${ways}`, command };
+      return { id: 'OnlyMemberDown', title: 'Its only member is down', message: `${message}; ${ways}`, command };
     const recover = pluginCommand('recover', named);
-    return { isOutage: true, title: 'The majority is lost', message: ways, command: recover };
+    return { id: 'MajorityLost', title: 'The majority is lost', message: ways, command: recover };
   }
   const [alarm] = status?.alarms ?? [];
   if (alarm?.type === 'NoSpace') {
@@ -72,52 +82,52 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Show
       const title = 'It refuses writes, although it is below its quota';
       const why =
         'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all history ends the alarm';
-      return { isOutage: true, title, message: why, command: pluginCommand('compact', named) };
+      return { id: 'Full', title, message: why, command: pluginCommand('compact', named) };
     }
     const compact = pluginCommand('compact', named, '--keep 1000');
-    return { isOutage: true, title: 'It is full, and refuses writes', message: alarm.message, command: compact };
+    return { id: 'Full', title: 'It is full, and refuses writes', message: alarm.message, command: compact };
   }
   if (alarm) {
     const title = alarm.type === 'Corrupt' ? 'Members have different data' : 'Clients are kept out';
-    return { isOutage: true, title, message: alarm.message, command };
+    return { id: 'Alarm', title, message: alarm.message, command };
   }
   if (status?.formed && available?.status === 'False')
-    return { isOutage: true, title: cause ?? 'It serves no client', message, command };
+    return { id: 'ServesNoClient', title: cause ?? 'It serves no client', message, command };
   const blind = 'The operator cannot ask its members';
   if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
-    return { isOutage: false, title: blind, message: progressing.message, command };
+    return { id: 'MembersUnseen', title: blind, message: progressing.message, command };
   if (available?.status === 'Unknown' && available.reason !== 'Asking')
-    return { isOutage: false, title: blind, message, command };
+    return { id: 'MembersUnseen', title: blind, message, command };
   if (degraded?.status === 'True' || (cause && hasLasted()))
-    return { isOutage: false, title: cause ?? 'Not all members serve', message, command };
+    return { id: 'MembersNotServing', title: cause ?? 'Not all members serve', message, command };
   return undefined;
 }
 
-export function findDifferenceTrouble(cluster: AnyCluster): ShownTrouble | undefined {
+export function findDifferenceTrouble(cluster: AnyCluster): Trouble | undefined {
   const { message } = findDifference(cluster) ?? {};
   if (message === undefined) return undefined;
   const [named, odd] = [namedAs(cluster), listOddMembers(cluster)];
   if (odd[0] !== undefined) {
     const title = `The data of ${odd.join(' and ')} differ`;
-    return { isOutage: false, title, message, command: pluginCommand('replace', named, odd[0]) };
+    return { id: 'DataDiffer', title, message, command: pluginCommand('replace', named, odd[0]) };
   }
   const { agreedTime } = cluster.status?.comparison ?? {};
   return {
-    isOutage: false,
+    id: 'DataDiffer',
     title: 'Data differ, and no majority agrees',
     message: `${message}. Replace no member. Restore ${agreedTime ? `the last snapshot up to ${agreedTime}, when all agreed, or else one whose data you have checked` : 'a snapshot whose data you have checked'}`,
     command: pluginCommand('snapshots', named),
   };
 }
 
-export function findRefusedClients({ status }: AnyCluster): ShownTrouble | undefined {
+export function findRefusedClients({ status }: AnyCluster): Trouble | undefined {
   const { refused = [] } = status?.clientCertificates ?? {};
   if (refused[0] === undefined) return undefined;
   const causes = [...Map.groupBy(refused, ({ reason }) => reason)].map(
     ([reason, clients]) => `${clients.map(({ address }) => address).join(', ')}: ${reason}`,
   );
   return {
-    isOutage: false,
+    id: 'ClientsRefused',
     title: 'Members refuse client certificates',
     message: `${causes.join('; ')}. Find the client's pod, check its Secret, and restart it. This warning ends within ${REPORTED_FOR_MINUTES} minutes of the last refusal`,
     command: `kubectl get pods -A --field-selector status.podIP=${refused[0].address}`,

@@ -2,18 +2,21 @@
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { findWrongUnits } from '../resources/pods/wrong-units.ts';
 import { kubectlCommand, namedAs } from './cluster-state.ts';
-import type { ShownTrouble } from './shown.ts';
+import type { Trouble } from './finding.ts';
 
-type Mistake = Pick<ShownTrouble, 'title' | 'message'>;
+type Mistake = Omit<Trouble, 'command'>;
 
-export function findPodMistakes(cluster: AnyCluster): ShownTrouble[] {
+export function findPodMistakes(cluster: AnyCluster): Trouble[] {
   if (isExternal(cluster)) return [];
   const command = kubectlCommand('edit', cluster.kind, namedAs(cluster));
   const units = findWrongUnits(cluster.spec.podTemplate);
-  const ofUnits = units && { title: `${units.field} has a wrong unit`, message: units.message };
-  return [ofUnits, findTightSpread(cluster)].flatMap((mistake) =>
-    mistake ? [{ isOutage: false, ...mistake, command }] : [],
-  );
+  const ofUnits: Mistake | undefined = units && {
+    id: 'WrongUnit',
+    title: `${units.field} has a wrong unit`,
+    message: units.message,
+    tells: ['reason/WrongUnit'],
+  };
+  return [ofUnits, findTightSpread(cluster)].flatMap((mistake) => (mistake ? [{ ...mistake, command }] : []));
 }
 
 /** With fewer nodes than `minDomains`, the scheduler allows only `maxSkew` members on each. */
@@ -27,6 +30,7 @@ function findTightSpread({ spec, status }: AnyCluster): Mistake | undefined {
   if (minDomains <= 1 || used > minDomains || Math.min(replicas, nodes.length) <= minDomains * maxSkew)
     return undefined;
   return {
+    id: 'TightSpread',
     title: 'Members could be locked out of their nodes',
     message: `spec.podTemplate.topologySpreadConstraints has minDomains: ${minDomains}, and ${nodes.length} members share ${used} nodes. If a node fails, members that restart on the others can stay Pending. Add nodes and set minDomains to ${replicas}, or remove minDomains`,
   };

@@ -4,7 +4,9 @@
 
 import type { ClientList } from '../../api/client.ts';
 import type { ArchiveState } from '../resources/restorable.ts';
+import type { Finding } from './finding.ts';
 import { fromNow } from './time-words.ts';
+import type { Place, Weight } from './weights.ts';
 
 /** The states of a cluster, the one that matters most first. */
 export const states = ['Down', 'Warning', 'Changing', 'Healthy', 'Hibernated'] as const;
@@ -33,6 +35,13 @@ export interface ShownTrouble {
   /** The stores whose message it includes. */
   readonly stores?: readonly string[];
 }
+
+/** A finding with its weight. */
+export type ShownFinding = Omit<Finding, 'tells' | 'follows' | 'brief'> & Pick<Weight, 'health' | 'place' | 'check'>;
+
+/** The findings that a screen shows in one place. */
+export const findingsAt = ({ findings }: Pick<ClusterDetails, 'findings'>, wanted: Place): ShownFinding[] =>
+  findings.filter(({ place, isRepeat }) => place === wanted && !isRepeat);
 
 /** The revisions between these two cannot be restored. */
 export interface GapRow {
@@ -190,7 +199,11 @@ export interface RunRow extends Named {
   readonly stores?: readonly string[];
 }
 
-export const isAbout = ({ about }: ShownTrouble, run: RunRow): boolean => about === `${run.kind}/${run.name}`;
+export const isAbout = ({ about }: Pick<Finding, 'about'>, run: RunRow): boolean => about === `${run.kind}/${run.name}`;
+
+/** The runs that have not ended, without those that a trouble tells of. */
+export const listOtherRuns = (cluster: ClusterDetails): RunRow[] =>
+  cluster.runs.filter((run) => findingsAt(cluster, 'run').some((one) => isAbout(one, run)));
 
 export interface PolicyRow extends Named {
   readonly kind: string;
@@ -301,6 +314,9 @@ export interface ClusterDetails extends ClusterRow {
   readonly quotaBytes?: number;
   /** When the data reach the quota, if they grow steadily. */
   readonly fullTime?: string;
+  /** All that is worth knowing. The screens leave out those that repeat another. */
+  readonly findings: readonly ShownFinding[];
+  /** Those of the findings that need a person. */
   readonly troubles: readonly ShownTrouble[];
   /** One for each policy that has seen most keys vanish. They do not change the state. */
   readonly keyDrops?: readonly {

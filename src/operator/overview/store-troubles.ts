@@ -1,10 +1,9 @@
-/** One broken store stops backups, snapshots and changes. The screens give its message, which has the cure, only once. Pure. */
+/** One broken store stops backups, snapshots and changes. Their findings name it, so that its cure is told once. Pure. */
 import { findCondition } from '../../api/conditions.ts';
 import type { AnySnapshotPolicy } from '../../api/policy.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { troubleOf } from '../resources/cluster-backups.ts';
 import { describeStoreCommand, namedAs } from './cluster-state.ts';
-import { isAbout, type RunRow, type ShownTrouble } from './shown.ts';
 
 export const waitsForStore = ({ spec, status }: AnySnapshotPolicy): boolean =>
   !spec.suspend && findCondition(status?.conditions, 'Ready')?.reason === 'StoreNotReady';
@@ -20,15 +19,4 @@ export function blameStoresOf(policies: readonly AnySnapshotPolicy[]) {
   const waiting = policies.filter(waitsForStore);
   const stores = waiting.filter((one) => troubleOf(one)?.reason === 'StoreNotReady').map(({ spec }) => spec.storeName);
   return waiting[0] && { ...blameStore(waiting[0], waiting[0].spec.storeName), stores };
-}
-
-/** Whether `troubles` include the messages of these stores. */
-export const areExplained = (
-  stores: readonly string[] | undefined,
-  troubles: readonly (ShownTrouble | undefined)[],
-): boolean => stores?.every((store) => troubles.some((one) => one?.stores?.includes(store))) ?? false;
-
-export function shortenRun(run: RunRow, troubles: readonly ShownTrouble[]): RunRow {
-  const others = troubles.filter((trouble) => !isAbout(trouble, run));
-  return areExplained(run.stores, others) ? { ...run, message: `it waits for store ${run.stores}` } : run;
 }

@@ -9,8 +9,8 @@ import { chooseChanges } from '../overview/changes-row.ts';
 import { clusterDetails, clusterLine } from '../overview/cluster-details.ts';
 import { byUrgency, namedAs } from '../overview/cluster-state.ts';
 import { eventRows, selectEvents } from '../overview/event-rows.ts';
-import { nameWithKind } from '../overview/health.ts';
 import type { Backups, Clusters, Events, Hit, Listed } from '../overview/page-answers.ts';
+import { nameWithKind } from '../overview/related.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, storeRow } from '../overview/rows.ts';
 import {
   type ClusterDetails,

@@ -1,9 +1,9 @@
 /** Whether a policy may tell the outside that all is well. Pure. */
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
-import { isTrue } from '../../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../../api/policy.ts';
-import { judgeCluster, type Related } from '../../overview/health.ts';
-import { isMarkedMissing } from '../../resources/restorable.ts';
+import { listFindings } from '../../overview/findings/list-findings.ts';
+import type { Related } from '../../overview/related.ts';
+import { weigh } from '../../overview/weights.ts';
 
 export interface WatchedCluster {
   readonly cluster: AnyCluster;
@@ -31,10 +31,7 @@ export function explainSilence(
 
 /** Ignores the recorded health, so that a backup also becomes overdue while no controller writes the status. */
 function findTrouble({ cluster, related }: WatchedCluster, now: number): string | undefined {
-  // HEALTH reports a lost archive until a person accepts the loss. A silence that long would hide the operator's death.
-  const runs = related.runs.filter((run) => run.kind !== 'RaftSnapshot' || !isMarkedMissing(run));
   const { health: _, ...status } = cluster.status ?? {};
-  const { state, summary = state } = judgeCluster({ ...cluster, status }, { ...related, runs }, now);
-  if (state !== 'Healthy') return summary;
-  return isTrue(status.conditions, 'BackedUp') ? undefined : 'a policy has no snapshot of it yet';
+  const stopping = listFindings({ ...cluster, status }, related, now).filter((one) => weigh(one).stopsHeartbeat);
+  return (stopping.find(({ isRepeat }) => !isRepeat) ?? stopping[0])?.title;
 }

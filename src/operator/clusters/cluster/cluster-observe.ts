@@ -24,7 +24,7 @@ import {
   storageClasses,
 } from '../../../kube/kinds.ts';
 import { controllerOf, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
-import type { Related } from '../../overview/health.ts';
+import type { Related } from '../../overview/related.ts';
 import { isAwaitingUsers } from '../../resources/client-gate.ts';
 import type { Dependencies, Views } from '../../resources/dependencies.ts';
 import { type Forecast, Growth } from '../../resources/growth.ts';

@@ -16,10 +16,13 @@ import {
   describeKept,
   describeMember,
   describeRestoreTest,
+  findingsAt,
   isAbout,
   type KeptAsideRow,
+  listOtherRuns,
   type MemberRow,
   type RunRow,
+  type ShownFinding,
   type ShownTrouble,
   type SnapshotRow,
 } from '../../overview/shown.ts';
@@ -82,7 +85,7 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
   ];
   const link = (title: string) =>
     html`<a href="#/cluster/${namespace}/${name}/${title.toLowerCase()}" aria-current=${title === current ? 'page' : nothing}>${title}</a>`;
-  const others = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
+  const others = listOtherRuns(cluster);
   const runs = others.filter(({ problem }) => problem === undefined);
   const wrong = [
     ...troubles.map((trouble) =>
@@ -94,22 +97,13 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     ),
     ...others.filter(({ problem }) => problem !== undefined).map((run) => runCard(run, now)),
   ];
-  const drops = cluster.keyDrops?.map(
-    ({ message, diffCommand, acceptCommand }) =>
-      html`<article class="notice warn"><p>${sentence(message)} To see what is gone:</p>${command(diffCommand)}<p>To accept it:</p>${command(acceptCommand)}</article>`,
-  );
-  const lost = cluster.lostHistories.map((one) =>
-    troubleCard({ ...one, isOutage: false, title: `History ${one.clusterId}` }, undefined, now),
-  );
   return html`<div class="title">
       <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
     </div>
     ${facts(cluster, now)}
     ${[cluster.restored, cluster.firstStart].map((words) => (words ? html`<p class="faint">${sentence(words)}</p>` : nothing))}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
-    ${drops ? section('Many keys are gone', html`${drops}`) : nothing}
-    ${cluster.otherWriters ? section('A second cluster', html`${cluster.otherWriters.map((one) => html`<p class="notice warn">${sentence(one)}</p>`)}`) : nothing}
-    ${lost.length === 0 ? nothing : section('Lost histories', html`${lost}`)}
+    ${findingsAt(cluster, 'notice').map(notice)}
     ${
       runs.length + notes.length === 0
         ? nothing
@@ -147,6 +141,7 @@ function policiesTab({ policies, stores, heartbeat }: ClusterDetails, { now }: B
 
 function clientsTab(cluster: ClusterDetails): Shown {
   return html`${cluster.clients ? section('Clients', clientTable(cluster.clients)) : nothing}
+    ${findingsAt(cluster, 'clients').map(notice)}
     ${section('How to connect', access(cluster))}`;
 }
 
@@ -183,6 +178,14 @@ function facts(cluster: ClusterDetails, now: number): Shown {
   </dl>`;
 }
 
+function notice({ title, message, command: line, steps = [] }: ShownFinding): Shown {
+  const parts = [{ words: message, command: line }, ...steps].map(
+    (step) =>
+      html`${step.words ? html`<p>${sentence(step.words)}</p>` : nothing}${step.command ? command(step.command) : nothing}`,
+  );
+  return section(title, html`<article class="notice warn">${parts}</article>`);
+}
+
 function troubleCard(
   { isOutage, title, message, command: line }: ShownTrouble,
   run: RunRow | undefined,
@@ -202,10 +205,9 @@ function clientTable({ total, listed, message }: NonNullable<ClusterDetails['cli
     ${message ? html`<p class="notice warn">${sentence(message)}</p>` : nothing}`;
 }
 
-function credentials({ clientSecret, users, rootPassword }: ClusterDetails): Shown {
+function credentials({ clientSecret, users }: ClusterDetails): Shown {
   return html`<p>${clientSecret ? html`TLS is on: Secret <code>${clientSecret}</code> has the CA and a client certificate.` : 'TLS is off.'}
-    ${users}</p>
-    ${rootPassword ? html`<p>${sentence(rootPassword.message)}</p>${rootPassword.commands.map(command)}` : nothing}`;
+    ${users}</p>`;
 }
 
 function access(cluster: ClusterDetails): Shown {

@@ -4,7 +4,7 @@ import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../kube/kinds.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
 import { namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import type { ClusterDetails } from '../../../operator/overview/shown.ts';
+import type { ClusterDetails, ShownFinding } from '../../../operator/overview/shown.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import type { MemberTimes } from './member-times.ts';
 import type { CaSecrets } from './read-ca.ts';
@@ -45,7 +45,13 @@ export interface CheckFinding {
   readonly command?: string | undefined;
   /** The Secrets that a rebuild needs. */
   readonly secrets?: readonly string[];
+  /** The stores that are not ready, and whose message it includes. */
+  readonly stores?: readonly string[];
 }
+
+/** The cluster's findings that one line reports, the worst first. Repeats count, since each line answers its own question. */
+export const findingsFor = ({ details }: Pick<CheckFacts, 'details'>, line: ShownFinding['check']): ShownFinding[] =>
+  details.findings.filter(({ check }) => check === line);
 
 export const pickWorst = (findings: readonly CheckFinding[]): CheckFinding | undefined =>
   checkResults.map((result) => findings.find((one) => one.result === result)).find(Boolean);

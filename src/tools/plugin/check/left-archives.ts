@@ -5,13 +5,16 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
 import { COPIED_BY, FIND_ARCHIVES, FOUND_BY, POLICY } from '../../../operator/resources/labels.ts';
 import { newestFirst } from '../../../operator/resources/restorable.ts';
-import { describeOtherWriter, findUnrecorded } from '../../../operator/resources/stores/unrecorded.ts';
+import { findUnrecorded } from '../../../operator/resources/stores/unrecorded.ts';
 import { counted } from '../../../operator/resources/units.ts';
-import { type CheckFacts, type CheckFinding, joinNames, pickWorst } from './finding.ts';
+import { type CheckFacts, type CheckFinding, findingsFor, joinNames, pickWorst } from './finding.ts';
 
 const MAX_NAMED = 3;
 
 export function checkLeftArchives({ around, details, now }: CheckFacts): CheckFinding | undefined {
+  const [writer] = findingsFor({ details }, 'archives');
+  // Owned would be the wrong advice beside another writer.
+  if (writer) return { result: 'Problem', message: writer.message };
   const snapshots = around.runs.filter((run) => run.kind === 'RaftSnapshot').sort(newestFirst);
   const policies = details.policies.filter(({ kind }) => kind === 'RaftSnapshotPolicy').map(({ name }) => name);
   const used = around.stores.filter(({ metadata }) => details.stores.some(({ name }) => name === metadata.name));
@@ -32,9 +35,7 @@ function checkStore(
   now: number,
 ): CheckFinding[] {
   if (store.spec.readOnly) return [];
-  const { earlier = 0, otherWriter } = findUnrecorded(store, cluster) ?? {};
-  // Owned would be the wrong advice beside another writer.
-  if (otherWriter) return [{ result: 'Problem', message: describeOtherWriter(store, cluster, otherWriter) }];
+  const { earlier = 0 } = findUnrecorded(store, cluster) ?? {};
   const found = snapshots.filter(({ metadata }) => metadata.annotations?.[FOUND_BY] === store.metadata.uid);
   const kept = earlier + (store.spec.earlierArchives === 'Owned' ? 0 : found.length);
   if (kept > 0) return [adviseOwning(store, cluster, kept, now)];

@@ -10,10 +10,16 @@ import {
   namedAs,
   pluginCommand,
 } from '../../../operator/overview/cluster-state.ts';
-import { findBackupTrouble } from '../../../operator/overview/health.ts';
 import { fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';
-import { adviseResuming, type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
+import {
+  adviseResuming,
+  type CheckFacts,
+  type CheckFinding,
+  findingsFor,
+  findMissingRight,
+  joinNames,
+} from './finding.ts';
 import { listNeededSecrets } from './needed-secrets.ts';
 import { compareBuckets, locateStore } from './store-places.ts';
 
@@ -49,7 +55,7 @@ const listPolicies = ({ around }: CheckFacts) => around.policies.filter((one) =>
 
 /** Whether new backups arrive in the store. A policy that names it may be failing. */
 function getsBackups(facts: CheckFacts, { metadata: { name } }: RaftSnapshotStore): boolean {
-  if (findBackupTrouble(facts.cluster, facts.around, facts.now)) return false;
+  if (findingsFor(facts, 'data').length > 0) return false;
   return listPolicies(facts).some(({ spec, status }) => {
     const copies = findCondition(status?.conditions, 'Copied')?.status === 'False' ? [] : (spec.copies ?? []);
     return !spec.suspend && [spec, ...copies].some(({ storeName }) => storeName === name);
@@ -97,7 +103,7 @@ function withBackups(
 
 export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
   withBackups(facts, (holders) => {
-    const { cluster, around, details, now } = facts;
+    const { cluster, details, now } = facts;
     const { changes, restoreTest, lastSnapshotNote } = details;
     const isArchived = changes?.anyMomentSince !== undefined && holders[0].store.metadata.name === changes.store;
     const seconds = isArchived ? changes.atRiskSeconds : undefined;
@@ -106,7 +112,7 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
       seconds === undefined
         ? `you would lose the writes since the backup of ${fromNow(newest, now)}${lastSnapshotNote ? `, ${lastSnapshotNote}` : ''}`
         : `you would lose ${spanWords(1000 * seconds)} of writes`;
-    const trouble = findBackupTrouble(cluster, around, now);
+    const [trouble] = findingsFor(facts, 'data');
     if (trouble) return { result: 'Problem', message: `${loss}. ${trouble.title}`, command: trouble.command };
     if (changes && isOverLimit(changes))
       return { result: 'Problem', message: `${loss}. Archiving is late`, command: pluginCommand('status', details) };

@@ -4,7 +4,7 @@ import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kin
 import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { countSpare, groupByPlace, listVoters } from '../../../operator/overview/majority.ts';
 import { acceptsPod, ZONE_LABEL } from '../nodes.ts';
-import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
+import { type CheckFacts, type CheckFinding, findingsFor, findMissingRight, joinNames } from './finding.ts';
 
 const nameAll = (members: readonly MemberStatus[]) => joinNames(members.map(({ name }) => name));
 
@@ -43,7 +43,7 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
     };
   if (voters.filter(({ ready }) => !ready).length >= countSpare(voters)) return describeAbsent(facts, voters);
   // A majority that serves still refuses writes when it is full.
-  const outage = details.troubles.find(({ isOutage }) => isOutage);
+  const [outage] = findingsFor(facts, 'member');
   return outage
     ? { result: 'Problem', message: `writes have stopped already. ${outage.title}`, command: outage.command }
     : { result: 'Good', message: 'clients would keep writing' };

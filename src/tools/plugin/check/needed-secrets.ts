@@ -5,7 +5,7 @@ import type { PodTemplate } from '../../../api/pod.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
-import { selectOwn } from '../../../operator/overview/health.ts';
+import { selectOwn } from '../../../operator/overview/related.ts';
 import { seedNameOf } from '../../../operator/resources/ca-seed.ts';
 import { rootSecretName, secretNames } from '../../../operator/resources/certificates.ts';
 import { FLEET } from '../../../operator/resources/labels.ts';

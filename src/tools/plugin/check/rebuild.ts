@@ -18,7 +18,7 @@ import {
 } from '../../../operator/rebuild/choose-backup.ts';
 import { isRestored } from '../../../operator/resources/cluster-backups.ts';
 import { isSound } from '../../../operator/resources/restorable.ts';
-import { asChecked, storeFor, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
+import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { checkStores } from './upkeep.ts';
 
@@ -152,8 +152,6 @@ function describeRestore(
 
 /** The line about the stores has only the worst one, and only of those that take backups. */
 function describeSilence(facts: CheckFacts, { name, silence }: StoreAnswer): string {
-  const store = facts.around.stores.find(({ metadata }) => metadata.name === name);
-  const isTold =
-    store && silence?.reason === 'StoreNotReady' && checkStores(facts)?.message.endsWith(whyNotReady(store));
+  const isTold = silence?.reason === 'StoreNotReady' && checkStores(facts)?.stores?.includes(name);
   return isTold ? `store ${name}, which is not ready (see "store" below)` : `store ${name}: ${silence?.message}`;
 }

@@ -122,17 +122,17 @@ export function checkStores(facts: CheckFacts): CheckFinding | undefined {
   const worst = pickWorst(
     findings.map(({ name: _, ...one }) => {
       const alike = findings.filter(({ message }) => message === one.message).map(({ name }) => name);
-      return { ...one, message: `${joinNames(alike)}: ${one.message}` };
+      return { ...one, message: `${joinNames(alike)}: ${one.message}`, ...(one.stores && { stores: alike }) };
     }),
   );
   return findMissingRight(facts, raftSnapshotPolicy, raftSnapshotStore) ?? worst;
 }
 
-const MISSING_STORE = {
+const MISSING_STORE: CheckFinding = {
   result: 'Problem',
   message: 'it does not exist',
   advice: 'create it, or correct the policy',
-} as const;
+};
 
 /** A store that passes its own small test may still refuse an archive, or have lost some. */
 function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore): CheckFinding[] {
@@ -179,7 +179,7 @@ function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding 
   const ready = findCondition(store.status?.conditions, 'Ready');
   const command = describeStoreCommand(namedAs(store));
   if (ready?.status === 'False' && ready.reason !== 'NotChecked')
-    return { result: 'Problem', message: whyNotReady(store), command };
+    return { result: 'Problem', message: whyNotReady(store), command, stores: [store.metadata.name] };
   if (ready?.status !== 'True') return { result: 'Unknown', message: whyNotReady(store) };
   if (store.spec.readOnly) return { result: 'Note', message: 'it has spec.readOnly, and gets no new backups' };
   if (store.spec.volume) return { result: 'Good', message: 'a Job has written to its volume' };

@@ -5,7 +5,7 @@ import { storageClasses as classKind, nodes as nodeKind, persistentVolumeClaims,
 import type { KubeObject } from '../../../kube/objects.ts';
 import { clusterDetails } from '../../../operator/overview/cluster-details.ts';
 import { namedAs } from '../../../operator/overview/cluster-state.ts';
-import { selectOwn } from '../../../operator/overview/health.ts';
+import { selectOwn } from '../../../operator/overview/related.ts';
 import { CLUSTER, isLasting } from '../../../operator/resources/labels.ts';
 import type { CheckFinding } from '../check/finding.ts';
 import { readMemberTimes } from '../check/member-times.ts';

@@ -2,6 +2,7 @@
 
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../../operator/overview/changes-words.ts';
+import { NEWEST_SNAPSHOTS } from '../../../operator/overview/findings/note-findings.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -11,18 +12,18 @@ import {
   describeMember,
   describeRestoreTest,
   describeState,
-  isAbout,
+  findingsAt,
+  listOtherRuns,
   type RunRow,
   type SnapshotRow,
   type State,
 } from '../../../operator/overview/shown.ts';
-import { areExplained } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
+import type { Place } from '../../../operator/overview/weights.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
 
-const MAX_SNAPSHOTS = 3;
 const MAX_CLIENTS = 5;
 const MAX_GAPS = 2;
 const EARLIEST = 'Earliest moment';
@@ -79,22 +80,20 @@ export function clusterLines(
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
   const access = [...cluster.endpoints, ...(cluster.usersState ? [`users are ${cluster.usersState}`] : [])];
-  const shown = snapshots.slice(0, MAX_SNAPSHOTS);
-  const { troubles, clients, rootPassword, heartbeat, expiringUsers = [] } = cluster;
+  const shown = snapshots.slice(0, NEWEST_SNAPSHOTS);
+  const { troubles, clients, heartbeat } = cluster;
   // While the cluster is down, all that waits for it quotes its status.
   const isDown = state === 'Down';
-  const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
-  // The store's own message may differ from that in its trouble, by the time of the next check.
-  const stores = cluster.stores.filter((one) => !areExplained([one.name], troubles));
-  const problems = [...(isDown ? [] : cluster.policies), ...stores, ...failed];
-  const messages = troubles.map(({ message }) => message);
-  const listProblems = (some: readonly { name: string; problem?: string }[]) =>
-    some.flatMap(({ name, problem }) => {
-      if (!problem || messages.some((one) => one.includes(problem))) return [];
-      messages.push(problem);
-      return text(`${name}: ${problem}`);
-    });
-  const runs = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
+  const remarks = (place: Place) =>
+    findingsAt(cluster, place).flatMap(({ title, message }) => text(title ? `${title}: ${message}` : message));
+  const notices = (place: Place) =>
+    findingsAt(cluster, place).flatMap(({ title, message, command, steps = [] }) =>
+      part(
+        plain(title),
+        [{ words: message, command }, ...steps].flatMap((step) => [...text(step.words ?? ''), ...toType(step.command)]),
+      ),
+    );
+  const runs = listOtherRuns(cluster);
   const runLines = (run: RunRow) => {
     const title = `${run.kind} ${run.name}${run.source ? ` of ${run.part ? `${run.part} from ` : ''}${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
     if (isDown && run.isWaiting && run.kind !== 'RaftRecovery') return text(`${title}: ${run.step.toLowerCase()}`);
@@ -120,7 +119,7 @@ export function clusterLines(
     ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),
     ...part('Going on', [
       ...runs.filter(({ problem, isWaiting }) => !(problem ?? isWaiting)).flatMap(runLines),
-      ...cluster.notes.flatMap(text),
+      ...remarks('goingOn'),
     ]),
     ...part(`Members ${plain(cluster.members ?? '')}`, [
       ...tabled(
@@ -128,10 +127,7 @@ export function clusterLines(
         columns,
         '  ',
       ),
-      ...(cluster.crowding === undefined || isDown ? [] : text(cluster.crowding)),
-      ...(troubles.length > 0
-        ? []
-        : listProblems(memberRows.map((member) => ({ ...member, problem: member.message })))),
+      ...remarks('members'),
     ]),
     ...(clients
       ? part(`Clients ${clients.ready}/${clients.total}`, [
@@ -144,14 +140,7 @@ export function clusterLines(
           ...(clients.message === undefined ? [] : text(clients.message)),
         ])
       : []),
-    ...(expiringUsers.length > 0
-      ? part(
-          'Client certificates',
-          text(
-            `Connected with a certificate that ends within a week, or has ended: ${expiringUsers.join(', ')}. Restart those that do not read renewed files.`,
-          ),
-        )
-      : []),
+    ...notices('clients'),
     ...part(snapshotCount > shown.length ? `Snapshots, the newest of ${snapshotCount}` : 'Snapshots', [
       ...tabled(
         shown.map((one) => [
@@ -168,7 +157,7 @@ export function clusterLines(
       ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
       ...(cluster.restoreTest ? text(`restore test: ${describeRestoreTest(cluster.restoreTest, now).join(', ')}`) : []),
       ...(heartbeat ? text(`heartbeat: ${heartbeat.isSent ? 'sent' : `not sent by ${heartbeat.message}`}`) : []),
-      ...listProblems(problems),
+      ...remarks('backups'),
     ]),
     ...(cluster.changes
       ? part(plain(`Changes, archived in store ${cluster.changes.store}`), changesLines(cluster.changes, now, screen))
@@ -195,23 +184,8 @@ export function clusterLines(
             '  ',
           ),
     ),
-    ...(cluster.keyDrops ?? []).flatMap(({ message, diffCommand, acceptCommand }) =>
-      part('Many keys are gone', [
-        ...text(`${message}. To see what is gone:`),
-        ...toType(diffCommand),
-        ...text('To accept it:'),
-        ...toType(acceptCommand),
-      ]),
-    ),
-    ...part(
-      "Root's password",
-      rootPassword ? [...text(`${rootPassword.message}:`), ...rootPassword.commands.flatMap(toType)] : [],
-    ),
-    ...part('A second cluster', (cluster.otherWriters ?? []).flatMap(text)),
+    ...notices('notice'),
     ...part('First start', cluster.firstStart ? text(cluster.firstStart) : []),
-    ...cluster.lostHistories.flatMap(({ clusterId, message, command }) =>
-      part(plain(`Lost history ${clusterId}`), [...text(message), ...toType(command)]),
-    ),
     ...(hidden.length === 0
       ? []
       : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, columns)]),

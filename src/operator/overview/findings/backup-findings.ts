@@ -1,0 +1,129 @@
+/** Whether a cluster has a recent backup that restores. Pure. */
+import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
+import { type Condition, findCondition } from '../../../api/conditions.ts';
+import { type RaftSnapshot, STORED } from '../../../api/snapshot.ts';
+import { findFailedProof } from '../../../api/verification.ts';
+import { BACKUP_LOST, troubleOf } from '../../resources/cluster-backups.ts';
+import { isLasting, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
+import { isMarkedMissing, judgeArchive, newestFirst } from '../../resources/restorable.ts';
+import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
+import type { Cause, Finding, Trouble } from '../finding.ts';
+import { limitsMs, type Patience } from '../patience.ts';
+import { nameWithKind, type Related } from '../related.ts';
+import { findPolicyProblem } from '../rows.ts';
+import type { Run } from '../run-state.ts';
+import { blameStoresOf } from '../store-troubles.ts';
+import { byKindAndName, findRunTrouble } from './run-findings.ts';
+
+/** `runs`: those that have not ended. `recorded`: what the operator has concluded from an object that the caller does not see. */
+export function findBackupLack(
+  cluster: AnyCluster,
+  { runs, policies }: Related,
+  patience: Patience,
+  recorded: Finding | undefined,
+): Finding | undefined {
+  const { metadata, status = {} } = cluster;
+  const { formed, lastSnapshot, snapshotDueTime = status.nextSnapshotTime } = status;
+  const backedUp = findCondition(status.conditions, 'BackedUp');
+  const isSkipped = (metadata.annotations?.[SKIP_SNAPSHOTS] ?? 'false') !== 'false' && backedUp === undefined;
+  // A cluster that has never served has no data yet, and those of a hibernating one do not change.
+  if (!formed || !isLasting(cluster) || isSkipped) return undefined;
+  const failure = backedUp && findFailure(cluster, backedUp, policies);
+  if (failure || hibernates(cluster)) return failure;
+  const lateMs = limitsMs.lateSnapshot + (snapshotDueTime === undefined ? limitsMs.unscheduled : 0);
+  if (lastSnapshot && !patience.hasRunOut(lateMs, snapshotDueTime ?? lastSnapshot.time)) return undefined;
+  const lack = lastSnapshot ? 'The backup is overdue' : 'No backup';
+  const taking = runs.filter((run) => run.kind === 'RaftSnapshot' && run.spec.copyOf === undefined);
+  const troubles = taking.map((run) => findRunTrouble(run, patience));
+  const underway = taking.find((_, at) => troubles[at] === undefined);
+  if (underway) return { id: 'TakingBackup', title: 'Taking a backup', message: '', about: nameWithKind(underway) };
+  if (recorded?.id === 'TakingBackup') return recorded;
+  const [stuck] = troubles;
+  if (stuck) return { ...stuck, id: 'BackupOverdue', title: `${lack}. ${stuck.title}`, follows: [] };
+  const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
+  const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
+  const command = pluginCommand('snapshot', namedAs(cluster));
+  return { id: 'BackupOverdue', title: lack, message: `${last}. Take one now${schedule}`, command };
+}
+
+function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['policies']): Trouble | undefined {
+  const { status, reason, message } = backedUp;
+  // A policy needs a moment to see that the cluster has formed.
+  if (status !== 'False' || reason === 'ClusterNotReady') return undefined;
+  const [named, hasOne] = [namedAs(cluster), cluster.status?.lastSnapshot !== undefined];
+  const policies = all.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const quoted = policies.flatMap((policy): Cause[] => {
+    const trouble = policy.spec.suspend ? undefined : troubleOf(policy);
+    return [
+      ...(trouble && trouble === findPolicyProblem(policy) ? [`problem/${nameWithKind(policy)}` as const] : []),
+      ...(trouble?.reason === 'RunsFail' ? [`failure/${policy.metadata.name}` as const] : []),
+    ];
+  });
+  const tells: Cause[] = ['backups', ...quoted];
+  if (reason === BACKUP_LOST) {
+    const title = hasOne ? 'The newest backup cannot be restored' : 'No backup can be restored';
+    return { id: 'BackupLost', title, message, command: pluginCommand('snapshots', named), tells };
+  }
+  if (reason === STORE_READ_ONLY)
+    return {
+      id: 'StoreReadOnly',
+      title: 'No new backups: the store is read-only',
+      message: `${message}. Unless this is a rehearsal, remove that field, or name another store`,
+      command: `kubectl get raftsnapshotstores -n ${named.namespace}`,
+      tells,
+    };
+  const title = hasOne ? 'Backups fail' : 'No backup: snapshots fail';
+  return {
+    id: 'BackupsFail',
+    title,
+    message,
+    command: pluginCommand('logs', named),
+    ...blameStoresOf(policies),
+    tells,
+  };
+}
+
+/** A bad archive explains why a backup lacks, so it comes first unless the policy has a trouble of its own. */
+export function listBackupFindings(cluster: AnyCluster, runs: readonly Run[], lack: Finding | undefined) {
+  const isFailing = findCondition(cluster.status?.conditions, 'BackedUp')?.status === 'False';
+  const bad = findBadArchive(runs);
+  return [...(isFailing ? [lack, bad] : [bad, lack]), findMissingArchives(cluster, runs)];
+}
+
+const listNewest = (runs: readonly Run[], counts: (snapshot: RaftSnapshot) => boolean): RaftSnapshot[] =>
+  runs
+    .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && counts(run))
+    .sort((a, b) => newestFirst(a, b) || byKindAndName(a, b));
+
+/** Newer snapshots do not end this trouble: what has deleted one archive may delete the next. */
+function findMissingArchives(cluster: AnyCluster, runs: readonly Run[]): Trouble | undefined {
+  const missing = listNewest(runs, (one) => judgeArchive(one) === 'Missing');
+  const [newest] = missing;
+  return (
+    newest && {
+      id: 'ArchiveMissing',
+      title: missing.length === 1 ? 'An archive is missing' : `${missing.length} archives are missing`,
+      message: `RaftSnapshot "${newest.metadata.name}": ${findCondition(newest.status?.conditions, STORED)?.message}`,
+      command: pluginCommand('snapshots', namedAs(cluster)),
+      about: nameWithKind(newest),
+      tells: [`archive/${newest.metadata.name}`],
+    }
+  );
+}
+
+/** The status of a cluster does not say that one of its archives has failed verification. */
+export function findBadArchive(runs: readonly Run[]): Trouble | undefined {
+  const findFailure = ({ status }: Run) => findFailedProof(status?.conditions);
+  const [newest] = listNewest(runs, (one) => findFailure(one) !== undefined && !isMarkedMissing(one));
+  return (
+    newest && {
+      id: 'ArchiveBad',
+      title: 'A backup is bad',
+      message: `RaftSnapshot "${newest.metadata.name}": ${findFailure(newest)!.message}`,
+      command: kubectlCommand('describe', newest.kind, namedAs(newest)),
+      about: nameWithKind(newest),
+      tells: [`archive/${newest.metadata.name}`],
+    }
+  );
+}

@@ -1,0 +1,69 @@
+/** All that is worth knowing about a cluster, as one list. HEALTH, the heartbeat, the screens and the metrics only filter it. Pure. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findIgnoredInCluster } from '../../../api/ignored-settings.ts';
+import { isLasting } from '../../resources/labels.ts';
+import type { Finding } from '../finding.ts';
+import { findMissedData } from '../first-start-words.ts';
+import { findDifferenceTrouble, findMemberTrouble, findRefusedClients } from '../member-troubles.ts';
+import { Patience } from '../patience.ts';
+import { findPodMistakes } from '../pod-mistakes.ts';
+import { nameWithKind, type Related, selectOwn } from '../related.ts';
+import { outcomeOf } from '../rows.ts';
+import { findBackupLack, listBackupFindings } from './backup-findings.ts';
+import { listNotes } from './note-findings.ts';
+import { listPolicyFindings } from './policy-findings.ts';
+import { byKindAndName, findRunTrouble, findUnprovenStart } from './run-findings.ts';
+import { explainFull, findSpaceTrouble } from './space-findings.ts';
+import { describeIgnored, findChange, findCopy, findSizeTrouble, listSpecFindings } from './spec-findings.ts';
+import { markRepeats } from './tell-once.ts';
+
+/** The one that matters most comes first. `patience` learns when the list may change although no object does. */
+export function listFindings(
+  cluster: AnyCluster,
+  related: Related,
+  now: number,
+  patience = new Patience(now),
+): Finding[] {
+  const copy = findCopy(cluster);
+  // All else about a copy follows from that, and its cures are for the original.
+  if (copy) return [copy];
+  const own = selectOwn(cluster, related);
+  const { runs, policies } = own;
+  const recorded = readRecorded(cluster, related);
+  const ofSpace = policies.map((policy) => findSpaceTrouble(cluster, policy)).find(Boolean);
+  const ofMembers = explainFull(cluster, runs, findMemberTrouble(cluster, patience), { ofSpace, recorded });
+  const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byKindAndName);
+  const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
+  const lack = findBackupLack(cluster, { runs: open, policies }, patience, recorded);
+  const isUnderway = lack?.id === 'TakingBackup';
+  const found = [
+    recorded?.id === 'Recorded' ? recorded : undefined,
+    ofMembers,
+    ...listSpecFindings(cluster, patience),
+    findMissedData(cluster),
+    findDifferenceTrouble(cluster),
+    findUnprovenStart(cluster, runs),
+    findRefusedClients(cluster),
+    ofSpace,
+    ...(isLasting(cluster) ? findPodMistakes(cluster) : []),
+    findSizeTrouble(cluster),
+    describeIgnored(cluster, findIgnoredInCluster(cluster)),
+    ...ofRuns.filter(({ id }) => id === 'RunNeedsYou'),
+    ...listBackupFindings(cluster, runs, isUnderway ? undefined : lack),
+    ...ofRuns.filter(({ id }) => id === 'SnapshotNeedsYou'),
+    ...listPolicyFindings(cluster, policies, patience),
+    findChange(cluster),
+    isUnderway ? lack : undefined,
+    ...listNotes(cluster, own, related, now),
+  ];
+  return markRepeats(found.filter((one) => one !== undefined));
+}
+
+/** What the operator has concluded from an object that the caller does not see. */
+function readRecorded({ status }: AnyCluster, { runs, policies, stores = [] }: Related): Finding | undefined {
+  const { state, summary: title = '', about, command = '' } = status?.health ?? {};
+  if (about === undefined || [...runs, ...policies, ...stores].some((one) => nameWithKind(one) === about))
+    return undefined;
+  if (state === 'Changing') return { id: 'TakingBackup', title, message: '', about };
+  return { id: 'Recorded', title, message: `the status of ${about} says more`, command, about, follows: ['members'] };
+}

@@ -1,0 +1,165 @@
+/** Findings that leave HEALTH as it is. Pure. */
+import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import { readAdvice } from '../../resources/advice.ts';
+import { describeKeyDrops } from '../../resources/holds.ts';
+import { LEADER, POLICY } from '../../resources/labels.ts';
+import { listOddMembers } from '../../resources/odd-members.ts';
+import { chooseChanges } from '../changes-row.ts';
+import type { Cause, Finding } from '../finding.ts';
+import { listLostHistories } from '../lost-histories.ts';
+import { findCrowdedNode } from '../majority.ts';
+import { listOtherWriters } from '../past-words.ts';
+import { nameWithKind, type Related } from '../related.ts';
+import { findPolicyProblem, outcomeOf, policyRow, runRow, snapshotRows, storeRow } from '../rows.ts';
+import { waitsForStore } from '../store-troubles.ts';
+import { findHeartbeat } from './heartbeat-findings.ts';
+
+/** `status` lists this many snapshots. */
+export const NEWEST_SNAPSHOTS = 3;
+
+/** `own`: from `selectOwn`. */
+export function listNotes(cluster: AnyCluster, own: Required<Related>, all: Related, now: number) {
+  const { metadata, status } = cluster;
+  const taken = own.runs.filter((run) => run.kind === 'RaftSnapshot');
+  const archiving = own.policies.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
+  const heartbeat = findHeartbeat(archiving, all.policies);
+  const notes: (Finding | false | undefined)[] = [
+    hibernates(cluster) && { id: 'Hibernated', title: 'Hibernated', message: 'spec.replicas is 0' },
+    !isTrue(status?.conditions, 'BackedUp') && {
+      id: 'NotBackedUpYet',
+      title: 'a policy has no snapshot of it yet',
+      message: '',
+    },
+    ...archiving.map((policy) => findKeyDrop(describeKeyDrops(policy, taken))),
+    ...listOtherWriters(metadata.name, own.stores, archiving).map(
+      (message): Finding => ({ id: 'SecondWriter', title: 'A second cluster', message }),
+    ),
+    ...listLostHistories(cluster, taken, chooseChanges(archiving, now)?.store).map(
+      ({ clusterId, message, command }): Finding => ({
+        id: 'LostHistory',
+        title: `Lost history ${clusterId}`,
+        message,
+        command,
+      }),
+    ),
+    heartbeat?.isSent === false && { id: 'HeartbeatNotSent', title: 'No heartbeat', message: heartbeat.message },
+    ...listOfClients(cluster),
+    ...listOfMembers(cluster),
+    ...listOfRuns(own, now),
+    ...listOfProgress(cluster),
+    ...listOfBackups(own),
+  ];
+  return notes.map((one) => one || undefined);
+}
+
+const findKeyDrop = (drop: ReturnType<typeof describeKeyDrops>): Finding | undefined =>
+  drop && {
+    id: 'KeysDropped',
+    title: 'Many keys are gone',
+    message: `${drop.message}. To see what is gone:`,
+    command: drop.diffCommand,
+    steps: [{ words: 'To accept it:', command: drop.acceptCommand }],
+  };
+
+/** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
+export function readRootAdvice(cluster: AnyCluster) {
+  const { message = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
+  const { words, commands } = readAdvice(cluster, message);
+  const [general = '', root = words] = words.split('; ');
+  return { general: commands.length === 0 ? message : general, root, commands };
+}
+
+function listOfClients(cluster: AnyCluster): (Finding | false)[] {
+  const { expiringUsers = [] } = cluster.status?.clientCertificates ?? {};
+  const { root, commands } = readRootAdvice(cluster);
+  return [
+    expiringUsers.length > 0 && {
+      id: 'CertificatesEnd',
+      title: 'Client certificates',
+      message: `Connected with a certificate that ends within a week, or has ended: ${expiringUsers.join(', ')}. Restart those that do not read renewed files.`,
+    },
+    commands.length > 0 && {
+      id: 'RootPassword',
+      title: "Root's password",
+      message: `${root}:`,
+      command: commands[0],
+      steps: commands.slice(1).map((command) => ({ command })),
+    },
+  ];
+}
+
+function describeCrowding(cluster: AnyCluster): string | undefined {
+  const node = findCrowdedNode(cluster);
+  return node && `writes stop if node ${node.name} fails: it has ${node.members.length} members`;
+}
+
+function listOfMembers(cluster: AnyCluster): (Finding | false)[] {
+  const crowding = describeCrowding(cluster);
+  return [
+    crowding !== undefined && { id: 'Crowded', title: '', message: crowding },
+    ...(cluster.status?.members ?? []).map(
+      ({ name, message }): Finding | false =>
+        !!message && { id: 'MemberRemark', title: name, message, follows: ['trouble'] },
+    ),
+  ];
+}
+
+function listOfRuns({ runs }: Related, now: number): Finding[] {
+  return runs
+    .filter((run) => outcomeOf(run) === 'Running')
+    .map((run) => {
+      const { message, stores: [store] = [] } = runRow(run, now);
+      const about = nameWithKind(run);
+      const brief = store ? { cause: `store/${store}` as const, message: `it waits for store ${store}` } : undefined;
+      return { id: 'RunOpen', title: about, message, about, follows: [`object/${about}`], brief };
+    });
+}
+
+/** Nothing is going on, or the state says it already. */
+const NO_PROGRESS = ['UpToDate', 'External', 'QuorumLost', 'Restoring'];
+
+function listOfProgress({ metadata, status }: AnyCluster): (Finding | false)[] {
+  const { reason = 'UpToDate', message = '' } = findCondition(status?.conditions, 'Progressing') ?? {};
+  const leader = metadata.annotations?.[LEADER];
+  // Members that do not start are a trouble by then, and no progress.
+  const follows: Cause[] = reason === 'StartingMembers' ? ['progress', 'ownTrouble'] : ['progress'];
+  return [
+    !NO_PROGRESS.includes(reason) &&
+      !isTrue(status?.conditions, 'Stalled') && { id: 'Progress', title: '', message, follows },
+    leader !== undefined && {
+      id: 'LeaderAsked',
+      title: '',
+      message: `the annotation ${LEADER} asks that ${leader} leads${listOddMembers({ status }).includes(leader) ? ', but its data differ' : ''}`,
+    },
+  ];
+}
+
+function listOfBackups({ runs, policies, stores }: Required<Related>): (Finding | false)[] {
+  const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
+  const ended = snapshotRows(taken)
+    .slice(0, NEWEST_SNAPSHOTS)
+    .filter(({ outcome }) => outcome !== 'Running');
+  const policyOf = (name: string) => taken.find(({ metadata }) => metadata.name === name)?.metadata.labels?.[POLICY];
+  return [
+    ...policies.map((policy): Finding | false => {
+      const { name, problem } = policyRow(policy);
+      const store: Cause[] =
+        policy.kind === 'RaftSnapshotPolicy' && waitsForStore(policy) ? [`store/${policy.spec.storeName}`] : [];
+      const failure: Cause[] = findPolicyProblem(policy)?.reason === 'RunsFail' ? [`failure/${name}`] : [];
+      const follows: Cause[] = [`problem/${nameWithKind(policy)}`, ...store];
+      return !!problem && { id: 'PolicyRemark', title: name, message: problem, tells: [...store, ...failure], follows };
+    }),
+    ...stores
+      .map(storeRow)
+      .map(
+        ({ name, problem }): Finding | false =>
+          !!problem && { id: 'StoreRemark', title: name, message: problem, follows: [`store/${name}`] },
+      ),
+    ...ended.map(({ name, message, outcome }, at): Finding | false => {
+      const follows: Cause[] = at === 0 && outcome === 'Failed' ? [`failure/${policyOf(name)}`] : [`archive/${name}`];
+      return !!message && { id: 'SnapshotRemark', title: name, message, follows };
+    }),
+  ];
+}

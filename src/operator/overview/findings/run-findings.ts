@@ -1,0 +1,39 @@
+/** Snapshots, restores, recoveries and compactions that need a person. Pure. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { kubectlCommand, namedAs } from '../cluster-state.ts';
+import type { Trouble } from '../finding.ts';
+import type { Patience } from '../patience.ts';
+import { nameWithKind } from '../related.ts';
+import { outcomeOf } from '../rows.ts';
+import { judgeRun, type Run } from '../run-state.ts';
+
+const kindsByWeight = ['RaftRecovery', 'RaftRestore', 'RaftCompaction', 'RaftSnapshot'];
+
+export const byKindAndName = (a: Run, b: Run): number =>
+  kindsByWeight.indexOf(a.kind) - kindsByWeight.indexOf(b.kind) || (a.metadata.name < b.metadata.name ? -1 : 1);
+
+export function findRunTrouble(run: Run, patience: Patience, clusterBytes?: number): Trouble | undefined {
+  const { need, message } = judgeRun(run, patience, clusterBytes);
+  if (need === undefined) return undefined;
+  const { problem, ...advice } = need;
+  const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${problem}`;
+  const trouble = { title, message, ...advice, about: nameWithKind(run) };
+  if (run.kind !== 'RaftSnapshot') return { id: 'RunNeedsYou', ...trouble };
+  return { id: 'SnapshotNeedsYou', ...trouble, follows: advice.stores?.map((name) => `store/${name}` as const) };
+}
+
+/** The members serve data that their restore could not confirm. No person may have watched it. */
+export function findUnprovenStart({ status }: AnyCluster, runs: readonly Run[]): Trouble | undefined {
+  const { from } = status?.autoRestore ?? {};
+  const restore =
+    from && status?.lineage === undefined && runs.find(({ metadata }) => metadata.uid === from.restoreUid);
+  if (!restore || outcomeOf(restore) !== 'Failed') return undefined;
+  return {
+    id: 'UnprovenStart',
+    title: 'The restore of its data has failed',
+    message: findCondition(restore.status?.conditions, 'Complete')?.message ?? '',
+    command: kubectlCommand('describe', restore.kind, namedAs(restore)),
+    about: nameWithKind(restore),
+  };
+}

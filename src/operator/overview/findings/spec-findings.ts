@@ -1,0 +1,131 @@
+/** Whether a cluster is as its spec says, and if not, whether that needs a person. Pure. */
+import { type AnyCluster, awaitsData } from '../../../api/cluster.ts';
+import { type Condition, findCondition } from '../../../api/conditions.ts';
+import type { IgnoredSetting } from '../../../api/ignored-settings.ts';
+import { allowTimeFor } from '../../../base/time-for-data.ts';
+import { listAdvised, separateCommand } from '../../resources/advice.ts';
+import { declaredNameOf, isLasting } from '../../resources/labels.ts';
+import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../cluster-state.ts';
+import type { Cause, Finding, Trouble } from '../finding.ts';
+import { limitsMs, type Patience } from '../patience.ts';
+import { nameWithKind } from '../related.ts';
+import type { Policy } from '../rows.ts';
+import { spanWords } from '../time-words.ts';
+import type { FindingId } from '../weights.ts';
+
+export function findCopy(cluster: AnyCluster): Trouble | undefined {
+  const { reason, message = '' } = findCondition(cluster.status?.conditions, 'Stalled') ?? {};
+  if (reason !== NAMESPACE_COPY) return undefined;
+  return {
+    id: 'NamespaceCopy',
+    title: 'It is a copy from another namespace',
+    command: kubectlCommand('describe', cluster.kind, namedAs(cluster)),
+    ...separateCommand(cluster, message),
+  };
+}
+
+/** A cluster counts as healthy only if its status says so. */
+export function findChange({ status }: AnyCluster): Finding | undefined {
+  const [ready, progressing, reconciling] = ['Ready', 'Progressing', 'Reconciling'].map((type) =>
+    findCondition(status?.conditions, type),
+  );
+  const condition = progressing?.status === 'True' ? progressing : ready?.status === 'True' ? reconciling : ready;
+  if (ready?.status === 'True' && condition === undefined) return undefined;
+  return { id: 'Changing', title: spelledOut(condition?.reason ?? 'New'), message: condition?.message ?? '' };
+}
+
+export function listSpecFindings(cluster: AnyCluster, patience: Patience): (Trouble | undefined)[] {
+  const { metadata, status } = cluster;
+  const findWithStatus = (type: string, is: Condition['status']) =>
+    status?.conditions?.find((one) => one.type === type && one.status === is);
+  const progress = findCondition(status?.conditions, 'Progressing')?.message;
+  const trouble = (
+    id: FindingId,
+    title: string,
+    condition: Pick<Condition, 'reason' | 'message'> | undefined,
+    command: string,
+  ): Trouble | undefined =>
+    condition && {
+      id,
+      title,
+      command,
+      ...separateCommand(cluster, condition.message),
+      tells: ['spec', `reason/${condition.reason}`, ...(condition.message === progress ? ['progress' as const] : [])],
+    };
+  const describe = kubectlCommand('describe', cluster.kind, namedAs(cluster));
+  const edit = kubectlCommand('edit', cluster.kind, namedAs(cluster));
+  const isUnseen =
+    status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
+  const message = 'it has no status. Check that an operator runs, and that it watches this namespace';
+  const unseen = isUnseen ? { reason: 'New', message } : undefined;
+  const stalled = findWithStatus('Stalled', 'True');
+  const waits = trouble(
+    'Stalled',
+    awaitsData(cluster) ? 'It waits for its data' : 'A change cannot go on',
+    stalled,
+    edit,
+  );
+  const follows: Cause[] = ['majority', `reason/${stalled?.reason}`];
+  const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
+  // This wait ends by itself, but a person who knows more can shorten the outage.
+  const mayShorten = resting?.reason === 'StoreNotQuiet' && listAdvised(cluster, resting.message).length > 0;
+  return [
+    trouble('AwaitsSilence', 'It waits until the old cluster is silent', mayShorten ? resting : undefined, describe),
+    trouble('NoOperator', 'No operator manages it', unseen, 'kubectl get pods -A -l raftsman.dev/operator'),
+    waits && { ...waits, follows },
+    trouble('PausedNotReady', 'It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
+    trouble(
+      'CertificatesFaulty',
+      'Certificates are not in order',
+      findWithStatus('CertificatesReady', 'False'),
+      describe,
+    ),
+    trouble('UsersFaulty', 'Users are not in order', findWithStatus('UsersReady', 'False'), describe),
+    findStandstill(cluster, patience),
+  ];
+}
+
+/** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
+function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+  const { conditions = [], operation, sizeBytes } = cluster.status ?? {};
+  const change = findChange(cluster);
+  // A restore or a compaction that holds the lock has limits of its own.
+  if (change === undefined || operation?.holder !== undefined) return undefined;
+  const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
+  const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
+  if (reason === 'AutoRestoring') return undefined;
+  const limitMs = ['StoreNotFound', 'StoreNotReady', 'StoreNotListed'].includes(reason)
+    ? limitsMs.settling
+    : limitsMs.step + allowTimeFor(sizeBytes);
+  if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
+  return {
+    id: 'Standstill',
+    title: `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`,
+    command: pluginCommand('logs', namedAs(cluster)),
+    ...separateCommand(cluster, message),
+    tells: message === findCondition(conditions, 'Progressing')?.message ? ['progress'] : [],
+    follows: ['members', 'spec'],
+  };
+}
+
+export function findSizeTrouble(cluster: AnyCluster): Trouble | undefined {
+  const { reason, message } = findCondition(cluster.status?.conditions, 'Undersized') ?? {};
+  if (message === undefined || !isLasting(cluster)) return undefined;
+  const title = reason === 'MemoryLow' ? 'Members need more memory' : 'Members need larger disks';
+  return { id: 'Undersized', title, message, command: kubectlCommand('edit', cluster.kind, namedAs(cluster)) };
+}
+
+export function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): Trouble | undefined {
+  const [first] = ignored;
+  if (first === undefined || !isLasting(object)) return undefined;
+  const named = { ...namedAs(object), name: declaredNameOf(object) };
+  const about = object.kind === 'RaftCluster' ? undefined : nameWithKind(object);
+  return {
+    id: 'SettingIgnored',
+    title: `${about ? `Policy ${named.name}: ` : ''}${first.field} has no effect`,
+    message: ignored.map(({ field, why }) => `${field}: ${why}`).join('. '),
+    command: kubectlCommand('edit', object.kind, named),
+    ...(about && { about }),
+  };
+}

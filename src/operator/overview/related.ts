@@ -1,0 +1,31 @@
+/** The objects beside a cluster that its findings depend on. Pure. */
+import type { AnyCluster } from '../../api/cluster.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { isLasting } from '../resources/labels.ts';
+import type { Policy } from './rows.ts';
+import { clusterOf, type Run } from './run-state.ts';
+
+/** Objects in the cluster's namespace, as far as the caller may list them. Those of other clusters are ignored. */
+export interface Related {
+  /** Snapshots are among them. */
+  readonly runs: readonly Run[];
+  /** Those that select many clusters are among them. */
+  readonly policies: readonly Policy[];
+  readonly stores?: readonly RaftSnapshotStore[];
+}
+
+export const nameWithKind = ({ kind, metadata }: Run | Policy | RaftSnapshotStore): string =>
+  `${kind}/${metadata.name}`;
+
+/** Its own runs and policies, and the stores that these use. */
+export function selectOwn({ metadata: { name } }: AnyCluster, related: Related): Required<Related> {
+  const runs = related.runs.filter((run) => clusterOf(run) === name && isLasting(run));
+  const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
+  const used = new Set([
+    ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
+    ...policies.flatMap((one) =>
+      one.kind === 'RaftSnapshotPolicy' ? [one.spec, ...(one.spec.copies ?? [])].map(({ storeName }) => storeName) : [],
+    ),
+  ]);
+  return { runs, policies, stores: (related.stores ?? []).filter(({ metadata }) => used.has(metadata.name)) };
+}
