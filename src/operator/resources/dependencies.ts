@@ -317,7 +317,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     }),
     disks: manager.cache<PersistentVolumeClaim>(persistentVolumeClaims, {
       ...managed,
-      indexes: { cluster, proof: byLabel(PROOF) },
+      indexes: { cluster },
     }),
   };
 }

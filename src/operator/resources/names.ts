@@ -111,9 +111,13 @@ export const jobNames = {
   putBack: (restore: string, number = 1) => `${restore}-put-${number}`,
 } as const;
 
+const PROOF_PREFIX = 'proof-';
+/** A user's cluster may have such a name too. */
+export const mayBeProofName = (cluster: string): boolean => cluster.startsWith(PROOF_PREFIX);
+
 /** The one name of all objects that are created to prove a snapshot's archive. It is short enough for a cluster. */
 export function proofName(snapshot: string): string {
-  const name = `proof-${snapshot}`;
+  const name = PROOF_PREFIX + snapshot;
   if (name.length <= maxClusterName) return name;
   const hash = hashOf(snapshot).slice(0, 8);
   return `${name.slice(0, maxClusterName - hash.length - 1).replace(/-+$/, '')}-${hash}`;

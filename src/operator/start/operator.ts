@@ -21,6 +21,7 @@ import { heartbeatController } from '../backups/heartbeat/heartbeat-controller.t
 import { COMPACTION_POLICY_CONTROLLER, compactionPolicyController } from '../backups/policy/compaction-policy.ts';
 import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
+import { leftoversController } from '../backups/proof/leftovers-controller.ts';
 import { proofController } from '../backups/proof/proof-controller.ts';
 import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
 import { storeController } from '../backups/store/store-controller.ts';
@@ -239,6 +240,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(restores.definition);
   add(recoveries.definition);
   add(proofs.definition);
+  add(leftoversController(deps));
   add(comparisons.definition);
   add(compactionController(deps, revisions));
   const known: MetricsSource = {

@@ -19,6 +19,8 @@ import type { Running } from './proof-status.ts';
 import type { ProofObserved, ProofPlan } from './proof-types.ts';
 
 const DEFAULT_MINUTES = 60;
+/** No watch of this controller reports that leftovers are gone. */
+const LEFTOVERS_RECHECK_MS = 5000;
 
 export function planRestoreTest(
   observed: ProofObserved,
@@ -68,7 +70,7 @@ function translateFieldPaths({ snapshot }: ProofObserved, message: string): stri
 }
 
 function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
-  const { target, refused } = observed;
+  const { target, refused, leftovers = [] } = observed;
   const { next, ...order } = running;
   if (next !== undefined && (readySince(store) ?? '') <= (running.tried ?? '')) {
     const waitMs = Date.parse(next) - now.getTime();
@@ -87,6 +89,11 @@ function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, runn
       ownerReferences?.length || deletionTimestamp ? '' : `. Run: kubectl delete raftcluster ${name} -n ${namespace}`;
     const text = `waiting until RaftCluster "${name}" of an earlier try is deleted${cure}`;
     return { actions: planCondition(observed, running, 'Waiting', text, now) };
+  }
+  if (!target && leftovers.length > 0) {
+    const command = `kubectl delete -n ${observed.snapshot.metadata.namespace} ${leftovers.join(' ')}`;
+    const text = `waiting until objects with the name of the test's cluster are deleted. If they stay, and none of your clusters needs them, run: ${command}`;
+    return { actions: planCondition(observed, running, 'Waiting', text, now), requeueAfterMs: LEFTOVERS_RECHECK_MS };
   }
   const [reason, message] =
     refused === undefined

@@ -2,7 +2,7 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { countKeys } from '../../../engines/count-keys.ts';
-import { jobs, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
+import { jobs, pods } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import {
   anyCluster,
@@ -26,6 +26,8 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading, writeStatus } from '../../runtime/writes.ts';
+import { listInTheWay } from './leftovers.ts';
+import { observeNamesakes } from './leftovers-controller.ts';
 import { chooseDisk } from './proof-disk.ts';
 import { wantedKeys } from './proof-outcome.ts';
 import { planProof } from './proof-plan.ts';
@@ -79,17 +81,6 @@ export function proofController(deps: Dependencies): ProofController {
     return { ...(value ? { value } : {}), ...(error === undefined ? {} : { error: messageOf(error) }) };
   }
 
-  /** Deletes disks that the cluster of a proof has left, as when it was deleted before it owned them. */
-  async function deleteDisks(key: Key, signal: AbortSignal): Promise<void> {
-    const { namespace, name } = refOf(key);
-    if (views.clusters.get(keyOf({ namespace, name: proofName(name) }))) return;
-    for (const { metadata } of views.disks.byIndex('proof', key)) {
-      if (metadata.deletionTimestamp !== undefined) continue;
-      const only = { preconditions: { uid: metadata.uid }, signal };
-      await client.delete(persistentVolumeClaims, { namespace, name: metadata.name }, only);
-    }
-  }
-
   /** A test's restore that has come back from a backup without its owner cannot continue, and holds the name that the next one needs. */
   async function deleteLeftRestore(key: Key, signal: AbortSignal): Promise<void> {
     const { namespace, name } = refOf(key);
@@ -113,6 +104,7 @@ export function proofController(deps: Dependencies): ProofController {
       policy,
       restore,
       target,
+      leftovers: listInTheWay(observeNamesakes(views, keyBeside(snapshot, proofName(metadata.name)))),
       counts: countsOf(key, { restore, target, policy }),
       cluster: anyCluster(views, keyBeside(snapshot, spec.clusterName)),
       store: views.stores.get(keyBeside(snapshot, spec.storeName)),
@@ -132,7 +124,6 @@ export function proofController(deps: Dependencies): ProofController {
   async function prove(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const { now, signal } = context;
     await deleteLeftRestore(key, signal);
-    await deleteDisks(key, signal);
     const snapshot = views.snapshots.get(key);
     if (!snapshot) {
       counting.ask(key, []);
@@ -182,7 +173,6 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
   return [
     { kind: jobs, selector: managed, keys: byLabel(PROOF) },
     { kind: pods, selector: managed, keys: byLabel(PROOF) },
-    { kind: persistentVolumeClaims, selector: managed, keys: byLabel(PROOF) },
     watch({ kind: raftRestore, selector: own, keys: byLabel(PROOF) }),
     watch({
       kind: raftCluster,

@@ -20,6 +20,8 @@ export interface ProofObserved extends JobsObserved {
   readonly restore?: Live<RaftRestore>;
   /** The RaftCluster with the name of the cluster that is started for the proof. */
   readonly target?: Live<RaftCluster>;
+  /** Objects without an owner that this cluster would take over, as kubectl names them. */
+  readonly leftovers?: readonly string[];
   /** How many keys the restored cluster has of each kind that the policy expects. */
   readonly counts?: Counts;
   /** Whether as many other proofs run as are allowed at the same time. */
