@@ -45,7 +45,6 @@ import {
 import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
 import { listBulkVariables } from '../pods/bulk-variables.ts';
 import { withNamespaceGuard } from '../pods/guarded-container.ts';
-import { escapeArgument } from '../pods/literal-text.ts';
 import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
 import { jobResources } from '../pods/pod-resources.ts';
 import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
@@ -207,7 +206,7 @@ export function jobManifest(input: JobInput): JobManifest {
   const args = [
     'job',
     verb,
-    ...input.args.map(escapeArgument),
+    ...input.args,
     ...(credentials?.args ?? []),
     ...(aside ? [`--aside=${aside.lineages.join()}`, `--volume=${ASIDE}`] : []),
     ...(server ? [`--program=${PROGRAM}`] : []),

@@ -14,7 +14,6 @@ import { controllerOf, type Live, type Manifest } from '../../../kube/objects.ts
 import { inShort } from '../../runtime/event-words.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
-import { unescapeArgument } from '../pods/literal-text.ts';
 import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
 import type { RefusedPods } from '../refused-pods.ts';
@@ -296,5 +295,5 @@ export function expiries(jobs: readonly Live<Job>[], now: Date): ExpireJob[] {
 }
 
 export function argumentsOf({ spec }: Live<Job>): readonly string[] {
-  return findOwn(spec.template?.spec?.containers)?.args?.map(unescapeArgument) ?? [];
+  return findOwn(spec.template?.spec?.containers)?.args ?? [];
 }

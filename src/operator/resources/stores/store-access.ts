@@ -13,7 +13,6 @@ import {
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../../archives/stores/store-spec.ts';
 import type { EnvVar, SecretKeySelector, Volume, VolumeMount } from '../../../kube/shapes.ts';
-import { literalJson } from '../pods/literal-text.ts';
 
 /** Where a `volume` store is mounted. */
 const STORE_MOUNT = '/store';
@@ -48,6 +47,12 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
   if (readingsOf(key, describeStoreAccess(spec).prefix, namespace).length > 0) return undefined;
   return `"${key}" was not taken in namespace "${namespace}", and RaftSnapshotStore "${name}" gives no others (spec.archives: OwnNamespace). Set spec.archives of the store to AnyNamespace to read it, or copy it to a key that begins with ${namespace}/`;
 }
+
+/**
+ * The kubelet would replace `$(NAME)` by a variable, which may hold a Secret that the store's author may not read. With JSON's own escape, the
+ * text means the same before and after the kubelet has read it.
+ */
+const literalJson = (value: object): string => JSON.stringify(value).replaceAll(/\$(?=[$(])/g, '\\u0024');
 
 /**
  * The environment from which `raftsman job` reads its store. With `optionalSecret`, a pod also starts without the Secret: a

@@ -1,9 +1,9 @@
 /** The author of a restore or a store may not read the Secrets in a Job's variables. A Job repeats keys in its errors, and sends them to the store. */
 import { expect, test } from '@jest/globals';
+import { keyFlag } from '../../../../src/engines/member-containers.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
-import { argumentsOf } from '../../../../src/operator/resources/jobs/job-state.ts';
 import { storeEnvironment } from '../../../../src/operator/resources/stores/store-access.ts';
 import { ownerOf, settings, storeOf } from '../objects.ts';
 
@@ -17,7 +17,7 @@ const expand = (text: string) =>
 
 const texts = ['$(SECRET)', 'a/$$(SECRET)', '$$$(SECRET)', 'a$$b', 'a$b$', '$(RAFTSMAN_NAMESPACE)'];
 
-test.each(texts)('a Job gets the argument %j as it is', (text) => {
+test.each(texts)('a Job gets the key %j as it is', (text) => {
   const job = jobManifest({
     name: 'n-verify',
     namespace: 'default',
@@ -26,12 +26,11 @@ test.each(texts)('a Job gets the argument %j as it is', (text) => {
     component: 'restore',
     labels: {},
     verb: 'verify',
-    args: [`--key=${text}`],
+    args: [keyFlag(text)],
     store: storeOf('s', true, { s3: { bucket: 'snaps' } }).spec,
     settings,
   }) as unknown as Live<Job>;
   expect(job.spec.template!.spec!.containers[0]!.args!.map(expand)).toContain(`--key=${text}`);
-  expect(argumentsOf(job)).toContain(`--key=${text}`);
 });
 
 test.each(texts)("a pod gets the store's prefix %j as it is", (prefix) => {
