@@ -9,6 +9,7 @@ import { INTERIM } from '../../resources/labels.ts';
 import { newestFirst, usesOf } from '../../resources/restorable.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
 import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
+import { isOfOriginal } from '../store/archive-ownership.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
 
 type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;
@@ -62,7 +63,7 @@ function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
 /** A busy cluster gets hundreds of interim snapshots a day, so these are verified only at the times of a schedule. */
 export function isProvable({ spec }: RaftSnapshotPolicy, snapshot: Live<RaftSnapshot>): boolean {
   const isLeftOut = spec.verification?.schedule === undefined && snapshot.metadata.annotations?.[INTERIM] !== undefined;
-  return hasArchive(snapshot) && usesOf(snapshot).isVerified && !isLeftOut;
+  return hasArchive(snapshot) && usesOf(snapshot).isVerified && !isLeftOut && !isOfOriginal(snapshot);
 }
 
 function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapshot>[]): Live<RaftSnapshot> | undefined {

@@ -8,6 +8,7 @@ import { expiries } from '../../resources/jobs/job-state.ts';
 import { VERIFY } from '../../resources/labels.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { warning } from '../../runtime/event-words.ts';
+import { isOfOriginal } from '../store/archive-ownership.ts';
 import { planReading } from './proof-by-reading.ts';
 import { planRestoreTest } from './proof-by-restore.ts';
 import { withoutJobs, withoutRestore } from './proof-jobs.ts';
@@ -42,7 +43,7 @@ export function planProof(observed: ProofObserved, now: Date): ProofPlan {
 /** No proof is running: starts one if a user has asked for it. */
 function planRequested(observed: ProofObserved, now: Date): ProofPlan {
   const { snapshot, jobs } = observed;
-  const request = requestOf(snapshot);
+  const request = isOfOriginal(snapshot) ? undefined : requestOf(snapshot);
   // An operator that was stopped right after the verdict has left the restored cluster.
   if (!request) return { actions: [...expiries(jobs, now), ...withoutRestore(observed)] };
   if (request.mode)

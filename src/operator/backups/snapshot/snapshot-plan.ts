@@ -19,7 +19,7 @@ import { readySince } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { nextTry } from '../../runtime/retry.ts';
-import { ARCHIVE_FINALIZER, isHeldBack, keyOfArchive } from '../store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER, isHeldBack, isOfOriginal, keyOfArchive } from '../store/archive-ownership.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
 import { copyJob, noteJob, readAgainJob, readNotes, saveJob } from './snapshot-jobs.ts';
@@ -143,7 +143,8 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
     heldFor: readHold(snapshot),
   };
   const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
-  if (!job && (same(wanted, noted) || !isTrue(status.conditions, 'Complete'))) return { actions: [] };
+  const mayNote = isTrue(status.conditions, 'Complete') && !isOfOriginal(snapshot);
+  if (!job && (same(wanted, noted) || !mayNote)) return { actions: [] };
   const found = storeOf(observed);
   const start = found.reason ? undefined : noteJob(observed, found.store, wanted.givenUpBy);
   if (!job || !state) return { actions: start ? [{ kind: 'createJob', job: start }] : [] };

@@ -6,7 +6,7 @@ import { heldAs } from '../../../archives/stores/survey-archives.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { FOUND_BY } from '../../resources/labels.ts';
+import { BROUGHT_BACK, FOUND_BY } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 
@@ -31,6 +31,13 @@ export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapsh
   return (
     held?.namespace === metadata.namespace && held?.cluster === spec.clusterName && held?.snapshot === metadata.name
   );
+}
+
+/** Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be written beside it. */
+export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
+  if (metadata.labels?.[BROUGHT_BACK] === undefined || status?.key === undefined) return false;
+  const held = heldAs({ key: status.key, sizeBytes: 0 });
+  return held !== undefined && held.namespace !== metadata.namespace;
 }
 
 /** On snapshots with deletionPolicy Delete: their archive is deleted before the object. */
