@@ -1,5 +1,5 @@
 /**
- * Writes the generated pages of the manual: the API reference, the chart's values, and the index of reasons and error codes.
+ * Writes the generated pages of the manual: the API reference, the chart's values, the findings, and the index of reasons and error codes.
  * Also the chart's README, and its annotations for Artifact Hub.
  *
  *   node hack/generate/manual.ts [--check]
@@ -17,6 +17,7 @@ import { type Crd, formatApiPage } from './api-page.ts';
 import { annotateChart, formatChartReadme } from './chart-listing.ts';
 import { formatCodesPage } from './codes-page.ts';
 import { families } from './error-codes.ts';
+import { insertFindings } from './findings-list.ts';
 import { others } from './other-words.ts';
 import { reasons } from './reasons.ts';
 import { formatValuesPage, formatValuesTable } from './values-page.ts';
@@ -37,6 +38,7 @@ const pages: Readonly<Record<string, () => string>> = {
   'docs/reference/chart-values.md': () => formatValuesPage(readValuesTable()),
   'charts/raftsman/README.md': () => formatChartReadme(readValuesTable(), read),
   'charts/raftsman/Chart.yaml': () => annotateChart(read),
+  'docs/run/status.md': () => insertFindings(read('docs/run/status.md')),
   'docs/troubleshoot/codes.md': () => formatCodesPage(readSources(), { reasons, families, others }),
 };
 

@@ -9,7 +9,7 @@ const groups = {
     Stuck Unproven Unseen Update Vault`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
-    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unfit Unclear Outvoted Changing Healthy`,
+    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unfit Unclear Outvoted Changing`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'faults in the trial of a store': 'Saves',
   'answers of stores, and choices of autoRestore': 'Denied Empty One Silent Wait',

@@ -19,7 +19,7 @@ import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import type { Finding } from './finding.ts';
-import { findHeartbeat } from './findings/heartbeat-findings.ts';
+import { describeHeartbeat } from './findings/heartbeat-findings.ts';
 import { readRootAdvice } from './findings/note-findings.ts';
 import { describeRecentStart } from './first-start-words.ts';
 import { type Health, judgeCluster } from './health.ts';
@@ -153,7 +153,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     })),
     snapshotCount: snapshots.length,
     oldestBackup: findOldestBackup(snapshots, restorableSpans),
-    heartbeat: findHeartbeat(archiving, around.policies),
+    heartbeat: describeHeartbeat(archiving, around.policies),
     restorableSpans,
     momentCommands: changes && formatRestores(cluster, 'TIME', 'TIME', isKubernetes),
     keptAside: keptAsideRows(cluster),

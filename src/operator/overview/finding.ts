@@ -12,6 +12,7 @@ export type Cause =
   | 'backups'
   /** What the condition `Progressing` says. */
   | 'progress'
+  | 'heartbeat'
   /** Any trouble, and any that is about no other object. */
   | 'trouble'
   | 'ownTrouble'

@@ -6,7 +6,9 @@ import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { judgeArchive } from '../resources/restorable.ts';
 import type { Finding } from './finding.ts';
 import { findBadArchive } from './findings/backup-findings.ts';
+import { findFailedHeartbeat } from './findings/heartbeat-findings.ts';
 import { listFindings } from './findings/list-findings.ts';
+import { findSharedPrefix } from './findings/other-writers.ts';
 import { findRunTrouble } from './findings/run-findings.ts';
 import { Patience } from './patience.ts';
 import type { Related } from './related.ts';
@@ -34,7 +36,9 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const findings = listFindings(cluster, related, now, patience);
   const findWith = (health: string) => findings.find((one) => weigh(one).health === health);
   const troubles = findings.filter((one) => isTrouble(one) && !one.isRepeat).map(showTrouble);
-  const { title: summary, about } = troubles[0] ?? findWith('Changing') ?? {};
+  const summary = (troubles[0] ?? findWith('Changing'))?.title;
+  // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
+  const about = (troubles[0] ?? findings.find(({ id }) => id === 'TakingBackup'))?.about;
   const calm = findWith('Hibernated') ? 'Hibernated' : summary === undefined ? 'Healthy' : 'Changing';
   const state = troubles[0] === undefined ? calm : troubles[0].isOutage ? 'Down' : 'Warning';
   return { state, summary, about, troubles, findings, changesAt: patience.endsAt };
@@ -88,4 +92,6 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
 export const changesProblem = (before: Policy, after: Policy): boolean =>
   before.spec.suspend !== after.spec.suspend ||
   before.metadata.generation !== after.metadata.generation ||
-  [findPolicyProblem, findChangesProblem].some((find) => find(before)?.reason !== find(after)?.reason);
+  [findPolicyProblem, findChangesProblem, findFailedHeartbeat, findSharedPrefix].some(
+    (find) => find(before)?.reason !== find(after)?.reason,
+  );

@@ -1,12 +1,6 @@
-/** What the screens say of where a cluster's data came from, and of other clusters that write under its name. Pure. */
-import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import type { AnyCluster } from '../../api/cluster.ts';
-import { findCondition } from '../../api/conditions.ts';
-import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftRestore } from '../../api/restore.ts';
-import type { RaftSnapshotStore } from '../../api/store.ts';
 import { RESTORE_UID } from '../resources/labels.ts';
-import { describeOtherWriter, findUnrecorded } from '../resources/stores/unrecorded.ts';
 import { counted } from '../resources/units.ts';
 import { takenAt } from './lost-histories.ts';
 import type { Run } from './run-state.ts';
@@ -53,22 +47,4 @@ function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]): stri
   const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((one) => one.status?.key === key);
   const taken = snapshot && takenAt(snapshot);
   return time ?? (taken ? new Date(taken).toISOString() : undefined);
-}
-
-/** The count of a store notices snapshots, and the pod of a policy notices changes. Either may be first. */
-export function listOtherWriters(
-  cluster: string,
-  stores: readonly RaftSnapshotStore[],
-  policies: readonly RaftSnapshotPolicy[],
-): string[] {
-  return stores.flatMap((store) => {
-    const { otherWriter } = findUnrecorded(store, cluster) ?? {};
-    if (otherWriter) return describeOtherWriter(store, cluster, otherWriter);
-    return (
-      policies
-        .filter(({ spec }) => spec.storeName === store.metadata.name)
-        .map(({ status }) => findCondition(status?.conditions, CHANGES_ARCHIVED))
-        .find((one) => one?.reason === 'PrefixShared')?.message ?? []
-    );
-  });
 }

@@ -9,6 +9,8 @@ export const limitsMs = {
   /** A restore keeps clients out for some seconds. */
   clientsOut: 5 * MINUTE_MS,
   step: 10 * MINUTE_MS,
+  /** A service that takes heartbeats may be away for a while. */
+  heartbeat: 15 * MINUTE_MS,
   /** As long as a Job may take. */
   transfer: 60 * MINUTE_MS,
   /** As for the alert RaftSnapshotOverdue. */

@@ -13,7 +13,17 @@ export interface Weight {
   readonly stopsHeartbeat: boolean;
   readonly place: Place;
   /** The line of `check` that reports it. */
-  readonly check: 'member' | 'data' | 'heartbeat' | 'archives' | 'agreement' | 'none';
+  readonly check:
+    | 'health'
+    | 'keys'
+    | 'history'
+    | 'clients'
+    | 'member'
+    | 'data'
+    | 'heartbeat'
+    | 'archives'
+    | 'agreement'
+    | 'none';
   /** Runs and backups wait for a cluster that is down, and would only repeat its trouble. */
   readonly followsOutage: boolean;
   /** For the manual. It may have Markdown, with links from docs/run. */
@@ -29,7 +39,7 @@ const needsYou = row({
   health: 'NeedsYou',
   stopsHeartbeat: true,
   place: 'trouble',
-  check: 'none',
+  check: 'health',
   followsOutage: true,
 });
 const changing = row({
@@ -96,15 +106,36 @@ export const weights = {
   PolicyFails: needsYou('Copies, retention or compaction fail.'),
   ChangesNotArchived: needsYou('[Changes](../back-up/changes.md) are not archived.', ofBackups),
   SnapshotNeedsYou: needsYou('A snapshot waits for you, or is stuck.'),
+  // Backups of this cluster still work, and a silence that long would hide the operator's death.
+  SecondWriter: needsYou('[A second cluster](../recover/histories.md) writes to its store.', {
+    ...always,
+    stopsHeartbeat: false,
+    check: 'archives',
+  }),
+  // Only another call can end this.
+  HeartbeatFails: needsYou('[Its heartbeat](heartbeat.md) has failed for 15 minutes.', {
+    stopsHeartbeat: false,
+    check: 'heartbeat',
+  }),
   Changing: changing('It is starting, or being changed or restored.'),
   TakingBackup: changing('It is taking a missing snapshot.'),
   Hibernated: changing('`spec.replicas` is 0.', { health: 'Hibernated', place: 'none' }),
   NotBackedUpYet: note('No policy has a good snapshot of it yet.', { stopsHeartbeat: true, place: 'none' }),
-  SecondWriter: note('[A second cluster](../recover/histories.md) writes to its store.', { check: 'archives' }),
-  HeartbeatNotSent: note('[Its heartbeat](heartbeat.md) is not sent.', { place: 'none', check: 'heartbeat' }),
-  KeysDropped: note('[Many keys are gone](../back-up/key-drops.md).'),
+  KeysDropped: note('[Many keys are gone](../back-up/key-drops.md).', { check: 'keys' }),
+  HeartbeatNotSent: note('[Its heartbeat](heartbeat.md) is withheld, or has just failed.', {
+    place: 'backups',
+    check: 'heartbeat',
+  }),
+  // `status` and the web UI list each RaftClient with its reason.
+  NoClientReady: note('It has [RaftClients](clients.md), and none is ready.', {
+    place: 'none',
+    check: 'clients',
+    followsOutage: true,
+  }),
   RootPassword: note("Root's Secret is [missing or wrong](users.md#changing-roots-password).", { place: 'clients' }),
-  LostHistory: note('A store has [the data of an earlier cluster](../recover/histories.md) with its name.'),
+  LostHistory: note('A store has [the data of an earlier cluster](../recover/histories.md) with its name.', {
+    check: 'history',
+  }),
   CertificatesEnd: note("A client's certificate ends within a week.", { place: 'clients' }),
   Crowded: note('So many members share a node that its loss stops writes.', { place: 'members', followsOutage: true }),
   MemberRemark: note('A member says why it is not ready.', { place: 'members' }),

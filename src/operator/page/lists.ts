@@ -101,19 +101,21 @@ export class Lists {
         ? cache.byIndex(index, key)
         : cache.list().filter((one) => one.metadata.namespace === named.namespace);
     };
-    const [snapshots, restores, recoveries, compactions, policies, compactionPolicies, stores] = await Promise.all([
-      of(views.snapshots, 'cluster'),
-      of(views.restores, 'target'),
-      of(views.recoveries, 'cluster'),
-      of(views.compactions, 'cluster'),
-      of(views.policies, 'cluster'),
-      of(views.compactionPolicies, 'cluster'),
-      of(views.stores),
-    ]);
+    const [snapshots, restores, recoveries, compactions, policies, compactionPolicies, fleets, stores] =
+      await Promise.all([
+        of(views.snapshots, 'cluster'),
+        of(views.restores, 'target'),
+        of(views.recoveries, 'cluster'),
+        of(views.compactions, 'cluster'),
+        of(views.policies, 'cluster'),
+        of(views.compactionPolicies, 'cluster'),
+        of(views.fleets),
+        of(views.stores),
+      ]);
     const runs = [...recoveries, ...restores, ...compactions, ...snapshots];
     return clusterDetails(
       cluster,
-      { runs, policies: [...policies, ...compactionPolicies], stores, answers, archived },
+      { runs, policies: [...policies, ...compactionPolicies, ...fleets], stores, answers, archived },
       this.#now,
     );
   }

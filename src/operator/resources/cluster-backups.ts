@@ -93,6 +93,9 @@ export function backedUp(observed: Observed, clusterId: string | undefined, now:
   return { type: 'BackedUp', status, reason: all[0]!.reason, message: all.map(({ message }) => message).join('; ') };
 }
 
+/** The reason of a policy's condition `Heartbeat` while the operator keeps silent on purpose. */
+export const HEARTBEAT_WITHHELD = 'HeartbeatWithheld';
+
 export const BACKUP_LOST = 'BackupLost';
 
 /** A snapshot that has succeeded protects the cluster only while its archive restores. */

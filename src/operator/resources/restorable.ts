@@ -5,6 +5,7 @@
 import type { ChangesStatus } from '../../api/changes.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapshot.ts';
+import { findFailedProof } from '../../api/verification.ts';
 
 /**
  * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: a verification could not restore it.
@@ -61,6 +62,12 @@ export function isDamaged({ status }: RaftSnapshot): boolean {
   const { status: verdict = 'Unknown', reason = '' } = findCondition(status?.conditions, 'Verified') ?? {};
   if (verdict === 'Unknown' || reason === 'ArchiveMissing') return status?.damaged === true;
   return verdict === 'False' && !UNFIT_REASONS.includes(reason);
+}
+
+/** Why its archive, or the changes before it, are bad. A snapshot that has come back after a rebuild has only the store's note. */
+export function describeFault(snapshot: RaftSnapshot): string | undefined {
+  const noted = judgeArchive(snapshot) === 'Bad' ? 'a note in its store says that its archive is damaged' : undefined;
+  return findFailedProof(snapshot.status?.conditions)?.message ?? noted;
 }
 
 /** A snapshot that was found in a store has only that store's note. */

@@ -268,7 +268,7 @@ test('status says whether the heartbeat is sent, also that of a policy for many 
   const beating = (name: string, sent: 'True' | 'False', spec = {}) =>
     policyOf(
       { heartbeat: { secretName: 'h' }, ...spec },
-      { conditions: [condition('Heartbeat', sent, 'R', 'why')] },
+      { conditions: [condition('Heartbeat', sent, 'HeartbeatWithheld', 'why')] },
       { name },
     );
   const said = (...policies: object[]) => /heartbeat: (.*)/.exec(showStatus({}, { policies }).text)?.[1];

@@ -17,6 +17,8 @@ type Shown = ReturnType<typeof show>;
 /** `isCalm`: no accident has lasted or begun since the person came. */
 export async function checkDay(state: State, isCalm: boolean): Promise<void> {
   const shown = show(state);
+  const contradiction = shown.findContradiction();
+  if (contradiction) throw new Violation(`screens: ${contradiction}`);
   checkOfferedSnapshots(state, shown);
   await checkOfferedMoments(state, shown);
   checkKept(state);

@@ -11,6 +11,7 @@ import { clusterDetails } from '../../../src/operator/overview/cluster-details.t
 import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
 import { COPIED_BY, POLICY } from '../../../src/operator/resources/labels.ts';
 import { readySince, storeFor } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { findContradiction } from '../../operator/overview/screens.ts';
 import { patched } from '../../operator/resources/backups.ts';
 import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
 import { createRecord, deleteRecord } from './jobs.ts';
@@ -93,5 +94,6 @@ export function show(state: State) {
     snapshotDueTime: findDueTime(observed, clusterId),
   };
   const stores = state.stores.map(({ resource }) => resource);
-  return { ...clusterDetails({ ...cluster, status }, { runs: snapshots, policies, stores }, state.now), status };
+  const seen = [{ ...cluster, status }, { runs: snapshots, policies, stores }, state.now] as const;
+  return { ...clusterDetails(...seen), status, findContradiction: () => findContradiction(...seen) };
 }

@@ -1,10 +1,11 @@
 /** Sends the heartbeats of RaftSnapshotPolicies. It has workers of its own, so a URL that hangs delays no backup. */
-import { setCondition } from '../../../api/conditions.ts';
+import { findCondition, setCondition } from '../../../api/conditions.ts';
 import { raftCluster, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import { type AnySnapshotPolicy, HEARTBEAT, HEARTBEAT_LABEL, isFleet } from '../../../api/policy.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import { secrets } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import { HEARTBEAT_WITHHELD } from '../../resources/cluster-backups.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { findRelated } from '../../resources/related.ts';
@@ -57,7 +58,7 @@ export function heartbeatController({
     const clusters = listClusters(policy).map((cluster) => ({ cluster, related: findRelated(views, keyOf(cluster)) }));
     const silence = explainSilence(policy, clusters, now);
     if (silence !== undefined) {
-      await report(key, notSent('HeartbeatWithheld', silence));
+      await report(key, notSent(HEARTBEAT_WITHHELD, silence));
       return { requeueAfterMs: RETRY_MS };
     }
     let attempt = attempts.get(key);
@@ -96,9 +97,11 @@ export function heartbeatController({
     // The controller of policies knows a new one by its missing status.
     if (policy === undefined || before === undefined) return;
     const observation = result && { ...result, type: HEARTBEAT, observedGeneration: policy.metadata.generation };
-    const conditions = observation
-      ? [...setCondition(before, observation, new Date(clock.now()))]
-      : before.filter(({ type }) => type !== HEARTBEAT);
+    const others = before.filter(({ type }) => type !== HEARTBEAT);
+    // HEALTH counts from the first call that has failed, not from a silence before it.
+    const wasWithheld = findCondition(before, HEARTBEAT)?.reason === HEARTBEAT_WITHHELD;
+    const kept = wasWithheld && result?.reason !== HEARTBEAT_WITHHELD ? others : before;
+    const conditions = observation ? [...setCondition(kept, observation, new Date(clock.now()))] : others;
     if (same(conditions, before)) return;
     const view = (isFleet(policy) ? views.fleets : views.policies) as Latest<AnySnapshotPolicy>;
     await writeStatus<AnySnapshotPolicy['status'], AnySnapshotPolicy>(client, kind, view, policy, {

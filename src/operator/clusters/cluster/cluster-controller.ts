@@ -36,6 +36,7 @@ import { byLabel, type Dependencies, selections } from '../../resources/dependen
 import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
 import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
 import { PodRefusals, shortOfPods, withoutPods } from '../../resources/refused-pods.ts';
+import { watchRelated } from '../../resources/related.ts';
 import { waitsForLock } from '../../resources/replacement/lock.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
@@ -166,6 +167,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
       .map((policy) => keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName }))
       .filter((key) => views.clusters.get(key)?.spec.autoRestore);
   return [
+    ...watchRelated({ namespace, views }),
     ofCluster(statefulSets),
     ofCluster(services),
     ofCluster(configMaps),

@@ -17,7 +17,7 @@ import { findDueTime } from '../../resources/cluster-backups.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
 import type { Seen } from '../../resources/external-members/external-members.ts';
 import { Growth } from '../../resources/growth.ts';
-import { findRelated } from '../../resources/related.ts';
+import { findRelated, watchRelated } from '../../resources/related.ts';
 import { holderEnded } from '../../resources/replacement/lock.ts';
 import { findFullest } from '../../resources/space.ts';
 import {
@@ -132,7 +132,7 @@ function answersIn(seen: Seen | undefined): ReadonlyMap<string, MemberStatus> {
   return new Map(members.flatMap(({ name, status }) => (status ? [[name, status] as const] : [])));
 }
 
-function watchesOf({ namespace, clock }: Dependencies): Watch[] {
+function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
   const { own } = selections(namespace);
   // A policy with a clusterSelector has no clusterName.
   type Of = KubeObject & { readonly spec: { readonly clusterName?: string } };
@@ -144,6 +144,7 @@ function watchesOf({ namespace, clock }: Dependencies): Watch[] {
         one.spec.clusterName === undefined ? [] : [keyOf({ ...refOf(keyOf(one)), name: one.spec.clusterName })],
     });
   return [
+    ...watchRelated({ namespace, views }),
     ofCluster(raftSnapshot),
     ofCluster(raftSnapshotPolicy),
     ofCluster(raftCompaction),

@@ -2,10 +2,9 @@
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 import { type RaftSnapshot, STORED } from '../../../api/snapshot.ts';
-import { findFailedProof } from '../../../api/verification.ts';
 import { BACKUP_LOST, troubleOf } from '../../resources/cluster-backups.ts';
 import { isLasting, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
-import { isMarkedMissing, judgeArchive, newestFirst } from '../../resources/restorable.ts';
+import { describeFault, isMarkedMissing, judgeArchive, newestFirst } from '../../resources/restorable.ts';
 import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Cause, Finding, Trouble } from '../finding.ts';
@@ -114,13 +113,12 @@ function findMissingArchives(cluster: AnyCluster, runs: readonly Run[]): Trouble
 
 /** The status of a cluster does not say that one of its archives has failed verification. */
 export function findBadArchive(runs: readonly Run[]): Trouble | undefined {
-  const findFailure = ({ status }: Run) => findFailedProof(status?.conditions);
-  const [newest] = listNewest(runs, (one) => findFailure(one) !== undefined && !isMarkedMissing(one));
+  const [newest] = listNewest(runs, (one) => describeFault(one) !== undefined && !isMarkedMissing(one));
   return (
     newest && {
       id: 'ArchiveBad',
       title: 'A backup is bad',
-      message: `RaftSnapshot "${newest.metadata.name}": ${findFailure(newest)!.message}`,
+      message: `RaftSnapshot "${newest.metadata.name}": ${describeFault(newest)}`,
       command: kubectlCommand('describe', newest.kind, namedAs(newest)),
       about: nameWithKind(newest),
       tells: [`archive/${newest.metadata.name}`],

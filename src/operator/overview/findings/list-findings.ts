@@ -10,7 +10,9 @@ import { findPodMistakes } from '../pod-mistakes.ts';
 import { nameWithKind, type Related, selectOwn } from '../related.ts';
 import { outcomeOf } from '../rows.ts';
 import { findBackupLack, listBackupFindings } from './backup-findings.ts';
+import { listHeartbeatFindings } from './heartbeat-findings.ts';
 import { listNotes } from './note-findings.ts';
+import { listOtherWriters } from './other-writers.ts';
 import { listPolicyFindings } from './policy-findings.ts';
 import { byKindAndName, findRunTrouble, findUnprovenStart } from './run-findings.ts';
 import { explainFull, findSpaceTrouble } from './space-findings.ts';
@@ -52,9 +54,11 @@ export function listFindings(
     ...listBackupFindings(cluster, runs, isUnderway ? undefined : lack),
     ...ofRuns.filter(({ id }) => id === 'SnapshotNeedsYou'),
     ...listPolicyFindings(cluster, policies, patience),
+    ...listOtherWriters(cluster, own),
+    ...listHeartbeatFindings(policies, related.policies, patience),
     findChange(cluster),
     isUnderway ? lack : undefined,
-    ...listNotes(cluster, own, related, now),
+    ...listNotes(cluster, own, now),
   ];
   return markRepeats(found.filter((one) => one !== undefined));
 }

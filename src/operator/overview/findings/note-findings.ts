@@ -10,21 +10,18 @@ import { chooseChanges } from '../changes-row.ts';
 import type { Cause, Finding } from '../finding.ts';
 import { listLostHistories } from '../lost-histories.ts';
 import { findCrowdedNode } from '../majority.ts';
-import { listOtherWriters } from '../past-words.ts';
 import { nameWithKind, type Related } from '../related.ts';
 import { findPolicyProblem, outcomeOf, policyRow, runRow, snapshotRows, storeRow } from '../rows.ts';
 import { waitsForStore } from '../store-troubles.ts';
-import { findHeartbeat } from './heartbeat-findings.ts';
 
 /** `status` lists this many snapshots. */
 export const NEWEST_SNAPSHOTS = 3;
 
 /** `own`: from `selectOwn`. */
-export function listNotes(cluster: AnyCluster, own: Required<Related>, all: Related, now: number) {
-  const { metadata, status } = cluster;
+export function listNotes(cluster: AnyCluster, own: Required<Related>, now: number) {
+  const { status } = cluster;
   const taken = own.runs.filter((run) => run.kind === 'RaftSnapshot');
   const archiving = own.policies.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
-  const heartbeat = findHeartbeat(archiving, all.policies);
   const notes: (Finding | false | undefined)[] = [
     hibernates(cluster) && { id: 'Hibernated', title: 'Hibernated', message: 'spec.replicas is 0' },
     !isTrue(status?.conditions, 'BackedUp') && {
@@ -33,9 +30,6 @@ export function listNotes(cluster: AnyCluster, own: Required<Related>, all: Rela
       message: '',
     },
     ...archiving.map((policy) => findKeyDrop(describeKeyDrops(policy, taken))),
-    ...listOtherWriters(metadata.name, own.stores, archiving).map(
-      (message): Finding => ({ id: 'SecondWriter', title: 'A second cluster', message }),
-    ),
     ...listLostHistories(cluster, taken, chooseChanges(archiving, now)?.store).map(
       ({ clusterId, message, command }): Finding => ({
         id: 'LostHistory',
@@ -44,7 +38,6 @@ export function listNotes(cluster: AnyCluster, own: Required<Related>, all: Rela
         command,
       }),
     ),
-    heartbeat?.isSent === false && { id: 'HeartbeatNotSent', title: 'No heartbeat', message: heartbeat.message },
     ...listOfClients(cluster),
     ...listOfMembers(cluster),
     ...listOfRuns(own, now),
@@ -74,7 +67,17 @@ export function readRootAdvice(cluster: AnyCluster) {
 function listOfClients(cluster: AnyCluster): (Finding | false)[] {
   const { expiringUsers = [] } = cluster.status?.clientCertificates ?? {};
   const { root, commands } = readRootAdvice(cluster);
+  const { total = 0, ready = 0 } = cluster.status?.clients ?? {};
   return [
+    total > 0 &&
+      ready === 0 &&
+      !!cluster.status?.formed &&
+      !hibernates(cluster) && {
+        id: 'NoClientReady',
+        title: 'No RaftClient is ready',
+        message: 'applications may have no credentials that work',
+        command: 'kubectl get raftclients -A',
+      },
     expiringUsers.length > 0 && {
       id: 'CertificatesEnd',
       title: 'Client certificates',

@@ -13,6 +13,7 @@ import type { MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { findCrowdedNode } from '../../overview/majority.ts';
+import type { FindingId } from '../../overview/weights.ts';
 import { findDifference, isCompared } from '../../resources/odd-members.ts';
 import { findQuota } from '../../resources/space.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
@@ -181,6 +182,14 @@ export const alarmMeasures: readonly Measure<Alarm>[] = [
   {
     name: 'raftsman_cluster_alarm',
     help: '1 for each alarm that is raised. With NoSpace the cluster refuses writes.',
+    of: () => 1,
+  },
+];
+
+export const findingMeasures: readonly Measure<FindingId>[] = [
+  {
+    name: 'raftsman_cluster_finding',
+    help: '1 for each finding that holds, also if the screens leave it out as a repeat. The label health says what it makes of HEALTH.',
     of: () => 1,
   },
 ];

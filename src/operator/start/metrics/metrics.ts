@@ -16,9 +16,12 @@ import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../..
 import { good } from '../../backups/policy/policy-failures.ts';
 import { findQuotaPolicy } from '../../compaction/near-quota-observe.ts';
 import { changesRow } from '../../overview/changes-row.ts';
+import { listFindings } from '../../overview/findings/list-findings.ts';
 import type { ChangesRow } from '../../overview/shown.ts';
+import { weigh } from '../../overview/weights.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
+import { findRelated } from '../../resources/related.ts';
 import { type ArchiveState, judgeArchive } from '../../resources/restorable.ts';
 import type { Archived } from '../../resources/stores/archived-changes.ts';
 import type { Latest } from '../../runtime/latest.ts';
@@ -28,6 +31,7 @@ import {
   alarmMeasures,
   clusterInfo,
   clusterMeasures,
+  findingMeasures,
   leaderInfo,
   memberInfo,
   memberMeasures,
@@ -118,6 +122,15 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
       ),
     );
   register(registry, alarmed, alarmMeasures);
+
+  const found = () =>
+    everyCluster(source).flatMap((cluster) => {
+      const findings = listFindings(cluster, findRelated(source.views, keyOf(cluster)), source.clock.now());
+      return [...new Set(findings.map(({ id }) => id))].map(
+        (id) => [{ ...labelsOf(cluster), id, health: weigh({ id }).health }, id] as const,
+      );
+    });
+  register(registry, found, findingMeasures);
 }
 
 function registerMembers(registry: Registry, source: MetricsSource): void {

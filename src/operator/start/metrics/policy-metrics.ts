@@ -4,11 +4,11 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { findFailedProof } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber, isProvable } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
 import { listReportedDrops } from '../../resources/holds.ts';
+import { describeFault } from '../../resources/restorable.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
@@ -143,7 +143,7 @@ export const proofMeasures: readonly Measure<MeasuredProofs>[] = [
   {
     name: 'raftsman_snapshot_policy_failed_proofs',
     help: 'How many archives of the policy have failed their last verification, or that of the changes before them.',
-    of: ({ snapshots }) => snapshots.filter(({ status }) => findFailedProof(status?.conditions) !== undefined).length,
+    of: ({ snapshots }) => snapshots.filter((one) => describeFault(one) !== undefined).length,
   },
   {
     name: 'raftsman_snapshot_policy_proof_due_timestamp_seconds',

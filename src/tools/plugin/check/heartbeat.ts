@@ -1,4 +1,5 @@
 /** Does a service outside this Kubernetes hear that backups work? Pure. */
+import { HEARTBEAT_WITHHELD } from '../../../operator/resources/cluster-backups.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 
 export function checkHeartbeat({ details: { heartbeat } }: CheckFacts): CheckFinding | undefined {
@@ -7,5 +8,5 @@ export function checkHeartbeat({ details: { heartbeat } }: CheckFacts): CheckFin
   if (isSent) return { result: 'Good', message: "its service has accepted the operator's last call" };
   if (reason === undefined) return { result: 'Unknown', message };
   // A heartbeat that reports a trouble by its silence works as it should.
-  return { result: reason === 'HeartbeatWithheld' ? 'Note' : 'Problem', message: `not sent by ${message}` };
+  return { result: reason === HEARTBEAT_WITHHELD ? 'Note' : 'Problem', message: `not sent by ${message}` };
 }

@@ -10,6 +10,7 @@ import { checkHeartbeat } from './heartbeat.ts';
 import { checkLeftArchives } from './left-archives.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
+import { checkHealth, checkNotes } from './present.ts';
 import { checkRebuild } from './rebuild.ts';
 import { checkSize } from './size.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
@@ -20,6 +21,7 @@ import { checkUsersSeed } from './users-seed.ts';
 const ifOwn = (check: (facts: CheckFacts, cluster: RaftCluster) => CheckFinding | undefined) => (facts: CheckFacts) =>
   isOwn(facts.cluster) ? check(facts, facts.cluster) : undefined;
 
+const NOW = 'Right now';
 const LOSS = 'If you lose';
 const REBUILD = 'If you apply your files again';
 const ALARM = 'If backups stop';
@@ -27,6 +29,11 @@ const FITNESS = 'Is it fast and large enough?';
 
 /** `id` is the line's name in JSON. A check without a finding does not apply to the cluster. */
 export const checkLines = [
+  // It depends on the answers of the other lines.
+  { id: 'health', part: NOW, label: 'health', check: () => undefined },
+  { id: 'keys', part: NOW, label: 'keys', check: checkNotes('keys') },
+  { id: 'history', part: NOW, label: 'history', check: checkNotes('history') },
+  { id: 'clients', part: NOW, label: 'clients', check: checkNotes('clients') },
   { id: 'member', part: LOSS, label: 'a member', check: checkMemberLoss },
   { id: 'node', part: LOSS, label: 'a node', check: ifOwn(checkNodeLoss) },
   { id: 'zone', part: LOSS, label: 'a zone', check: ifOwn(checkZoneLoss) },
@@ -54,7 +61,9 @@ export interface CheckReport extends Named {
 
 export function checkCluster(facts: CheckFacts): CheckReport {
   const { namespace, name } = facts.details;
-  const lines = Object.fromEntries(checkLines.map(({ id, check }) => [id, check(facts)]).filter(([, one]) => one));
+  const others = Object.fromEntries(checkLines.map(({ id, check }) => [id, check(facts)]).filter(([, one]) => one));
+  const health = checkHealth(facts, others);
+  const lines = { ...(health && { health }), ...others };
   return { namespace, name, problems: countResults(lines, 'Problem'), lines };
 }
 
@@ -91,7 +100,7 @@ export function formatReport(
     ];
     return [head, ...rest, ...(isRepeated ? [] : steps.map((step, at) => `${INDENT}${at === 0 ? '→' : ' '} ${step}`))];
   };
-  const parts = [LOSS, REBUILD, ALARM, FITNESS].flatMap((title) => {
+  const parts = [NOW, LOSS, REBUILD, ALARM, FITNESS].flatMap((title) => {
     const shown = checkLines.filter(({ id, part }) => part === title && lines[id]);
     return shown.length === 0 ? [] : [screen.toned('bold', title), ...shown.flatMap(formatFinding), ''];
   });

@@ -156,7 +156,7 @@ export function clusterLines(
       ...(shown.length === 0 && isKnown ? text('none') : []),
       ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
       ...(cluster.restoreTest ? text(`restore test: ${describeRestoreTest(cluster.restoreTest, now).join(', ')}`) : []),
-      ...(heartbeat ? text(`heartbeat: ${heartbeat.isSent ? 'sent' : `not sent by ${heartbeat.message}`}`) : []),
+      ...(heartbeat?.isSent ? text('heartbeat: sent') : []),
       ...remarks('backups'),
     ]),
     ...(cluster.changes

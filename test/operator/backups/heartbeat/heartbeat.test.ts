@@ -147,3 +147,22 @@ test('calls are five minutes apart, a failed one is repeated sooner, and none is
   expect(waits.join('')).toBe('54321154321543211111');
   expect(written).toEqual(['HeartbeatSent', 'HeartbeatFailed', 'HeartbeatSent', 'HeartbeatFailed']);
 });
+
+test('the time for which calls have failed begins with the first of them, not with a silence before', async () => {
+  const clock = manualClock(now.getTime());
+  const since: unknown[] = [];
+  const client = {
+    find: async () => secretWith(`${receiver.url}/500/token`),
+    replace(_: unknown, policy: ReturnType<typeof policyOf>) {
+      since.push(Date.parse(findCondition(policy.status?.conditions, 'Heartbeat')!.lastTransitionTime));
+      return policy;
+    },
+  };
+  for (const reason of ['HeartbeatWithheld', 'HeartbeatSecretInvalid']) {
+    const before = { ...condition('Heartbeat', 'False', reason), lastTransitionTime: hoursAgo(1) };
+    const views = { policies: view(policyOf({ heartbeat }, { conditions: [before] })), clusters: view(well()) };
+    const { reconcile } = heartbeatController(fakeDependencies({ clock, client, views }));
+    await reconcile('default/p', { now: clock.now(), signal } as never);
+  }
+  expect(since).toEqual([now.getTime(), Date.parse(hoursAgo(1))]);
+});

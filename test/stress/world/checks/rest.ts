@@ -1,9 +1,18 @@
 /** Whether all has come to rest after the faults, and whether the cluster's status is true then. */
 
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
+import {
+  raftCompaction,
+  raftCompactionPolicy,
+  raftRecovery,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+  raftSnapshotStore,
+} from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
+import { findContradiction } from '../../../operator/overview/screens.ts';
 import { claimOf } from '../kubernetes/stateful-sets.ts';
 import { takesWrites, votersOf } from '../members/state.ts';
 import { completeOf, hasEnded, recordKinds, stateOf } from '../records.ts';
@@ -95,6 +104,15 @@ export function checkStatusAtRest(world: World, promises: Promises): void {
     const details = `it says ${lineage} and ${clusterId}, and members have ${data.lineage} and ${data.clusterId}`;
     story.fail('untrue-status', 'the lineage or ID of the cluster', details);
   }
+  const around = {
+    runs: [raftRestore, raftRecovery, raftCompaction, raftSnapshot].flatMap((kind) =>
+      api.all(kind as typeof raftSnapshot),
+    ),
+    policies: [...api.all(raftSnapshotPolicy), ...api.all(raftCompactionPolicy)],
+    stores: api.all(raftSnapshotStore),
+  };
+  const contradiction = findContradiction(world.cluster()!, around, world.time.now());
+  if (contradiction) story.fail('untrue-status', 'two screens contradict each other', contradiction);
   for (const kept of keptAside.filter((each) => promises.holds(each.lineage)))
     for (const name of kept.members ?? []) {
       const claim = api.find(persistentVolumeClaims, claimOf(name));

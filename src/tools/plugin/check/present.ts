@@ -1,0 +1,25 @@
+/** What is wrong already, by the cluster's findings. The other lines say what would happen. Pure. */
+import { describeState, type ShownFinding } from '../../../operator/overview/shown.ts';
+import { type CheckFacts, type CheckFinding, findingsFor } from './finding.ts';
+
+/** `lines`: the answers of the other lines. A trouble that one of them reports as a problem is not counted again, unless it is an outage. */
+export function checkHealth(
+  { details }: Pick<CheckFacts, 'details'>,
+  lines: Readonly<Record<string, CheckFinding | undefined>>,
+): CheckFinding | undefined {
+  const troubles = details.findings.filter(
+    ({ health, check, isRepeat }) =>
+      !isRepeat && (health === 'Down' || (health === 'NeedsYou' && lines[check]?.result !== 'Problem')),
+  );
+  if (troubles[0] === undefined) return undefined;
+  const message = `${describeState(details.state)}: ${troubles.map(({ title }) => title).join('. ')}`;
+  return { result: 'Problem', message, command: troubles[0].command };
+}
+
+/** For a line that only reports findings which leave HEALTH as it is. */
+export const checkNotes =
+  (line: ShownFinding['check']) =>
+  (facts: CheckFacts): CheckFinding | undefined => {
+    const [first] = findingsFor(facts, line);
+    return first && { result: 'Note', message: `${first.title}: ${first.message}`, command: first.command };
+  };

@@ -1,0 +1,231 @@
+/** For every finding, a cluster that has it, and what each of the five readers does with it. */
+import { expect, test } from '@jest/globals';
+import type { Condition } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
+import { changesProblem } from '../../../src/operator/overview/health.ts';
+import { type FindingId, weights } from '../../../src/operator/overview/weights.ts';
+import { FLEET, LEADER } from '../../../src/operator/resources/labels.ts';
+import { differing } from '../clusters/comparison/verdicts.ts';
+import { backup, marked, refuted } from '../resources/backups.ts';
+import { clusterOf, condition, now, policyOf, restoreOf, snapshotOf, storeOf } from '../resources/objects.ts';
+import { findContradiction, readScreens } from './screens.ts';
+
+const ago = (minutes: number) => timestamp(new Date(now.getTime() - minutes * 60_000));
+/** `Type Status Reason`, which has lasted for some minutes. */
+const is = (words: string, minutes = 20, message = `${words} is the cause`): Condition => {
+  const [type, status, reason] = words.split(' ') as [string, 'True', string];
+  return { ...condition(type, status, reason, message), lastTransitionTime: ago(minutes) };
+};
+const member = (at: number, more = {}) => ({ name: `c-${at}`, id: `${at}a`, ready: true, node: `n${at}`, ...more });
+const good = backup('good', 1);
+
+interface Scene {
+  readonly said?: readonly Condition[];
+  readonly status?: object;
+  readonly spec?: object;
+  readonly metadata?: object;
+  readonly runs?: readonly object[];
+  readonly policies?: readonly object[];
+  readonly stores?: readonly object[];
+}
+
+function setUp({ said = [], status, spec, metadata, runs = [], policies = [policy()], stores = [storeOf()] }: Scene) {
+  const usual = [is('Ready True MembersReady'), is('BackedUp True SnapshotsGood')];
+  const conditions = [...usual.filter(({ type }) => !said.some((one) => one.type === type)), ...said];
+  const lastSnapshot = { name: 'good', time: ago(60) };
+  const members = [0, 1, 2].map((at) => member(at));
+  const whole = { formed: true, clusterId: 'cafe', members, lastSnapshot, conditions, ...status };
+  const around = { runs: [good, ...runs], policies, stores };
+  return [clusterOf('c', spec, whole, metadata), around as never, now.getTime()] as const;
+}
+
+function policy(said: readonly Condition[] = [], spec = {}, status = {}, metadata = {}) {
+  return policyOf(spec, { conditions: said, ...status }, metadata);
+}
+
+const run = (reason: string, minutes: number, spec = {}) =>
+  snapshotOf('n', spec, { conditions: [is(`Complete False ${reason}`)] }, { creationTimestamp: ago(minutes) });
+const restore = (status: object) => {
+  const made = restoreOf({ snapshotName: 'good' }, status);
+  return { ...made, spec: { ...made.spec, target: { cluster: { name: 'c' } } } };
+};
+const lost = (more = {}): Scene => ({
+  said: [is('Available False QuorumLost')],
+  status: { quorumLoss: { message: 'no majority', members: [{}, {}, {}], ...more } },
+});
+const alarm = (type: string): Scene => ({
+  status: { alarms: [{ type, member: 'c-0', message: `${type} is raised` }] },
+});
+const starting = (minutes: number, message?: string) => [
+  is('Ready False MembersNotReady', minutes),
+  is('Progressing True ScaleUp', minutes, message),
+];
+const beating = (words: string, minutes: number) => policy([is(words, minutes)], { heartbeat: { secretName: 'h' } });
+const spread = { topologyKey: 'kubernetes.io/hostname', maxSkew: 1, minDomains: 2, whenUnsatisfiable: 'DoNotSchedule' };
+const otherWriter = { clusterId: 'beef', time: ago(5) };
+const withOtherWriter = (spec = {}) => {
+  const store = storeOf('s', true, { s3: { bucket: 'b' }, ...spec });
+  return { ...store, status: { ...store.status, unrecorded: [{ clusterName: 'c', earlier: 0, otherWriter }] } };
+};
+const hint = 'kubectl get pods';
+const failed = { completionTime: ago(1), conditions: [is('Complete False Failed')] };
+const earlier = {
+  clusterId: 'old',
+  keys: 3,
+  startTime: '2020-01-01T00:00:00Z',
+  completionTime: '2020-01-01T00:00:00Z',
+};
+
+/** HEALTH, the heartbeat, whether `status` and the web UI show it, and the line of `check` with its result. */
+// biome-ignore format: a table
+const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
+  NamespaceCopy: ['NeedsYou silent status web health:Problem', { said: [is('Stalled True CopyOfAnotherNamespace')] }],
+  RestoreStuck: ['Down silent status web member:Problem', { said: [is('Available False Restoring')] }],
+  MajorityLost: ['Down silent status web member:Problem', lost()],
+  AllDisksLost: ['Down silent status web member:Problem', lost({ allDataLost: true })],
+  OutOfResources: ['Down silent status web member:Problem', lost({ lack: 'Memory' })],
+  OnlyMemberDown: ['Down silent status web member:Problem', lost({ members: [{}] })],
+  Full: ['Down silent status web member:Problem', alarm('NoSpace')],
+  Alarm: ['Down silent status web member:Problem', alarm('Corrupt')],
+  ServesNoClient: ['Down silent status web member:Problem', { said: [is('Available False NoLeader')] }],
+  MembersUnseen: ['NeedsYou silent status web health:Problem', { said: [is('Progressing False MembersUnseen')] }],
+  MembersNotServing: ['NeedsYou silent status web health:Problem', { said: [is('Degraded True MembersNotReady')] }],
+  // The operator sees all objects, so the heartbeat never has this one.
+  Recorded: ['NeedsYou sent status web health:Problem', { status: { health: { state: 'NeedsYou', summary: 'A backup is bad', about: 'RaftSnapshot/x', command: hint } } }],
+  NoOperator: ['NeedsYou silent status web health:Problem', { status: { conditions: undefined } }],
+  AwaitsSilence: ['NeedsYou silent status web health:Problem', { said: [is('Ready False StoreNotQuiet'), is('Progressing False StoreNotQuiet', 1, `type: ${hint}`)], status: { commands: [hint] } }],
+  CertificatesFaulty: ['NeedsYou silent status web health:Problem', { said: [is('CertificatesReady False Expired')] }],
+  UsersFaulty: ['NeedsYou silent status web health:Problem', { said: [is('UsersReady False RootSecretRequired')] }],
+  WrongUnit: ['NeedsYou silent status web health:Problem', { spec: { podTemplate: { resources: { limits: { memory: '512m' } } } } }],
+  TightSpread: ['NeedsYou silent status web health:Problem', { spec: { podTemplate: { topologySpreadConstraints: [spread] } }, status: { members: [member(0), member(1), member(2, { node: 'n1' })] } }],
+  Stalled: ['NeedsYou silent status web health:Problem', { said: [is('Stalled True VersionRefused')] }],
+  PausedNotReady: ['NeedsYou silent status web health:Problem', { said: [is('Ready False MembersNotReady'), is('Progressing False Paused')] }],
+  Standstill: ['NeedsYou silent status web health:Problem', { said: starting(11) }],
+  MissedData: ['NeedsYou silent status web health:Problem', { status: { firstStart: { time: ago(9), stores: [], missed: { storeName: 's', clusterId: 'old', time: ago(30) } } } }],
+  DataDiffer: ['NeedsYou silent status web agreement:Problem', { status: differing(['c-1']) }],
+  UnprovenStart: ['NeedsYou silent status web health:Problem', { runs: [restore(failed)], status: { autoRestore: { from: { restoreUid: restore(failed).metadata.uid } } } }],
+  ClientsRefused: ['NeedsYou silent status web health:Problem', { status: { clientCertificates: { refused: [{ address: '10.0.0.9', reason: 'expired' }] } } }],
+  NearQuota: ['NeedsYou silent status web health:Problem', { policies: [policy([is('Degraded True DataFillQuota')])] }],
+  Undersized: ['NeedsYou silent status web health:Problem', { said: [is('Undersized True MemoryLow')] }],
+  SettingIgnored: ['NeedsYou silent status web health:Problem', { spec: { engine: { type: 'Embedded', etcd: { users: { enabled: true } } } } }],
+  RunNeedsYou: ['NeedsYou silent status web health:Problem', { runs: [restore({ conditions: [is('Complete False VolumesTooSmall')] })] }],
+  BackupLost: ['NeedsYou silent status web data:Problem', { said: [is('BackedUp False BackupLost')] }],
+  StoreReadOnly: ['NeedsYou silent status web data:Problem', { said: [is('BackedUp False StoreReadOnly')] }],
+  BackupsFail: ['NeedsYou silent status web data:Problem', { said: [is('BackedUp False RunsFail')] }],
+  BackupOverdue: ['NeedsYou silent status web data:Problem', { status: { snapshotDueTime: ago(61) } }],
+  ArchiveBad: ['NeedsYou silent status web data:Problem', { runs: [refuted(backup('bad', 2))] }],
+  ArchiveMissing: ['NeedsYou sent status web data:Problem', { runs: [marked(backup('gone', 2), 'Missing')] }],
+  PolicyFails: ['NeedsYou silent status web health:Problem', { policies: [policy([is('Copied False CopiesFail')])] }],
+  ChangesNotArchived: ['NeedsYou silent status web data:Problem', { policies: [policy([is('ChangesArchived False JobRefused')], { changes: {} })] }],
+  SnapshotNeedsYou: ['NeedsYou silent status web health:Problem', { runs: [run('JobStarting', 11)] }],
+  SecondWriter: ['NeedsYou sent status web archives:Problem', { stores: [withOtherWriter()] }],
+  HeartbeatFails: ['NeedsYou sent status web heartbeat:Problem', { policies: [beating('Heartbeat False HeartbeatFailed', 15)] }],
+  Changing: ['Changing silent status web -', { said: starting(1) }],
+  TakingBackup: ['Changing silent status web -', { status: { lastSnapshot: undefined }, runs: [run('Running', 1)] }],
+  Hibernated: ['Hibernated silent status web -', { spec: { replicas: 0 } }],
+  NotBackedUpYet: ['Healthy silent - - -', { said: [is('BackedUp Unknown NoSnapshotYet')] }],
+  KeysDropped: ['Healthy sent status web keys:Note', { policies: [policy([], {}, { keyDrops: [{ snapshotName: 'good', time: ago(9), keysBefore: 300, keysAfter: 1, revision: 5 }] })] }],
+  HeartbeatNotSent: ['Healthy sent status web heartbeat:Problem', { policies: [beating('Heartbeat False HeartbeatFailed', 14)] }],
+  // Both screens list each RaftClient with its reason instead.
+  NoClientReady: ['Healthy sent - - clients:Note', { status: { clients: { total: 1, ready: 0, listed: [] } } }],
+  RootPassword: ['Healthy sent status web -', { said: [is('UsersReady True Enabled', 1, `users are on; its Secret is wrong: ${hint}`)], status: { commands: [hint] } }],
+  LostHistory: ['Healthy sent status web history:Note', { runs: [backup('old', 9, { status: earlier })] }],
+  CertificatesEnd: ['Healthy sent status web -', { status: { clientCertificates: { expiringUsers: ['shop'] } } }],
+  Crowded: ['Healthy sent status web -', { status: { members: [member(0), member(1), member(2, { node: 'n1' })] } }],
+  MemberRemark: ['Healthy sent status web -', { status: { members: [member(0), member(1), member(2, { message: 'it is slow' })] } }],
+  RunOpen: ['Healthy sent status web -', { runs: [run('Running', 1)] }],
+  Progress: ['Healthy sent status web -', { said: [is('Progressing False OutsideWindow')] }],
+  LeaderAsked: ['Healthy sent status web -', { metadata: { annotations: { [LEADER]: 'c-1' } } }],
+  PolicyRemark: ['Healthy sent status web -', { policies: [policy([is('Ready False ClusterNotReady')])] }],
+  StoreRemark: ['Healthy sent status web -', { stores: [storeOf('s', false)] }],
+  SnapshotRemark: ['Healthy sent status web -', { runs: [snapshotOf('n', {}, failed)] }],
+};
+
+/** The text of a template of lit-html, without a browser. */
+function flatten(part: unknown): string {
+  if (Array.isArray(part)) return part.map(flatten).join('');
+  const { strings, values } = Object(part) as { strings?: string[]; values?: unknown[] };
+  if (strings && values) return strings.map((text, at) => text + flatten(values[at])).join('');
+  // The directive `repeat` has its items first, and their template last.
+  if (Array.isArray(values?.[0])) return flatten(values[0].map(values.at(-1) as () => unknown));
+  return typeof part === 'string' ? part : '';
+}
+
+// The type checker knows the browser's types only in that folder.
+const view = '../../../src/operator/page/browser/cluster-view.ts';
+const { clusterView } = await import(view);
+const showPage = (details: object) =>
+  ['overview', 'snapshots', 'policies', 'clients']
+    .map((tab) => flatten(clusterView(details, tab, { now: now.getTime(), choice: {} })))
+    .join('');
+
+test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
+  const [expected, scene] = cases[id];
+  const { health, details, status, check, silence } = readScreens(...setUp(scene));
+  const finding = details.findings.find((one) => one.id === id);
+  expect(finding).toMatchObject({ id });
+  const isState = finding!.health !== 'none';
+  const words = (isState ? finding!.title : finding!.message || finding!.title).replace(/^not sent by /, '');
+  const shows = (name: string, text: string) => (text.toLowerCase().includes(words.toLowerCase()) ? name : '-');
+  const line = finding!.check === 'none' ? undefined : finding!.check;
+  const ofCheck = line ? `${line}:${check.lines[line]?.result}` : '-';
+  const readers = [
+    health.state,
+    silence ? 'silent' : 'sent',
+    shows('status', status),
+    shows('web', showPage(details)),
+    ofCheck,
+  ];
+  expect(readers.join(' ')).toBe(expected);
+  if (id !== 'Recorded') expect(findContradiction(...setUp(scene))).toBeUndefined();
+});
+
+test('a cluster in good order has no finding, and its heartbeat is sent', () => {
+  const { details, silence, check } = readScreens(...setUp({}));
+  expect([details.findings, silence, check.lines.health]).toEqual([[], undefined, undefined]);
+});
+
+test('no two screens contradict each other, whichever two findings a cluster has', () => {
+  const scenes = Object.entries(cases).flatMap(([id, [, scene]]) => (id === 'Recorded' ? [] : [[id, scene] as const]));
+  const contradictions = scenes.flatMap(([first, a], at) =>
+    scenes.slice(at + 1).flatMap(([second, b]) => {
+      const said = [
+        ...(a.said ?? []).filter(({ type }) => !b.said?.some((one) => one.type === type)),
+        ...(b.said ?? []),
+      ];
+      const runs = [...(a.runs ?? []), ...(b.runs ?? [])];
+      const found = findContradiction(...setUp({ ...a, ...b, said, runs, status: { ...a.status, ...b.status } }));
+      return found ? `${first} and ${second}: ${found}` : [];
+    }),
+  );
+  expect(contradictions).toEqual([]);
+});
+
+const fleet = policy(
+  [is('Heartbeat False HeartbeatSecretInvalid')],
+  { clusterName: undefined, clusterSelector: {}, heartbeat: { secretName: 'h' } },
+  {},
+  { name: 'all' },
+);
+
+// biome-ignore format: a table
+test.each<[string, string, Scene]>([
+  ['A backup is bad', 'a snapshot has come back with the note that it is damaged', { runs: [backup('bad', 2, { status: { damaged: true } })] }],
+  ['A second cluster writes to store s', 'only its changes have shown that', { policies: [policy([is('ChangesArchived True PrefixShared')], { changes: {} })] }],
+  ['Healthy', 'another cluster writes to a store that it only reads', { stores: [withOtherWriter({ readOnly: true })] }],
+  ['The heartbeat of policy all fails', 'a policy for many clusters sends it', { policies: [policy([], {}, {}, { labels: { [FLEET]: 'all' } }), fleet] }],
+  ['Healthy', 'the operator has withheld the heartbeat for long', { policies: [beating('Heartbeat False HeartbeatWithheld', 90)] }],
+])('HEALTH says "%s" if %s', (summary, _, scene) => {
+  const { health } = readScreens(...setUp(scene));
+  expect(health.summary ?? health.state).toBe(summary);
+});
+
+test('a policy wakes its cluster when its heartbeat begins to fail, or its changes meet a second writer', () => {
+  const sent = beating('Heartbeat True HeartbeatSent', 1);
+  const later = [
+    'Heartbeat False HeartbeatFailed',
+    'ChangesArchived True PrefixShared',
+    'Heartbeat False HeartbeatWithheld',
+  ];
+  expect(later.map((words) => changesProblem(sent, beating(words, 0)))).toEqual([true, true, false]);
+});
