@@ -11,7 +11,7 @@ export interface Party {
 }
 
 /** The process that sends as the member now. */
-export interface Holder extends Party {
+interface Holder extends Party {
   /** It has sent something well after the claim arrived. */
   readonly answers: boolean;
   /** It has missed several signs of life. */
