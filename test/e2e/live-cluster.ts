@@ -252,12 +252,12 @@ export class LiveCluster {
   /** Stops the member's process, lets `damage` change its files, and kills it, so that it cannot write good data over them. */
   async rot(member: string, damage: (folder: string) => void | Promise<void>): Promise<void> {
     await this.signal(member, 'SIGSTOP');
-    await damage(await this.#diskFolder(member));
+    await damage(await this.diskFolder(member));
     await this.signal(member, 'SIGKILL');
   }
 
   /** The folder with the member's disk, on the host. */
-  async #diskFolder(member: string): Promise<string> {
+  async diskFolder(member: string): Promise<string> {
     const claim = await this.kube.get(persistentVolumeClaims, this.#ref(`data-${member}`));
     const { volumeName } = (claim as { spec?: { volumeName?: string } }).spec ?? {};
     return join(dirname(this.kubectl.kubeconfig ?? ''), 'volumes', volumeName ?? '');

@@ -16,12 +16,14 @@ const installByThemselves = [
   'upgrade-restores.long.test.ts',
   'upgrade-skipping.long.test.ts',
   'company.long.test.ts',
+  'velero.long.test.ts',
 ];
 
-/** They need another network, or leave firewall rules that would disturb the next file. */
+/** They need another network, or leave firewall rules or programs that would disturb the next file. */
 const ownNodes: Readonly<Record<string, NodeNetwork>> = {
   'ipv6.long.test.ts': { isIPv4: false },
   'network-policies.long.test.ts': {},
+  'velero.long.test.ts': {},
 };
 
 const file = basename(expect.getState().testPath!);

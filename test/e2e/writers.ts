@@ -21,12 +21,16 @@ const PAUSE_MS = { afterWrite: 50, afterFailure: 100 } as const;
 
 export class Writers {
   readonly acknowledged: Acknowledged[] = [];
+  /** For each write that was not acknowledged: its address, its time and its error. */
+  readonly failures: string[] = [];
+  readonly #deadlineMs: number;
   readonly #addresses = new Map<string, Promise<void>>();
   readonly #cluster: LiveCluster;
   readonly #finding: Promise<void>;
   #goesOn = true;
 
-  constructor(cluster: LiveCluster) {
+  constructor(cluster: LiveCluster, { deadlineMs = 3_000 } = {}) {
+    this.#deadlineMs = deadlineMs;
     this.#cluster = cluster;
     this.#finding = this.#find();
   }
@@ -42,10 +46,14 @@ export class Writers {
   async #write(url: string, writer: number): Promise<void> {
     let client: EtcdClient | undefined;
     for (let n = 0; this.#goesOn; n++) {
-      client ??= patientClient({ endpoints: [url], deadlineMs: 3_000, ...this.#cluster.connection() });
+      client ??= patientClient({ endpoints: [url], deadlineMs: this.#deadlineMs, ...this.#cluster.connection() });
       const key = `${WRITTEN}${writer}/${String(n).padStart(6, '0')}`;
       const sentAt = Date.now();
-      const answer = await client.put({ key: Buffer.from(key), value: Buffer.from(key) }).catch(() => undefined);
+      const answer = await client
+        .put({ key: Buffer.from(key), value: Buffer.from(key) })
+        .catch(
+          (error: Error) => void this.failures.push(`${url} at ${new Date(sentAt).toISOString()}: ${error.message}`),
+        );
       if (answer) {
         const { clusterId, revision } = answer.header!;
         this.acknowledged.push({ key, clusterId, revision, sentAt, at: Date.now() });

@@ -12,7 +12,7 @@ export interface Fields {
   readonly items?: Fields;
 }
 
-export interface Judged {
+interface Judged {
   readonly kind: 'restore' | 'store' | 'policy';
   /** The path of the part that is judged. The paths and examples below begin there. */
   readonly root: string;
