@@ -59,8 +59,8 @@ export const conditions = Type.Optional(
 );
 
 /** Why something waits, has failed or has succeeded: `reason` is for programs, and `message` for people. */
-export interface Explanation {
-  readonly reason: string;
+export interface Explanation<Reason extends string = string> {
+  readonly reason: Reason;
   readonly message: string;
   /** The commands that `message` advises. They are made of names alone, while a message may quote any text. */
   readonly commands?: readonly string[] | undefined;

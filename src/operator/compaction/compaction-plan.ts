@@ -9,7 +9,7 @@ import {
   quotaOf,
 } from '../../api/cluster.ts';
 import type { CompactedMember, RaftCompaction, RaftCompactionStatus } from '../../api/compaction.ts';
-import { type Explanation, findCondition, upTo } from '../../api/conditions.ts';
+import { findCondition, upTo } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -17,6 +17,7 @@ import { listOddMembers } from '../resources/odd-members.ts';
 import { mayHaveRun, pastOf, type RunPast } from '../resources/outcome.ts';
 import type { LockAction } from '../resources/replacement/lock.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../resources/replacement/lock.ts';
+import type { RunExplanation, RunReason } from '../resources/run-reasons.ts';
 import { isCure } from '../resources/space.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 import { note, warning } from '../runtime/event-words.ts';
@@ -102,7 +103,7 @@ export function wantsMembers(observed: CompactionObserved): boolean {
 }
 
 /** Why the members need not even be asked yet, as far as the API server knows. */
-function obstacle({ compaction, cluster, readers }: CompactionObserved): Explanation | undefined {
+function obstacle({ compaction, cluster, readers }: CompactionObserved): RunExplanation | undefined {
   const { clusterName } = compaction.spec;
   // This operator does not know all of spec. It does not guess, because history that is compacted is gone.
   if (compaction.metadata.unknownFields !== undefined)
@@ -132,7 +133,7 @@ function obstacle({ compaction, cluster, readers }: CompactionObserved): Explana
   return undefined;
 }
 
-function waiting(reason: string, message: string): Explanation {
+function waiting(reason: RunReason, message: string): RunExplanation {
   return { reason, message };
 }
 
@@ -286,7 +287,7 @@ function beginning(live: LiveView, now: Date): RaftCompactionStatus {
 export const raiseOf = (cluster: AnyCluster): string =>
   isExternal(cluster) ? 'have its quota raised (--quota-backend-bytes)' : 'raise spec.engine.quotaBytes of the cluster';
 
-function running(message: string): Explanation {
+function running(message: string): RunExplanation {
   return waiting('Running', message);
 }
 
@@ -321,7 +322,7 @@ function act(
 /** Writes a new condition, unless the status says the same already. */
 function saying(
   { compaction }: CompactionObserved,
-  { reason, message }: Explanation,
+  { reason, message }: RunExplanation,
   now: Date,
   facts: Partial<RaftCompactionStatus> = {},
 ): CompactionAction[] {
@@ -330,7 +331,7 @@ function saying(
 }
 
 /** An event if the run now waits for something else, and for longer than a few looks. */
-function telling({ compaction }: CompactionObserved, { reason, message }: Explanation): CompactionAction[] {
+function telling({ compaction }: CompactionObserved, { reason, message }: RunExplanation): CompactionAction[] {
   const before = findCondition(compaction.status?.conditions, 'Complete');
   if (before?.reason === reason || reason === 'Settling') return [];
   const tell = reason.startsWith('Waiting') ? note : warning;
@@ -340,7 +341,7 @@ function telling({ compaction }: CompactionObserved, { reason, message }: Explan
 /** Releases the lock, and reports what the run waits for. It goes on when that is over. */
 function wait(
   observed: CompactionObserved,
-  why: Explanation,
+  why: RunExplanation,
   now: Date,
   requeueAfterMs?: number,
   facts: Partial<RaftCompactionStatus> = {},
@@ -354,7 +355,7 @@ function wait(
 /** Keeps the lock for a while: the effects of the last step pass by themselves. */
 function patiently(
   observed: CompactionObserved,
-  why: Explanation,
+  why: RunExplanation,
   now: Date,
   requeueAfterMs: number,
   facts: Partial<RaftCompactionStatus> = {},

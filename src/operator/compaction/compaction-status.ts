@@ -1,17 +1,19 @@
 /** What a RaftCompaction's status says. Pure. */
+
 import type {
   CompactedMember,
   RaftCompaction,
   RaftCompactionSpec,
   RaftCompactionStatus,
 } from '../../api/compaction.ts';
-import { type ConditionStatus, type Explanation, setRun } from '../../api/conditions.ts';
+import { type ConditionStatus, setRun } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
+import type { RunExplanation } from '../resources/run-reasons.ts';
 import { inUnits } from '../resources/units.ts';
 import { type LiveView, NOT_ALL_SERVE, type PresentMember, untouchable } from './compaction-work.ts';
 
-export interface CompactionReport extends Explanation {
+export interface CompactionReport extends RunExplanation {
   readonly status: ConditionStatus;
 }
 

@@ -6,6 +6,7 @@ import type { RaftRecovery } from '../../api/recovery.ts';
 import { isPutBack, type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
+import { weighRun } from '../resources/run-reasons.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import { formatResume } from './put-back-words.ts';
@@ -16,43 +17,7 @@ export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
 
 export const clusterOf = (run: Run): string => (run.kind === 'RaftRestore' ? targetName(run) : run.spec.clusterName);
 
-const { settling, step, transfer } = limitsMs;
-
-/** Reasons of `Complete` while a run works. */
-const WORKING: ReadonlySet<string> = new Set(
-  [
-    ['Running', 'Settling', 'LookingForArchive'],
-    ['Saving', 'Verifying', 'Shutting', 'Replacing', 'Comparing', 'Opening', 'Returning'],
-    ['Restoring', 'ProvingWrite', 'Sending'],
-    ['Planning', 'Writing', 'Checking'],
-    ['Looking', 'Choosing', 'Applying', 'Renewing', 'Growing'],
-  ].flat(),
-);
-
-/** Reasons to wait that may end by themselves, and for how long. Every other reason needs a person at once. */
-const waitsMs: Readonly<Record<string, number>> = {
-  New: step,
-  JobStarting: step,
-  Retrying: step,
-  ClusterNotReady: step,
-  MembersNotReady: step,
-  MembersStarting: step,
-  MembersUnseen: step,
-  TargetTerminating: step,
-  WaitingForHistory: step,
-  SnapshotNotComplete: transfer,
-  WaitingForCompaction: transfer,
-  WaitingForOperation: transfer,
-  WaitingForRestore: transfer,
-  WaitingForSnapshot: transfer,
-  ClusterHibernated: settling,
-  ClusterNotFound: settling,
-  RestoreNotFound: settling,
-  SnapshotNotFound: settling,
-  StoreNotFound: settling,
-  StoreNotReady: settling,
-  StoreReadOnly: settling,
-};
+const { step, transfer } = limitsMs;
 
 export interface RunState {
   readonly reason: string;
@@ -66,9 +31,11 @@ export function judgeRun(run: Run, patience: Patience, clusterBytes?: number): R
   const { metadata, status } = run;
   const { reason = 'New', message = 'the operator has not looked at it yet' } =
     findCondition(status?.conditions, 'Complete') ?? {};
-  const isWaiting = !WORKING.has(reason);
+  const { state, limit } = weighRun(reason);
+  const isWaiting = state !== 'works';
+  const usualMs = limit === 'none' ? 0 : limitsMs[limit];
   const moreMs = allowTimeFor(clusterBytes, run.kind === 'RaftRestore' ? run.status?.archive?.stateBytes : 0);
-  const limitMs = isWaiting ? (waitsMs[reason] ?? 0) : movesData(run, reason) ? transfer : step + moreMs;
+  const limitMs = isWaiting ? usualMs : movesData(run, reason) ? transfer : usualMs + moreMs;
   if (limitMs > 0 && !patience.hasRunOut(limitMs, metadata.creationTimestamp, status?.startTime, stepBegan(run)))
     return { reason, message, isWaiting };
   const what = reason === 'New' ? 'without a status' : spelledOut(reason).toLowerCase();
@@ -101,7 +68,9 @@ function chooseCommand(run: Run, reason: string): string {
   if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
     return kubectlCommand('edit', 'RaftCluster', cluster);
   if (reason === 'PodsRefused') return kubectlCommand('describe', 'StatefulSet', cluster);
-  return WORKING.has(reason) ? pluginCommand('logs', cluster) : kubectlCommand('describe', run.kind, own);
+  return weighRun(reason).state === 'works'
+    ? pluginCommand('logs', cluster)
+    : kubectlCommand('describe', run.kind, own);
 }
 
 /** Undefined unless the run has exactly one store. */

@@ -1,6 +1,7 @@
 /** The snapshot that comes before a change of all members. Pure. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
-import { type Explanation, findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import { apiVersion } from '../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import { maxRunName, type RaftSnapshot } from '../../api/snapshot.ts';
@@ -8,6 +9,7 @@ import type { Live } from '../../kube/objects.ts';
 import type { ManifestOf } from '../../kube/shapes.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { CLUSTER, type Labels, MANAGED_BY } from './labels.ts';
+import type { Progress } from './progress-reasons.ts';
 
 export interface SnapshotInput {
   readonly cluster: Live<RaftCluster>;
@@ -34,7 +36,7 @@ export type SnapshotFirst =
   | { readonly kind: 'free'; readonly note?: string }
   /** The snapshot is created now, or is underway. */
   | { readonly kind: 'snapshot'; readonly message: string; readonly make?: ManifestOf<RaftSnapshot['spec']> }
-  | { readonly kind: 'failed'; readonly waiting: Explanation };
+  | { readonly kind: 'failed'; readonly waiting: Progress };
 
 /**
  * One snapshot for each change that is tried. The name follows from the change, so that each reconcile finds the same one. Once

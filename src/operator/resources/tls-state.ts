@@ -1,4 +1,5 @@
 /** What is known of the certificates of every cluster, or of root's password where there are none, for all code that connects to members. */
+
 import type { RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { findCondition, type Observation } from '../../api/conditions.ts';
 import type { Endpoint } from '../../engines/engine.ts';
@@ -8,6 +9,7 @@ import { same } from '../runtime/manifests.ts';
 import { clientUrl } from './client-urls.ts';
 import { memberHost } from './names.ts';
 import { podEnded } from './pods/pods.ts';
+import type { ProgressReason } from './progress-reasons.ts';
 import { needsRootSecret } from './users-state.ts';
 
 /** The certificates with which the operator and members authenticate each other, in PEM. */
@@ -18,6 +20,8 @@ export interface Credentials {
 }
 
 export interface CertificatesReport extends Omit<Observation, 'type' | 'observedGeneration'> {
+  /** `Progressing` repeats it while it blocks the cluster. */
+  readonly reason: ProgressReason;
   /** When the first of the certificates expires. RFC 3339. */
   readonly expires?: string;
 }

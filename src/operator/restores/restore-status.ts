@@ -14,6 +14,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
 import { expiries } from '../resources/jobs/job-state.ts';
 import { describePart } from '../resources/restored-part.ts';
+import type { RunReason } from '../resources/run-reasons.ts';
 import { counted } from '../resources/units.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
@@ -45,9 +46,12 @@ export interface RestoreFacts {
   readonly failureCode?: string | undefined;
 }
 
+type RestoreObservation = Observation &
+  ({ readonly type: 'Complete'; readonly reason: RunReason } | { readonly type: 'Verified' });
+
 export function restoreStatus(
   restore: Live<RaftRestore>,
-  observations: readonly Observation[],
+  observations: readonly RestoreObservation[],
   now: Date,
   facts: RestoreFacts,
 ): RaftRestoreStatus {
@@ -99,7 +103,7 @@ function progressOf(old: RaftRestoreStatus['progress'], { percent, bytes, totalB
 /** The restore makes progress. */
 export function planProgress(
   observed: RestoreObserved,
-  reason: string,
+  reason: RunReason,
   message: string,
   now: Date,
   facts: RestoreFacts,
@@ -115,7 +119,7 @@ export function planProgress(
 /** The restore waits for a user or for something else. The message says for whom, and for what. */
 export function planWait(
   { restore, target }: RestoreObserved,
-  reason: string,
+  reason: RunReason,
   why: string,
   now: Date,
   facts: RestoreFacts = {},
@@ -159,7 +163,7 @@ export function refuseArchive(
   return planEnd(observed, reason, message, now, { verified, ...(failureCode === undefined ? {} : { failureCode }) });
 }
 
-function incomplete(reason: string, message: string): Observation {
+function incomplete(reason: RunReason, message: string): RestoreObservation {
   return { type: 'Complete', status: 'False', reason, message };
 }
 

@@ -1,12 +1,13 @@
 /** Plans what the operator's own CA of a cluster issues next. Pure. */
+
 import type { X509Certificate } from 'node:crypto';
-import type { Explanation } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { TlsSpec } from '../../api/tls.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { commonNameOf } from '../../engines/missing-rights.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import { type Role, secretNames } from '../resources/certificates.ts';
+import type { Progress } from '../resources/progress-reasons.ts';
 import {
   type Authorities,
   type Authority,
@@ -58,7 +59,7 @@ export type ManagedPlan =
       readonly expiresAt: number;
     }
   /** The Secret of the CAs, or its seed, cannot be used, so nothing is changed. */
-  | ({ readonly kind: 'fault' } & Explanation);
+  | ({ readonly kind: 'fault' } & Progress);
 
 /** The order in which certificates are renewed. Members must be able to trust each other before clients see a new certificate. */
 const order: readonly Role[] = ['peer', 'client', 'operator', 'server'];

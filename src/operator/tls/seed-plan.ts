@@ -1,11 +1,12 @@
 /** Decides when a cluster takes its CAs from its seed, and what becomes of the operator's copy of them. Pure. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
-import type { Explanation } from '../../api/conditions.ts';
 import type { Secret, StatefulSet } from '../../kube/kinds.ts';
 import { controllerOf, keyOf, type Live } from '../../kube/objects.ts';
 import { copyOf, dataOutlive, isOwnSeed, isSeedCurrent, readCaFiles } from '../resources/ca-seed.ts';
 import { CA_GENERATION, CA_OF, clusterMarks } from '../resources/labels.ts';
 import { clusterNames } from '../resources/names.ts';
+import type { Progress } from '../resources/progress-reasons.ts';
 import { isOrphan } from '../runtime/adoption.ts';
 import { hashOf, same } from '../runtime/manifests.ts';
 import { type AuthorityState, readAuthority } from './authority.ts';
@@ -39,7 +40,7 @@ export function takesSeed(
 export type Seeding =
   | { readonly kind: 'none' }
   | { readonly kind: 'take'; readonly state: AuthorityState; readonly mark: string }
-  | ({ readonly kind: 'fault' } & Explanation);
+  | ({ readonly kind: 'fault' } & Progress);
 
 /** For a cluster that `takesSeed`. */
 export function planSeeding(
@@ -107,7 +108,7 @@ export function isOtherCa(seed: Secret, authority: Secret): boolean {
  * Blocks a cluster whose Secrets have come back into another namespace. With that CA, its certificates would open the original too.
  * `server`: the Secret with the members' certificate, whose names have the namespace.
  */
-export function findOtherNamespace(cluster: RaftCluster, server: Secret | undefined): Explanation | undefined {
+export function findOtherNamespace(cluster: RaftCluster, server: Secret | undefined): Progress | undefined {
   const { name, namespace = 'default' } = cluster.metadata;
   if (server === undefined || !isOrphan(server, clusterMarks(name))) return undefined;
   if (isIssuedFor(server, `${clusterNames(name).client}.${namespace}.svc`) !== false) return undefined;

@@ -1,6 +1,6 @@
 /** Observes a cluster's certificates, and obtains them in the way that spec.tls.mode names. */
+
 import { awaitsData, type RaftCluster } from '../../api/cluster.ts';
-import type { Explanation } from '../../api/conditions.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { isNotFound } from '../../kube/errors.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
@@ -9,6 +9,7 @@ import { type Role, roles, secretNames, secretsOf } from '../resources/certifica
 import type { Dependencies } from '../resources/dependencies.ts';
 import { clusterMarks } from '../resources/labels.ts';
 import { memberHost, memberNames } from '../resources/names.ts';
+import type { Progress, ProgressReason } from '../resources/progress-reasons.ts';
 import { mayManage } from '../runtime/adoption.ts';
 import { messageOf } from '../runtime/event-words.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
@@ -37,7 +38,7 @@ interface Applied {
   /** On the monotonic clock. */
   readonly at: number;
   readonly holdsMs: number;
-  readonly fault?: Explanation;
+  readonly fault?: Progress;
 }
 
 /** What is kept between reconciles. */
@@ -73,7 +74,7 @@ async function fromOwnAuthority(
   signal: AbortSignal,
 ): Promise<TlsOutcome> {
   const names = secretsOf(cluster);
-  const failed = async (reason: string, message: string): Promise<TlsOutcome> => {
+  const failed = async (reason: ProgressReason, message: string): Promise<TlsOutcome> => {
     const held = await heldSecrets(deps, cluster, signal);
     return { found: { names, secrets: findings(cluster, held, now), fault: { reason, message } }, recheckMs: FAULT_MS };
   };
@@ -185,7 +186,7 @@ async function applyCertificates(
   const { namespace = '' } = cluster.metadata;
   const names = secretsOf(cluster);
   const held = await heldSecrets(deps, cluster, signal);
-  const failed = (reason: string, message: string) => ({ fault: { reason, message }, holdsMs: FAULT_MS });
+  const failed = (reason: ProgressReason, message: string) => ({ fault: { reason, message }, holdsMs: FAULT_MS });
   let pending: string | undefined;
   try {
     for (const role of roles) {

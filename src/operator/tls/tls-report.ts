@@ -1,12 +1,14 @@
 /** Turns what was found in a cluster's Secrets into the state that other controllers rely on, and a report for people. Pure. */
+
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { RaftCluster } from '../../api/cluster.ts';
-import { type Explanation, upTo } from '../../api/conditions.ts';
+import { upTo } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { version } from '../../base/version.ts';
 import { controllerOf, type Live } from '../../kube/objects.ts';
 import { type Role, roles } from '../resources/certificates.ts';
+import type { Progress } from '../resources/progress-reasons.ts';
 import type { CertificatesReport, Credentials, TlsState } from '../resources/tls-state.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { plainName } from './certificate-names.ts';
@@ -26,7 +28,7 @@ export interface CertificateFindings {
   readonly names: Readonly<Record<Role, string>>;
   readonly secrets: Readonly<Record<Role, Finding>>;
   /** Why certificates cannot be issued at all. Reported before faults in them. */
-  readonly fault?: Explanation;
+  readonly fault?: Progress;
   /** What else goes on, such as a replacement of CAs. */
   readonly aside?: string;
   /** What counts in place of the Secrets while members are taken to another CA. */
@@ -199,7 +201,7 @@ function allSound(secrets: Readonly<Record<Role, Finding>>): Readonly<Record<Rol
   return { server, peer, client, operator };
 }
 
-function firstFault(secrets: Readonly<Record<Role, Finding>>): Explanation | undefined {
+function firstFault(secrets: Readonly<Record<Role, Finding>>): Progress | undefined {
   const faults = roles.flatMap((role) => {
     const each = secrets[role];
     return each.kind === 'fault' ? [each] : [];

@@ -40,7 +40,7 @@ function setUp({ said = [], status, spec, metadata, runs = [], policies = [polic
 }
 
 function policy(said: readonly Condition[] = [], spec = {}, status = {}, metadata = {}) {
-  return policyOf(spec, { conditions: said, ...status }, metadata);
+  return policyOf(spec, { conditions: [...said], ...status }, metadata);
 }
 
 const run = (reason: string, minutes: number, spec = {}) =>

@@ -30,6 +30,8 @@ const quorumLoss = { message: '', members: [] };
 
 const snapshot = (reason: string, minutes: number, name = 'n') =>
   snapshotOf(name, {}, { conditions: [condition('Complete', 'False', reason)] }, { creationTimestamp: ago(minutes) });
+const compaction = (reason: string, minutes: number) =>
+  ({ ...snapshot(reason, minutes, 'k'), kind: 'RaftCompaction' }) as unknown as Run;
 const restore = (reason: string, minutes: number, more: RaftRestore['status'] = {}): RaftRestore => {
   const made = restoreOf({ snapshotName: 'n' }, { conditions: [condition('Complete', 'False', reason)], ...more });
   const metadata = { ...made.metadata, creationTimestamp: ago(minutes) };
@@ -78,6 +80,11 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Healthy', undefined, undefined, unarchived('NeedsSnapshot', 9)],
   ['Warning', 'Changes are not archived: needs snapshot', 'raftsman snapshots c', unarchived('NeedsSnapshot', 11)],
   ['Healthy', undefined, undefined, unarchived('StoreAway', 11, { suspend: true })],
+
+  ['Healthy', undefined, undefined, { runs: [compaction('WaitingForChanges', 59)] }],
+  ['Warning', 'Compaction k is stuck: waiting for changes for over 60 minutes', 'describe raftcompaction k', { runs: [compaction('WaitingForChanges', 61)] }],
+  ['Healthy', undefined, undefined, { runs: [compaction('MembersBusy', 9)] }],
+  ['Warning', 'Compaction k waits: unheard', 'describe raftcompaction k', { runs: [compaction('Unheard', 0)] }],
 
   ['Changing', 'Scale up', undefined, { conditions: since(9, ...scales) }],
   ['Warning', 'It is stuck: scale up for over 10 minutes', logs, { conditions: since(11, ...scales) }],

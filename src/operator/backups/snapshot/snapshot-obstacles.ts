@@ -1,16 +1,18 @@
 /** What keeps a snapshot from being taken, and what would help. Pure. */
+
 import { type AnyCluster, type ExternalCluster, isExternal } from '../../../api/cluster.ts';
-import { type Explanation, findCondition } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { notFound } from '../../resources/not-found.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 import { whyUnreadable } from '../../resources/stores/store-access.ts';
 import { type StoreFound, storeFor } from '../../resources/stores/store-readiness.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
-export interface Missing extends Explanation {
+export interface Missing extends RunExplanation {
   /** When to look again, if no watch would report the change. */
   readonly lookAgainMs?: number;
 }

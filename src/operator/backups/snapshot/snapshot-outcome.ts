@@ -1,8 +1,10 @@
 /** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
+
 import { findCondition } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { counted, entries } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -34,7 +36,7 @@ function isOrdinaryWait({ cluster, store, firstStore }: SnapshotObserved, reason
 /** Updates the condition of a snapshot that has not ended, if it says something new, and adds further actions. */
 export function planCondition(
   observed: SnapshotObserved,
-  reason: string,
+  reason: RunReason,
   message: string,
   now: Date,
   saying: Saying = {},
@@ -140,7 +142,7 @@ export function reject(observed: SnapshotObserved, why: string, now: Date): Snap
 
 function end(
   observed: SnapshotObserved,
-  [reason, message]: readonly [string, string],
+  [reason, message]: readonly [RunReason, string],
   event: ReturnType<typeof note>,
   now: Date,
   facts: SnapshotFacts,

@@ -15,6 +15,7 @@ import { FOUND_BY, TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { pastOf, type RunPast } from '../../resources/outcome.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -186,7 +187,7 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
     const plan = planCondition(observed, work.reason, work.message, now);
     return lookAgainMs === undefined ? plan : { ...plan, requeueAfterMs: lookAgainMs };
   }
-  const [reason, message] =
+  const [reason, message]: [RunReason, string] =
     refused === undefined
       ? ['JobStarting', 'the Job is starting']
       : [

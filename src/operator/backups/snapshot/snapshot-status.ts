@@ -1,9 +1,11 @@
 /** What a RaftSnapshot's status says. Pure. */
-import { type ConditionStatus, type Explanation, findCondition, setRun } from '../../../api/conditions.ts';
+
+import { type ConditionStatus, findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 
 export interface SnapshotFacts {
   readonly startedAt?: Date;
@@ -21,7 +23,7 @@ export interface SnapshotFacts {
 
 export function snapshotStatus(
   snapshot: Live<RaftSnapshot>,
-  condition: { readonly status: ConditionStatus } & Explanation,
+  condition: { readonly status: ConditionStatus } & RunExplanation,
   now: Date,
   facts: SnapshotFacts = {},
 ): RaftSnapshotStatus {

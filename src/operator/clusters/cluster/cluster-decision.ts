@@ -1,7 +1,6 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
-import type { Explanation } from '../../../api/conditions.ts';
 import { keepsClientsOut, knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
@@ -9,6 +8,7 @@ import { diskOf } from '../../resources/names.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
 import { isBeingFilled, NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
+import { isResting, type Progress, type ProgressReason } from '../../resources/progress-reasons.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { isSound } from '../../resources/restorable.ts';
 import { chooseSuccessor } from '../../resources/successor.ts';
@@ -27,7 +27,6 @@ import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts'
 import { foreignDisk, listKeptDisks } from './objects/cluster-ownership.ts';
 import { planDisks } from './objects/disks.ts';
 import { wantedOf } from './objects/member-template.ts';
-import { RESTING } from './shared-status.ts';
 import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
 import { readVersionNotes } from './updates/data-version.ts';
 import { planOutdatedTrust } from './updates/outdated-trust.ts';
@@ -205,7 +204,7 @@ function workOf(
   const planned = presentAsOne(observed, newDisks, onOwnDisks(membership, foreignDisks), now);
   const ofMembers = { ...planned, ...planSoundLeader(cluster, facts, (planned.operation ?? update.operation)?.member) };
   // A wait that calls for no action must not hide one that does.
-  const rests = ({ waiting }: ClusterWork) => Number(RESTING.has(waiting?.reason ?? ''));
+  const rests = ({ waiting }: ClusterWork) => Number(isResting(waiting?.reason));
   const others = [update, ofDisks, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
   const first = bypass
     ? firstWork(observed, members, {}, [passLearners(observed, facts, bypass, update)])
@@ -231,7 +230,7 @@ function planReopening(
 }
 
 /** An update would stop a member that serves, and its new pod would never start. */
-function findFatalLimit({ spec }: RaftCluster, members: readonly MemberObserved[]): Explanation | undefined {
+function findFatalLimit({ spec }: RaftCluster, members: readonly MemberObserved[]): Progress | undefined {
   const wrong = findWrongUnits(spec.podTemplate);
   if (!wrong?.isFatal || members.every(({ pod }) => pod === undefined)) return undefined;
   return { reason: 'WrongUnit', message: `${wrong.message}. Until then the members get no update` };
@@ -344,6 +343,6 @@ function planSight(cluster: RaftCluster, members: readonly MemberObserved[], use
   );
 }
 
-function waiting(reason: string, message: string): ClusterWork {
+function waiting(reason: ProgressReason, message: string): ClusterWork {
   return { waiting: { reason, message } };
 }

@@ -1,4 +1,5 @@
 /** What a RaftCluster's status says, and which events a change of it is worth. Pure. */
+
 import {
   type ClusterOperation,
   firstArchiveOf,
@@ -9,7 +10,6 @@ import {
 } from '../../../api/cluster.ts';
 import {
   type Condition,
-  type Explanation,
   type Observation,
   setCondition,
   setUnfinished,
@@ -28,6 +28,7 @@ import { clusterNames } from '../../resources/names.ts';
 import { isCompared } from '../../resources/odd-members.ts';
 import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
+import { isResting, type Progress, weighProgress } from '../../resources/progress-reasons.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
 import { staysOff } from '../../resources/users-state.ts';
@@ -37,16 +38,7 @@ import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import { strangerWords } from './members/listed-members.ts';
 import { isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
 import { largestDisk } from './objects/disks.ts';
-import {
-  alarmsOf,
-  defined,
-  evenness,
-  leadership,
-  RESTING,
-  roleOf,
-  SEE_READY,
-  type StatusReport,
-} from './shared-status.ts';
+import { alarmsOf, defined, evenness, leadership, roleOf, SEE_READY, type StatusReport } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
 import { windowProblem } from './updates/operator-update.ts';
 
@@ -66,7 +58,7 @@ export interface StatusInput {
   readonly autoRestore?: RaftClusterStatus['autoRestore'];
   readonly firstStart?: RaftClusterStatus['firstStart'];
   /** Why the next step waits. */
-  readonly waiting?: Explanation;
+  readonly waiting?: Progress;
   readonly operation?: ClusterOperation;
   /** An extra member stands in for each one that gets a new disk. */
   readonly hasExtra?: boolean;
@@ -231,6 +223,7 @@ function hasJustJoined({ name, ready, state, late }: MemberObserved, { observed,
 }
 
 type ConditionBody = Omit<Observation, 'type'>;
+type ProgressBody = ConditionBody & Progress;
 
 const votingStrangers = ({ strangers = [] }: Pick<StatusInput, 'strangers'>) =>
   strangers.filter(({ isLearner }) => !isLearner);
@@ -389,14 +382,14 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };
 }
 
-const heldUpBy = ({ reason, message, commands }: Explanation): ConditionBody => ({
+const heldUpBy = ({ reason, message, commands }: Progress): ProgressBody => ({
   status: 'False',
   reason,
   message,
   commands,
 });
 
-function progressing({ input, serve, why }: StatusFacts): ConditionBody {
+function progressing({ input, serve, why }: StatusFacts): ProgressBody {
   const { blocked, formed, waiting, observed, operation, outdated, loss } = input;
   const { refused, cluster } = observed;
   if (blocked) return heldUpBy(blocked);
@@ -414,7 +407,7 @@ function progressing({ input, serve, why }: StatusFacts): ConditionBody {
       message: `Kubernetes refuses what spec asks for, and the operator tries again: ${refused}`,
     };
   if (isReopening(input)) return { status: 'True', ...reopening };
-  if (loss && (waiting === undefined || RESTING.has(waiting.reason)))
+  if (loss && (waiting === undefined || isResting(waiting.reason)))
     return {
       status: 'False',
       reason: 'QuorumLost',
@@ -482,43 +475,6 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
       };
 }
 
-/** Reasons of `Progressing` that end only when a person changes something: the spec, or what its message names. */
-const STALLED: ReadonlySet<string> = new Set([
-  'AuthenticationRequired',
-  'AuthorityInvalid',
-  'BackupFound',
-  'BackupUnclear',
-  'CertificateNameless',
-  NAMESPACE_COPY,
-  'DataKeptAside',
-  'DataLost',
-  'DiskCannotGrow',
-  'DisksDiffer',
-  'DisksInUse',
-  'DiskTooSmall',
-  'EngineInvalid',
-  'ForeignMember',
-  'MemberNotReady',
-  'NameTaken',
-  'NoBackupFound',
-  'NoExtraMember',
-  'NoPlaceForMember',
-  'OddMemberStays',
-  'PlainTextMembers',
-  'QuotaTooSmall',
-  'Refused',
-  'ReplaceInvalid',
-  'RestoreEnded',
-  'SeedInvalid',
-  'SeedNotFound',
-  'SnapshotFailed',
-  'SpecNotKnown',
-  'StorageClassNotFound',
-  'StoreInUse',
-  'VersionRefused',
-  'WrongUnit',
-]);
-
 /**
  * Why a cluster is not as its spec says, for programs that know none of Raftsman's kinds. `stopping`: pods that still exist although the
  * cluster is to hibernate.
@@ -532,6 +488,6 @@ function unfinished(
     return { type: 'Reconciling', reason: 'Hibernating', message: `still being stopped: ${stopping.join(', ')}` };
   // A compaction holds the lock, but changes nothing that spec asks for.
   if (status === 'True') return operation?.holder === undefined ? { type: 'Reconciling', reason, message } : undefined;
-  if (RESTING.has(reason)) return undefined;
-  return { type: STALLED.has(reason) ? 'Stalled' : 'Reconciling', reason, message };
+  if (isResting(reason)) return undefined;
+  return { type: weighProgress(reason).state === 'stalls' ? 'Stalled' : 'Reconciling', reason, message };
 }

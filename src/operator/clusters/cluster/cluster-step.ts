@@ -2,10 +2,11 @@
  * The steps that change a cluster, one at a time. A plan names at most one. perform-step.ts reads the facts again before it takes the step, so
  * that a plan from an outdated view does no harm.
  */
+
 import type { ClusterOperation } from '../../../api/cluster.ts';
-import type { Explanation } from '../../../api/conditions.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Manifest } from '../../../kube/objects.ts';
+import type { Progress } from '../../resources/progress-reasons.ts';
 
 export interface Newcomer {
   readonly member: string;
@@ -70,7 +71,7 @@ export type ClusterStep =
   | { readonly kind: 'renewStatefulSet'; readonly uid: string };
 
 /** Why the cluster cannot be created or changed at all, and what would help. */
-export interface Blocked extends Explanation {
+export interface Blocked extends Progress {
   /** No watch reports when this is over. */
   readonly recheck?: boolean;
 }
@@ -82,7 +83,7 @@ export interface ClusterWork {
   readonly operation?: Pick<ClusterOperation, 'type' | 'member' | 'message'>;
   /** The lock of the object that this work lets pass. */
   readonly passedLock?: ClusterOperation | undefined;
-  readonly waiting?: Explanation;
+  readonly waiting?: Progress;
   /** Events that are recorded once the step is taken, besides the step's own. */
   readonly events?: readonly EventInput[];
   /** When to look again at something that no watch or poll reports. */

@@ -1,8 +1,10 @@
 /** What the statuses of all RaftClusters have in common, whether the operator runs their members or not, and the events of a change. Pure. */
+
 import type { Alarm, MemberStatus as ListedMember, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
+import { isResting } from '../../resources/progress-reasons.ts';
 import { listedMember } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -170,7 +172,7 @@ export function clusterEvents(
   const undersized = now('Undersized');
   if (undersized && undersized.reason !== was('Undersized')?.reason)
     events.push(warning(undersized.reason, 'WatchMembers', undersized.message));
-  const blocked = progressing?.status === 'False' && !RESTING.has(progressing.reason);
+  const blocked = progressing?.status === 'False' && !isResting(progressing.reason);
   // Another condition has reported this already.
   const isReported = [certificates, now('UsersReady'), degraded].some((one) => one?.reason === progressing?.reason);
   // A cluster that wakes from hibernation has no leader yet.
@@ -188,13 +190,3 @@ function awaitsStore(status: RaftClusterStatus | undefined): boolean {
     status?.health?.state === 'Changing' && ['StoreNotFound', 'StoreNotReady', 'LookingForBackup'].includes(reason)
   );
 }
-
-/** Reasons of `Progressing` that call for no action: spec is met, apart from an update of the operator, which can wait for days. */
-export const RESTING: ReadonlySet<string> = new Set([
-  'UpToDate',
-  'External',
-  'Paused',
-  'UpdateWaits',
-  'OutsideWindow',
-  'ReplaceScheduled',
-]);

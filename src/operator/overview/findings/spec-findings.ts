@@ -1,4 +1,5 @@
 /** Whether a cluster is as its spec says, and if not, whether that needs a person. Pure. */
+
 import { type AnyCluster, awaitsData } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 import type { IgnoredSetting } from '../../../api/ignored-settings.ts';
@@ -6,6 +7,7 @@ import { allowTimeFor } from '../../../base/time-for-data.ts';
 import { listAdvised, separateCommand } from '../../resources/advice.ts';
 import { declaredNameOf, isLasting } from '../../resources/labels.ts';
 import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
+import { weighProgress } from '../../resources/progress-reasons.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../cluster-state.ts';
 import type { Cause, Finding, Trouble } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
@@ -94,10 +96,9 @@ function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | unde
   if (change === undefined || operation?.holder !== undefined) return undefined;
   const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
   const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
-  if (reason === 'AutoRestoring') return undefined;
-  const limitMs = ['StoreNotFound', 'StoreNotReady', 'StoreNotListed'].includes(reason)
-    ? limitsMs.settling
-    : limitsMs.step + allowTimeFor(sizeBytes);
+  const { limit } = weighProgress(reason);
+  if (limit === 'own') return undefined;
+  const limitMs = limitsMs[limit] + (limit === 'step' ? allowTimeFor(sizeBytes) : 0);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
   return {
     id: 'Standstill',

@@ -2,12 +2,12 @@
 
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
-import type { Explanation } from '../../../api/conditions.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 import type { ReplacedMembers } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
@@ -46,7 +46,7 @@ export type ExistingObserved = RestoreObserved & SafetyFacts & ExistingFacts;
 export type WithCluster = ExistingObserved & { readonly target: Live<RaftCluster> };
 
 /** Why a restore does not begin. */
-export interface Obstacle extends Explanation {
+export interface Obstacle extends RunExplanation {
   /** It does not pass. */
   readonly isFinal?: boolean;
   /** It passes once `spec.acknowledge` has this value. */

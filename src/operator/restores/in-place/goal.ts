@@ -39,7 +39,7 @@ function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
   const { restore, target, undone } = observed;
   const { keptAside = [], pastRestores = [] } = target.status ?? {};
   const [name, cluster] = [`RaftRestore "${undoOf}"`, `RaftCluster "${target.metadata.name}"`];
-  const refuse = (message: string) => ({ reason: 'NothingToUndo', message, isFinal: true });
+  const refuse = (message: string): Obstacle => ({ reason: 'NothingToUndo', message, isFinal: true });
   if (undone && undone.status?.completionTime === undefined)
     return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };
   const past = pastRestores.findLast((one) => one.name === undoOf);

@@ -8,6 +8,7 @@ import { quantity } from '../../../kube/quantity.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { diskOf, memberNames } from '../../resources/names.ts';
 import { isReading } from '../../resources/outcome.ts';
+import { findBlock } from '../../resources/progress-reasons.ts';
 import { lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { lockedAgainst } from '../../resources/replacement/lock.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
@@ -17,17 +18,6 @@ import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Goal } from './goal.ts';
 import { findSourceObstacle } from './lost-disks.ts';
-
-/** Reasons of `Progressing` with which the operator cannot give the members new pods, or cannot ask them. */
-const CANNOT_ACT: ReadonlySet<string> = new Set([
-  'AuthenticationRequired',
-  'AuthorityInvalid',
-  'CertificateRefused',
-  'DisksInUse',
-  'MembersUnseen',
-  'NameTaken',
-  'Refused',
-]);
 
 /** Why the cluster's data cannot be replaced now, whatever they are replaced by. */
 export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle | undefined {
@@ -61,13 +51,14 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
       reason: 'QuorumLost',
       message: `${cluster} does not serve, so its members cannot agree on anything: ${available?.message}. To have the data now, use spec.target.newCluster in another RaftRestore`,
     };
-  const progressing = findCondition(status.conditions, 'Progressing');
-  if (progressing?.status === 'False' && CANNOT_ACT.has(progressing.reason))
+  const block = findBlock(status.conditions);
+  if (block)
     return {
       reason: 'ClusterNotReady',
-      message: `the operator cannot change the members of ${cluster}: ${progressing.message}`,
+      message: `the operator cannot change the members of ${cluster}: ${block.message}`,
     };
   if (!isTemplateUntried) return undefined;
+  const progressing = findCondition(status.conditions, 'Progressing');
   // No change of spec is behind an update of the operator, and its window may be days away.
   const isUpdate = progressing?.reason === 'OutsideWindow' || progressing?.reason === 'UpdateWaits';
   const way = isUpdate ? `. Its ${progressing.message}` : ', or once you change spec back';

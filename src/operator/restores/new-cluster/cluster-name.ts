@@ -1,14 +1,15 @@
 /** Whether the name of the new cluster is free, and which cluster has it. Pure. */
 
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
-import { type Explanation, findCondition } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { RESTORE, RESTORE_UID } from '../../resources/labels.ts';
 import { DISK, ordinalOf } from '../../resources/names.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import { newClusterOf } from './new-cluster-types.ts';
-export interface Taken extends Explanation {
+export interface Taken extends RunExplanation {
   readonly final: boolean;
 }
 

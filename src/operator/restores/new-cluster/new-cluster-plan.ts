@@ -24,6 +24,7 @@ import {
 } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
+import { isRunReason } from '../../resources/run-reasons.ts';
 import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
@@ -151,7 +152,7 @@ function awaitMembers(
   };
   const shut = shutOut(target);
   const plan = shut
-    ? planWait(observed, shut.reason, `${message}; ${shut.message}`, now, facts)
+    ? planWait(observed, isRunReason(shut.reason) ? shut.reason : 'NeedsYou', `${message}; ${shut.message}`, now, facts)
     : planProgress(observed, 'Restoring', message, now, facts);
   return { ...plan, requeueAfterMs: stuckMs > 0 ? stuckMs : LOOK_AGAIN_MS };
 }

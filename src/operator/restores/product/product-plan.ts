@@ -17,6 +17,7 @@ import { TEMPLATE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/replacement/question.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { entries } from '../../resources/units.ts';
 import { inShort, note } from '../../runtime/event-words.ts';
@@ -110,7 +111,12 @@ function planNextStep(into: Into, now: Date): RestorePlan {
   );
 }
 
-function recordStep(into: Into, sending: Omit<Sending, 'since'>, message: string, now: Date): RestorePlan {
+function recordStep(
+  into: Into,
+  sending: Omit<Sending, 'since'> & { readonly step: RunReason },
+  message: string,
+  now: Date,
+): RestorePlan {
   const facts = { sending: { ...sending, since: timestamp(now) }, clusterName: into.cluster.metadata.name };
   return { ...planProgress(into, sending.step, message, now, facts), requeueAfterMs: REQUEUE_NOW };
 }
@@ -153,7 +159,7 @@ function runComparison(
   const [job, state] = currentJob(into, [name], now);
   const wanted = jobOf(into, name, 'compare', args);
   const after = sending === undefined ? '' : `${productName} has got the archive, and its data are not compared yet: `;
-  const planStop = (reason: string, why: string, lead = after) =>
+  const planStop = (reason: RunReason, why: string, lead = after) =>
     planWait(into, reason, `${lead}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
   const planComparing = (message: string) => planProgress(into, 'Comparing', message, now, {});
   if (typeof wanted === 'string') return planStop('StoreNotReady', wanted);

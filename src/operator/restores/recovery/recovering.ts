@@ -20,6 +20,7 @@ import { endsOf, obstacleOf } from '../../resources/pods/pods.ts';
 import { extendDeadline, recoveryDeadlinesMs } from '../../resources/replacement/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
@@ -111,7 +112,7 @@ function recordStep(
   message: string,
   now: Date,
   facts: Facts = {},
-  reason: string = next.step,
+  reason: RunReason = next.step,
 ): RecoveryPlan {
   const { attempts } = observed.recovery.status?.replacement ?? {};
   const replacement = { ...(attempts && { attempts }), ...next, since: timestamp(now) };
@@ -121,7 +122,7 @@ function recordStep(
   };
 }
 
-function planWait(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
+function planWait(observed: RecoveryObserved, message: string, now: Date, reason?: RunReason): RecoveryPlan {
   const { step } = observed.recovery.status!.replacement!;
   return {
     ...planStatus(observed, { state: step, message, ...(reason && { reason }) }, now),
@@ -194,7 +195,9 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
     return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: REQUEUE_NOW };
   }
   if (cluster.spec.paused || hibernates(cluster)) {
-    const [reason, how] = cluster.spec.paused ? ['ClusterPaused', 'is paused'] : ['ClusterHibernated', 'hibernates'];
+    const [reason, how]: [RunReason, string] = cluster.spec.paused
+      ? ['ClusterPaused', 'is paused']
+      : ['ClusterHibernated', 'hibernates'];
     return planWait(
       observed,
       `RaftCluster "${cluster.metadata.name}" ${how}: the recovery goes on after that`,
@@ -229,7 +232,7 @@ function isOverdue({ replaced, cluster }: RecoveryObserved, replacement: Recover
 function revive(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
-  reason: string,
+  reason: RunReason,
   failure: string,
   now: Date,
 ): RecoveryPlan {

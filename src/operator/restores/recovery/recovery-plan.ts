@@ -6,13 +6,13 @@
  */
 
 import { hibernates, isExternal, productOf, type RaftCluster } from '../../../api/cluster.ts';
-import type { Explanation } from '../../../api/conditions.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import { knowsLeader, quorumOf } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { mayHaveRun, pastOf } from '../../resources/outcome.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
@@ -64,7 +64,7 @@ export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPla
   return state === 'Growing' ? planGrowth(observed, own, now) : planNextStep(observed, own, now);
 }
 
-interface Obstacle extends Explanation {
+interface Obstacle extends RunExplanation {
   /** It does not pass. */
   readonly isFinal?: boolean;
 }

@@ -1,7 +1,9 @@
 /** The status of a recovery, and the event that goes with it. Pure. */
+
 import { findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, RecoveryState } from '../../../api/recovery.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
@@ -12,7 +14,7 @@ export interface RecoveryReport {
   readonly state: RecoveryState;
   readonly message: string;
   /** Why nothing can be done yet. Default: the state. */
-  readonly reason?: string;
+  readonly reason?: RunReason;
 }
 
 /** Fields of `facts` that are undefined are removed from the status. */
@@ -25,7 +27,7 @@ export function planStatus(
   const { metadata, status: old } = recovery;
   const hasEnded = results.includes(state);
   const isGood = state === 'Complete' || state === 'NotNeeded';
-  const observed = { reason, message, observedGeneration: metadata.generation };
+  const observed = { reason: reason satisfies RunReason, message, observedGeneration: metadata.generation };
   const conditions = setRun(old?.conditions, { status: isGood ? 'True' : 'False', ...observed }, hasEnded, now);
   const whole = {
     ...old,

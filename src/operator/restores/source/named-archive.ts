@@ -1,7 +1,7 @@
 /** What a restore reads: which archive, and where it looks for a moment that the members lack. Pure. */
 
 import type { KeptAside } from '../../../api/cluster-status.ts';
-import { type Explanation, findCondition, upTo } from '../../../api/conditions.ts';
+import { findCondition, upTo } from '../../../api/conditions.ts';
 import { baseKeyOf, storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
@@ -11,11 +11,12 @@ import type { JobInput } from '../../resources/jobs/job-manifest.ts';
 import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { podReady } from '../../resources/pods/pods.ts';
+import type { RunExplanation } from '../../resources/run-reasons.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
 
 export type SourceLookup =
-  | ({ readonly kind: 'waits' } & Explanation)
+  | ({ readonly kind: 'waits' } & RunExplanation)
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'archive'; readonly archive: Archive };
 

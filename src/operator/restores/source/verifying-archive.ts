@@ -21,6 +21,7 @@ import { cureOf, currentJob, expiries, remedy } from '../../resources/jobs/job-s
 import { PROOF } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { isOutvoted } from '../../resources/restorable.ts';
+import type { RunReason } from '../../resources/run-reasons.ts';
 import { describeStoreAccess, whyUnreadable } from '../../resources/stores/store-access.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { counted, heldWords } from '../../resources/units.ts';
@@ -258,7 +259,7 @@ function startVerifying(observed: Verifying, archive: Archive, name: string, now
   const found = findReadableStore(observed, archive, observed.receiver.phrases, now);
   if ('actions' in found) return found;
   const { store } = found;
-  const [reason, message] =
+  const [reason, message]: [RunReason, string] =
     refused === undefined
       ? [
           'Verifying',

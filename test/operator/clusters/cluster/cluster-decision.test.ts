@@ -27,7 +27,7 @@ describe('the first work that has begun goes on', () => {
     [
       'and if all must wait, the first reason is reported',
       waits,
-      [{ waiting: { reason: 'Later', message: '' } }],
+      [{ waiting: { reason: 'Locked', message: '' } }],
       waits,
     ],
     ['even if members only wait, and others serve', joins, [replaces('c-1')], joins],

@@ -2,7 +2,7 @@
 
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../../../api/cluster.ts';
-import { type Explanation, findCondition, isTrue, upTo } from '../../../../api/conditions.ts';
+import { findCondition, isTrue, upTo } from '../../../../api/conditions.ts';
 import type { FirstStart } from '../../../../api/first-start.ts';
 import { type RaftRestore, toOrigin } from '../../../../api/restore.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
@@ -30,6 +30,7 @@ import {
 import { listAdvised } from '../../../resources/advice.ts';
 import { automaticName, automaticRestore } from '../../../resources/first-data.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
+import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
 import { note, warning } from '../../../runtime/event-words.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
@@ -57,7 +58,7 @@ type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 const MARGIN_MS = 50_000;
 const START_EMPTY = 'To start empty, remove spec.autoRestore until the cluster is ready';
 /** Keep these reasons in the status until the next Job has a result. */
-const RESULTS = [
+const RESULTS: readonly ProgressReason[] = [
   'StoreNotListed',
   'StoreNotQuiet',
   'StoreInUse',
@@ -151,9 +152,10 @@ function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): 
   return { asks: true, blocked: { reason: 'BackupUnclear', message: `${why}. ${cure}. ${START_EMPTY}` } };
 }
 
-function describeLooking({ cluster }: Waiting, storeName: string): Explanation {
+function describeLooking({ cluster }: Waiting, storeName: string): Progress {
   const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
-  if (RESULTS.includes(reason)) return { reason, message, commands: listAdvised(cluster, message) };
+  const result = RESULTS.find((one) => one === reason);
+  if (result) return { reason: result, message, commands: listAdvised(cluster, message) };
   return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
 }
 
@@ -189,7 +191,7 @@ function waitForQuiet(
 ): Step | undefined {
   const { cluster, backups, policies } = waiting;
   const store = `RaftSnapshotStore "${storeName}"`;
-  const ask = (reason: string, why: string) => askPerson(waiting, reason, why, [{ storeName }]);
+  const ask = (reason: ProgressReason, why: string) => askPerson(waiting, reason, why, [{ storeName }]);
   // An idle cluster has the same revision in all its stores, but may still write to only one of them.
   const same = surveys.flatMap((one) =>
     one.found?.kind === 'One' && one.found.clusterId === found.clusterId ? one.found : [],
@@ -259,7 +261,7 @@ function announce({ status }: RaftCluster, firstStart: FirstStart): AutoRestoreA
 }
 
 /** They may be empty, as after a restore that was given up. Or they have writes that no backup has. */
-function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
+function findUnfinishedDisks(waiting: Waiting): Progress | undefined {
   const left = listKeptDisks(waiting);
   if (left.length === 0) return undefined;
   return {
@@ -269,7 +271,7 @@ function findUnfinishedDisks(waiting: Waiting): Explanation | undefined {
 }
 
 /** The message ends with a command. With several histories, it has one for each, and then the one that shows them. */
-function askPerson({ cluster }: Waiting, reason: string, why: string, offers: readonly Offer[]): Step {
+function askPerson({ cluster }: Waiting, reason: ProgressReason, why: string, offers: readonly Offer[]): Step {
   const commands = offers.map((one) => restoreLastCommand(cluster, one));
   const compare = pluginCommand('snapshots', namedAs(cluster));
   const how =

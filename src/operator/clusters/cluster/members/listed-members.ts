@@ -2,13 +2,14 @@
  * Who the members of a cluster are: their replicated list, joined with what is known of each one's pod and disk, and compared with what spec
  * asks for. Pure.
  */
+
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import type { Explanation } from '../../../../api/conditions.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { MEMBER } from '../../../resources/labels.ts';
 import { DISK, diskOf, identityOf, ordinalOf } from '../../../resources/names.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import type { MemberObserved } from './cluster-members.ts';
 
 export interface MembershipInput {
@@ -77,7 +78,7 @@ export interface MembershipView {
   /** Ordinals that spec asks for, and at which a member can be added: first those whose pods find a node, lowest first. */
   readonly missing: readonly number[];
   /** Why no members can be added at the others yet. */
-  readonly kept: readonly Explanation[];
+  readonly kept: readonly Progress[];
   /** Members that spec does not ask for, in the order in which they are removed. */
   readonly surplus: readonly ListedMember[];
   /** What each disk holds, as its mark says or will say once this plan is recorded. */
@@ -187,7 +188,7 @@ export function whyKept(
   ordinal: number,
   clusterId: string,
   holds: ReadonlyMap<string, HeldMember>,
-): Explanation | undefined {
+): Progress | undefined {
   const member = `${name}-${ordinal}`;
   const disk = diskOf(member);
   const held = holds.get(disk);
@@ -204,7 +205,7 @@ export function whyKept(
 }
 
 /** Why no member can begin under the name of this pod yet. The pod of a node that has died stays until a person says that it has. */
-function whyEnding({ metadata, spec }: Live<Pod>): Explanation | undefined {
+function whyEnding({ metadata, spec }: Live<Pod>): Progress | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
   const { nodeName: node } = spec;
   const where = node === undefined ? '' : ` on node "${node}"`;

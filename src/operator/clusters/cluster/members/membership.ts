@@ -4,12 +4,12 @@
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import type { Explanation } from '../../../../api/conditions.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { listOddMembers } from '../../../resources/odd-members.ts';
 import { podReady } from '../../../resources/pods/pods.ts';
+import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
 import { chooseAnySuccessor } from '../../../resources/successor.ts';
 import type { ClusterStep, ClusterWork } from '../cluster-step.ts';
 import { isExtraDisk } from '../objects/disks.ts';
@@ -119,7 +119,7 @@ function leaderless({
 }
 
 /** Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged writes. */
-function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], voters: number): Explanation {
+function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], voters: number): Progress {
   if (lost.some(({ alarmVerdict }) => alarmVerdict?.kind === 'disarmed'))
     return {
       reason: 'QuorumLost',
@@ -187,7 +187,7 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWo
 const mayServe = (member: ListedMember): boolean =>
   serves(member) || (member.observed?.pod !== undefined && podReady(member.observed.pod));
 
-function waits(reason: string, message: string): { readonly waiting: Explanation } {
+function waits(reason: ProgressReason, message: string): { readonly waiting: Progress } {
   return { waiting: { reason, message } };
 }
 

@@ -3,7 +3,6 @@
  * those that leave. Their places are filled like any that are missing.
  */
 
-import type { Explanation } from '../../../../api/conditions.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { advise } from '../../../resources/advice.ts';
@@ -12,6 +11,7 @@ import { memberNames } from '../../../resources/names.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
 import { obstacleOf } from '../../../resources/pods/pods.ts';
 import { sizeMember } from '../../../resources/pods/sizing.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import { lastLineageOf } from '../../../resources/replacement/kept-aside.ts';
 import { foreignLock } from '../../../resources/replacement/lock.ts';
 import { planSnapshotFirst } from '../../../resources/snapshot-first.ts';
@@ -163,7 +163,7 @@ function reportOrders(observed: ClusterObserved, now: number): ClusterWork | und
 function findUnusable(
   { cluster, missingClasses, load }: ClusterObserved,
   leaving: readonly ListedMember[],
-): Explanation | undefined {
+): Progress | undefined {
   const { size, storageClassName } = cluster.spec.storage;
   if (storageClassName !== undefined && missingClasses?.has(storageClassName))
     return {
@@ -180,7 +180,7 @@ function findUnusable(
   };
 }
 
-function findKeptData(observed: ClusterObserved): Explanation | undefined {
+function findKeptData(observed: ClusterObserved): Progress | undefined {
   const { keptAside = [] } = observed.cluster.status ?? {};
   if (keptAside.length === 0) return undefined;
   const ends = keptAside.map(({ until }) => until).sort();

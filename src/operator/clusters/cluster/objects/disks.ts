@@ -2,14 +2,16 @@
  * Compares disks with spec. Those that are too small grow one after another, if their StorageClass allows it. Those
  * of another class, too large or named by a user are due to go: new-disks.ts replaces them. Pure.
  */
+
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { type Explanation, upTo } from '../../../../api/conditions.ts';
+import { upTo } from '../../../../api/conditions.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { EXTRA, GROWN, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
 import { DISK, diskNames, diskOf, ordinalOf } from '../../../resources/names.ts';
 import { mayBringData } from '../../../resources/pods/brought-back.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import type { ClusterWork } from '../cluster-step.ts';
 
 export interface DisksInput {
@@ -142,7 +144,7 @@ function obstacle(
   { metadata, spec }: Live<PersistentVolumeClaim>,
   mayGrow: ReadonlyMap<string, boolean>,
   size: string,
-): Explanation | undefined {
+): Progress | undefined {
   const type = spec.storageClassName;
   if (type && mayGrow.get(type) !== false) return undefined;
   const why = type

@@ -3,7 +3,6 @@
  * another member leads. Pure.
  */
 
-import type { Explanation } from '../../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../../api/snapshot.ts';
 import type { EventInput } from '../../../../kube/contract.ts';
@@ -11,6 +10,7 @@ import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { GUARDED, RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import { listOddMembers } from '../../../resources/odd-members.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import { chooseAnySuccessor } from '../../../resources/successor.ts';
 import { warning } from '../../../runtime/event-words.ts';
 import type { ClusterWork } from '../cluster-step.ts';
@@ -37,7 +37,7 @@ export interface UpdateInput extends TurnInput {
   /** A RaftRestore replaces the data of all members, so that all get new pods at once. */
   readonly replacesData?: boolean;
   /** Why members must not get what spec says, whatever its version. */
-  readonly refused?: Explanation | undefined;
+  readonly refused?: Progress | undefined;
   /** What the disks say of versions. Absent: no disk holds data. */
   readonly noted?: Noted | undefined;
 }
@@ -46,7 +46,7 @@ export interface UpdatePlan extends ClusterWork {
   /** Members that do not run what spec says. */
   readonly outdated: readonly string[];
   /** Spec asks for a version or quota that the members must not get: nothing is created with it. */
-  readonly refused?: Explanation;
+  readonly refused?: Progress;
   /** The StatefulSet keeps its present template: a member that happens to restart must not get the new one yet. */
   readonly keepsTemplate?: boolean;
   /** The version with which the StatefulSet is created, in place of that of spec. */

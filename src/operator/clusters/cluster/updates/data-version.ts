@@ -4,12 +4,12 @@
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import type { Explanation } from '../../../../api/conditions.ts';
 import type { EngineProfile, VersionChange } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import type { PersistentVolumeClaim } from '../../../../kube/kinds.ts';
 import { advise } from '../../../resources/advice.ts';
 import { DATA_VERSION } from '../../../resources/labels.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 import { imageOf } from './template-revision.ts';
 
@@ -64,7 +64,7 @@ export function readVersionNotes(
 export interface FirstVersion {
   /** Members start with this version. The update to that of spec then follows, with all that comes before one. */
   readonly former?: string;
-  readonly refused?: Explanation;
+  readonly refused?: Progress;
 }
 
 /** For a cluster that has data, and neither a StatefulSet nor pods. `image`: the one that spec asks for. */
@@ -100,7 +100,7 @@ export function planFirstVersion(
 }
 
 /** `noted`: given if the refusal rests on the disks' notes, which may be out of date. */
-export const refuseVersion = (why: string, noted: Noted | undefined): Explanation => ({
+export const refuseVersion = (why: string, noted: Noted | undefined): Progress => ({
   reason: 'VersionRefused',
   ...(noted
     ? advise(`${why}. If Raftsman 0.6 has changed the version since the disks noted it`, noted.dropCommand)

@@ -2,8 +2,8 @@
  * When clusters replace members only because the operator was updated: in their maintenance windows, a few clusters at a time, and no further
  * once it has done harm. Changes that users make to a cluster do not wait for any of this.
  */
+
 import type { RaftCluster, RaftClusterSpec } from '../../../../api/cluster.ts';
-import type { Explanation } from '../../../../api/conditions.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
 import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { version } from '../../../../base/version.ts';
@@ -11,6 +11,7 @@ import { profileOf } from '../../../../engines/register.ts';
 import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { clusterNames } from '../../../resources/names.ts';
+import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../../schedule/index.ts';
 import type { ClusterWork } from '../cluster-step.ts';
@@ -52,7 +53,7 @@ export interface TurnInput extends Fitness {
 export interface Turn {
   /** What other clusters see of this one's progress. */
   readonly operatorUpdate?: OperatorUpdate;
-  readonly waiting?: Explanation;
+  readonly waiting?: Progress;
   readonly recheckMs?: number;
 }
 
@@ -101,7 +102,7 @@ function setting({ cluster, image }: TurnInput, { pod, status }: MemberObserved)
 function timeOf({ cluster, now }: TurnInput, pace: UpdatePace, unwell: UnfitMember | undefined, keeps?: string): Turn {
   const { maintenanceWindow } = cluster.spec;
   const { operatorUpdate: before, operation } = cluster.status ?? {};
-  const wait = (reason: string, why: string, recheckMs = RECHECK_MS): Turn => ({
+  const wait = (reason: ProgressReason, why: string, recheckMs = RECHECK_MS): Turn => ({
     waiting: { reason, message: describeUpdate(cluster, why, keeps) },
     recheckMs,
   });

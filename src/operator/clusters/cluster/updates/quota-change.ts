@@ -1,9 +1,10 @@
 /** Holds back a lower quota that the data do not fit, as when GitOps takes back a raise. Pure. */
+
 import { quotaOf, type RaftCluster } from '../../../../api/cluster.ts';
-import type { Explanation } from '../../../../api/conditions.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { StatefulSet } from '../../../../kube/kinds.ts';
 import { findOwn } from '../../../resources/pods/pods.ts';
+import type { Progress } from '../../../resources/progress-reasons.ts';
 import { inUnits } from '../../../resources/units.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 
@@ -13,7 +14,7 @@ export function findQuotaTooSmall(
   cluster: RaftCluster,
   statefulSet: StatefulSet | undefined,
   members: readonly MemberObserved[],
-): Explanation | undefined {
+): Progress | undefined {
   const { engine } = cluster.spec;
   const args = findOwn(statefulSet?.spec.template?.spec?.containers)?.args;
   if (args === undefined) return undefined;

@@ -1,9 +1,9 @@
 /** Decides whether members may change to the version that spec asks for, and which snapshot comes before that. Pure. */
 
-import type { Explanation } from '../../../../api/conditions.ts';
 import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import { BEFORE_VERSION } from '../../../resources/labels.ts';
+import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
 import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from '../../../resources/snapshot-first.ts';
 import { type Noted, refuseVersion } from './data-version.ts';
 
@@ -36,7 +36,7 @@ export type VersionRules = Pick<EngineProfile, 'defaultVersion' | 'isVersion' | 
 export type VersionPlan =
   | SnapshotFirst
   /** The members must not run what spec asks for. */
-  | { readonly kind: 'refused'; readonly waiting: Explanation }
+  | { readonly kind: 'refused'; readonly waiting: Progress }
   /**
    * Members have to keep their data in the format of an older minor version, or no longer have to. Comes before any of them is replaced.
    */
@@ -101,7 +101,7 @@ function runningVersions({ cluster, members }: VersionInput): string[] {
   return [...new Set(versions)].sort();
 }
 
-function refused(reason: string, message: string): VersionPlan {
+function refused(reason: ProgressReason, message: string): VersionPlan {
   return { kind: 'refused', waiting: { reason, message } };
 }
 
