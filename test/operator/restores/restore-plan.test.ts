@@ -4,6 +4,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftRestoreStatus } from '../../../src/api/restore.ts';
 import { OUTCOME, outcomeOf } from '../../../src/operator/resources/outcome.ts';
 import { listBulkVariables } from '../../../src/operator/resources/pods/bulk-variables.ts';
+import { withNamespaceGuard } from '../../../src/operator/resources/pods/guarded-container.ts';
 import type { MemberFingerprint } from '../../../src/operator/restores/new-cluster/new-cluster-types.ts';
 import type { AnyRestoreObserved } from '../../../src/operator/restores/restore-plan.ts';
 import { planRestore } from '../../../src/operator/restores/restore-plan.ts';
@@ -140,7 +141,9 @@ test('a moment of a running cluster is looked for by a Job that connects to its 
     `--times=${Date.parse(revisions[0]!.time) / 1000},40`,
     '--root-password-file=/etc/raftsman/tls/0/password',
   ]);
-  expect(containers![0]!['env']).toEqual(listBulkVariables({}, '/tmp'));
+  expect(containers![0]!['env']).toEqual(
+    withNamespaceGuard({ name: 'job', env: listBulkVariables({}, '/tmp') }, 'default').env,
+  );
   expect(volumes!.map(({ name }) => name)).toEqual(['job-tmp', 'certificates']);
 });
 

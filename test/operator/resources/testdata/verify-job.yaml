@@ -12,9 +12,10 @@ metadata:
     raftsman.dev/cluster: c2
     app.kubernetes.io/version: VERSION
     raftsman.dev/restore: r
+    velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 8973719b07020c6a
+    raftsman.dev/runs: 4e53415ab5de7fed
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore
@@ -48,6 +49,7 @@ spec:
         app.kubernetes.io/managed-by: raftsman
         raftsman.dev/cluster: c2
         raftsman.dev/restore: r
+        velero.io/exclude-from-backup: "true"
       annotations:
         karpenter.sh/do-not-disrupt: "true"
     spec:
@@ -83,6 +85,13 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.ephemeral-storage
+            - name: RAFTSMAN_MADE_FOR_NAMESPACE
+              value: default
+            - name: RAFTSMAN_RUNS_IN_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.namespace
           ports:
             - name: progress
               containerPort: 8082
