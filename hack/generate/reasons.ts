@@ -120,6 +120,10 @@ export const reasons: Vocabulary['reasons'] = {
       'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
     DisksInUse:
       'An earlier cluster of this name has left [disks](../run/disks.md#creating-a-cluster-again). Delete them if you do not need their data, or choose another name.',
+    EngineChanged:
+      'The disks hold data of another engine. [Create the cluster again](../run/disks.md#creating-a-cluster-again) with the `spec.engine.type` that the message names.',
+    TlsModeChanged:
+      'The members on the disks ran with TLS and `spec` has none, or the other way round. [Create the cluster again](../run/disks.md#creating-a-cluster-again) with the `spec.tls.mode` that the message names.',
     DisksDiffer:
       "A disk with a member's name may hold data that exist nowhere else, so only you may [delete it](../run/disks.md#disks-of-members-removed-by-force). The message has the command.",
     NameTaken:

@@ -73,6 +73,8 @@ export const FORMED = 'raftsman.dev/formed';
 export const MEMBER = 'raftsman.dev/member';
 /** On disks: the versions that members last ran on them. A cluster that is created again has no status that could tell. */
 export const DATA_VERSION = 'raftsman.dev/data-version';
+/** On disks: the engine and TLS mode with which a member has last served on it. */
+export const SERVED_WITH = 'raftsman.dev/served-with';
 /** Set by users on root's Secret, to "true": root gets the password in it, once for each password. */
 export const SET_PASSWORD = 'raftsman.dev/set-password';
 /** Set by users on a RaftRestore or RaftRecovery that has replaced the data of a cluster: the members need not keep what was there before. */

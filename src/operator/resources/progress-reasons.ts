@@ -87,9 +87,11 @@ const progressWeights = {
   AuthenticationRequired: blocksAndStalls,
   CopyOfAnotherNamespace: blocksAndStalls,
   DisksInUse: blocksAndStalls,
+  EngineChanged: blocksAndStalls,
   NameTaken: blocksAndStalls,
   PlainTextMembers: blocksAndStalls,
   Refused: blocksAndStalls,
+  TlsModeChanged: blocksAndStalls,
 
   // `CertificatesReady` has these too. They appear here while it is not known which CAs the members have to trust.
   CertManagerNotFound: blocks,

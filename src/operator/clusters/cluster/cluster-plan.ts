@@ -10,8 +10,19 @@ import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kind
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import { recordHealth } from '../../overview/health.ts';
 import { shutService } from '../../resources/client-gate.ts';
-import { ASKED, DATA_VERSION, EXTRA, FORMED, KEPT, LINEAGE, MEMBER, OUTDATED, TOKEN } from '../../resources/labels.ts';
-import { DISK, diskNames, ordinalOf } from '../../resources/names.ts';
+import {
+  ASKED,
+  DATA_VERSION,
+  EXTRA,
+  FORMED,
+  KEPT,
+  LINEAGE,
+  MEMBER,
+  OUTDATED,
+  SERVED_WITH,
+  TOKEN,
+} from '../../resources/labels.ts';
+import { DISK, diskNames, diskOf, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods/pods.ts';
 import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
@@ -32,6 +43,7 @@ import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { isDisk } from './objects/cluster-ownership.ts';
 import { bornWith, findOutdatedMark, isBlank, isExtraDisk } from './objects/disks.ts';
+import { buildServedNote } from './objects/served-with.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import { buildVersionNote } from './updates/data-version.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
@@ -388,12 +400,15 @@ function marks(
         members,
         annotations?.[DATA_VERSION],
       );
+      const user = members.find((one) => diskOf(one.name) === name);
+      const served = buildServedNote(cluster, user, annotations?.[SERVED_WITH]);
       const added: Record<string, string | null> = {
         ...(isNews && { [OUTDATED]: outdated ?? null }),
         ...(isExtra !== wasExtra && { [EXTRA]: isExtra ? 'true' : null }),
         ...(kept ? {} : KEPT),
         ...(annotations?.[FORMED] === token ? {} : { [FORMED]: token }),
         ...(version !== undefined && { [DATA_VERSION]: version }),
+        ...(served !== undefined && { [SERVED_WITH]: served }),
         ...(member === undefined ? {} : { [MEMBER]: member, ...(lineage && { [LINEAGE]: String(lineage.number) }) }),
       };
       return Object.keys(added).length === 0

@@ -7,7 +7,7 @@ import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/
 import { type ClusterAction, planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { clusterObjects } from '../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
+import { SERVED_WITH, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, meta, now, settings, viewsOf } from '../../resources/objects.ts';
 
 export const token = 'default-c-uid-of-c';
@@ -70,11 +70,16 @@ export function running({ formed = true, spec = {}, status = formedStatus, ...re
     ...(objects.networkPolicy ? { networkPolicy: applied(objects.networkPolicy) } : {}),
     statefulSet: applied<StatefulSet>(objects.statefulSet, { observedGeneration: 1 }),
   };
+  const note = { [SERVED_WITH]: `${cluster.spec.engine.type}/${cluster.spec.tls.mode}` };
+  const noted = (disk: ReturnType<typeof diskOf>) => ({
+    ...disk,
+    metadata: { ...disk.metadata, annotations: { ...disk.metadata.annotations, ...note } },
+  });
   return {
     ...look({ spec, ...(formed ? { status } : {}) }),
     children,
     pods: [0, 1, 2].map((ordinal) => memberPod('c', ordinal, { template })),
-    disks: [0, 1, 2].map((ordinal) => diskOf('c', ordinal, token, formed)),
+    disks: [0, 1, 2].map((ordinal) => diskOf('c', ordinal, token, formed)).map(formed ? noted : (disk) => disk),
     views: viewsOf('c'),
     ...rest,
   };

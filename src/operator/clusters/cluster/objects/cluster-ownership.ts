@@ -10,6 +10,7 @@ import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
 import { isBlank } from './disks.ts';
 import { type CopyInput, findNamespaceCopy } from './namespace-copy.ts';
+import { findUnfitSpec } from './served-with.ts';
 
 type OwnershipInput = CopyInput & Pick<ClusterObserved, 'disks' | 'foreignDisks'>;
 
@@ -62,7 +63,7 @@ function inTheWay(
   if (foreignDisks.length > 0 && statefulSet === undefined) return foreignDisk(foreignDisks);
   if (tokens.length > 1) return mixedDisks(kept);
   if (begins && usesOld && (firstArchiveOf(cluster) || onlyAbove(cluster, kept))) return usedDisks(cluster, kept);
-  return plainText(cluster, statefulSet);
+  return plainText(cluster, statefulSet) ?? findUnfitSpec(cluster, statefulSet, kept);
 }
 
 /** The token in the StatefulSet's own disk template, which can never change. */

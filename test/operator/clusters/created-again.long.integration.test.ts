@@ -1,0 +1,52 @@
+/** A RaftCluster is deleted, and created again on its disks with a field that the API server does not let change. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { persistentVolumeClaims, pods, statefulSets } from '../../../src/kube/kinds.ts';
+import { clientOf, everythingOf, put } from '../resources/data.ts';
+import { kinds, type Plane, plane, small } from '../resources/plane.ts';
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('created-again');
+});
+afterAll(() => server?.stop());
+
+test.concurrent.each([
+  ['EngineChanged', 1, { engine: { type: 'Etcd' } }, 'set spec.engine.type to Embedded'],
+  ['TlsModeChanged', 3, { tls: { mode: 'Managed' } }, 'set spec.tls.mode to Disabled'],
+])('%s starts none of %i members, and the old spec brings the data back', (reason, replicas, change, cure) =>
+  server.on(reason.toLowerCase(), async (ground) => {
+    const members = Array.from({ length: replicas }, (_, at) => `c-${at}`);
+    const spec = { ...small, replicas };
+    const createAgain = async (next: object) => {
+      await ground.client.delete(kinds.cluster, { namespace: ground.namespace, name: 'c' });
+      for (const member of members) await ground.until(pods, member, (one) => !one);
+      await ground.create(kinds.cluster, 'c', next);
+    };
+    await ground.create(kinds.cluster, 'c', spec);
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const client = clientOf(ground, 'c', 1);
+    await put(client, 'key', 'kept');
+    client.close();
+    const data = await everythingOf(ground, 'c-0');
+    for (const member of members)
+      await ground.until(
+        persistentVolumeClaims,
+        `data-${member}`,
+        (one) => one?.metadata.annotations?.['raftsman.dev/served-with'] === 'Embedded/Disabled',
+      );
+
+    await createAgain({ ...spec, ...change });
+    const { status } = await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'False', reason });
+    expect(status!.health).toMatchObject({
+      state: 'NeedsYou',
+      command: `kubectl delete raftcluster c -n ${ground.namespace}`,
+    });
+    expect(findCondition(status!.conditions, 'Stalled')?.message).toContain(cure);
+    expect(await ground.get(statefulSets, 'c')).toBeUndefined();
+
+    await createAgain(spec);
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    expect(await everythingOf(ground, 'c-0')).toEqual(data);
+  }),
+);
