@@ -8,7 +8,7 @@ import { isTaken, timesIn } from '../format/check.ts';
 import { readMeta } from '../format/file.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
 import type { MomentPlan } from '../state/open-history.ts';
-import { OUTVOTED_WORDS } from '../stores/archive-facts.ts';
+import { isNotedAsBase, judgeNotes, OUTVOTED_WORDS } from '../stores/archive-facts.ts';
 import { newestIsCold } from '../stores/cold-objects.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { isColdError, type Store, type StoredObject, StoreError } from '../stores/store.ts';
@@ -166,7 +166,7 @@ async function readSnapshots(
   let sealed: string | undefined;
   let outvoted: string | undefined;
   for await (const known of newestFirst(store, archives, { signal })) {
-    if (known.facts?.outvoted) {
+    if (judgeNotes(known.facts) === 'Outvoted') {
       if (snapshots.length === 0) outvoted ??= known.held.key;
       continue;
     }
@@ -208,6 +208,7 @@ async function readCandidate(
       keys: facts?.keys,
       descent: facts?.descent,
       isCold: held.isCold,
+      ...(!isNotedAsBase(judgeNotes(facts)) && { isDamaged: true }),
     };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys);

@@ -122,6 +122,8 @@ function findDoubt(past: ClusterPast): string | undefined {
   if (past.lacksChanges) return 'the credentials may not list archived changes, which may be newer than the snapshots';
   try {
     const { history } = chooseHistory(histories, { kind: 'last' }, {})[0]!;
+    if (history.snapshots.length > 0 && history.snapshots.every(({ isDamaged }) => isDamaged))
+      return `a verification has found each snapshot of its newest history damaged, such as ${history.snapshots[0]!.key}`;
     const beside = histories.filter((one) => !isBlank(one) && haveOverlapped(one, history));
     if (beside.length === 0) return undefined;
     return `several clusters with this name have run at the same time. ${describeHistories([history, ...beside])}`;

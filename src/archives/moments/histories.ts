@@ -17,6 +17,8 @@ export interface Candidate extends RevisionTime {
   readonly givenUpBy?: string | undefined;
   readonly descent?: Descent | undefined;
   readonly isCold?: boolean | undefined;
+  /** As its notes say. It still tells of its history, and a restore tries it, but no moment is offered on it. */
+  readonly isDamaged?: true;
 }
 
 /** A folder of changes that has objects. */

@@ -50,7 +50,7 @@ export async function* surveyChanges(
       const { histories } = await readPast(store, `${namespace}/${cluster}/`, options);
       for (const { folder, snapshots } of histories.toReversed()) {
         if (folder === undefined) continue;
-        const bases = snapshots.filter(({ isCold }) => !isCold).reverse();
+        const bases = snapshots.filter(({ isCold, isDamaged }) => !isCold && !isDamaged).reverse();
         const listed = await listChanges(store, folder.folder, { signal });
         const cold = new Set(await findCold(store, listed, { signal }));
         const runs = findRuns(listed.filter((one) => !cold.has(one)));

@@ -49,6 +49,21 @@ export type ArchiveFacts = Omit<Type.Static<typeof schema>, 'version'>;
 
 export const OUTVOTED_WORDS = "comes from a member whose data differed from the majority's";
 
+/** Why no restore chooses an archive by itself. A user can still name it. */
+export type NotedFault = 'Damaged' | 'Outvoted' | 'GivenUp';
+
+/** The one judge of the notes beside an archive. `restorable.ts` says the same of a RaftSnapshot. */
+export function judgeNotes(
+  facts: Pick<ArchiveFacts, 'damaged' | 'outvoted' | 'givenUpBy'> | undefined,
+): NotedFault | undefined {
+  if (facts?.outvoted) return 'Outvoted';
+  if (facts?.damaged) return 'Damaged';
+  return facts?.givenUpBy ? 'GivenUp' : undefined;
+}
+
+/** Whether archived changes can build on it. A restore gives up a state, but not the moments after it. */
+export const isNotedAsBase = (fault: NotedFault | undefined): boolean => fault === undefined || fault === 'GivenUp';
+
 const archive = /-[0-9a-f]{8}\.snap$/;
 const beside = /-[0-9a-f]{8}\.json$/;
 

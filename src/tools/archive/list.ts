@@ -5,6 +5,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { findLostHistory } from '../../archives/moments/choose-history.ts';
 import { readPast } from '../../archives/moments/cluster-past.ts';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
+import { judgeNotes, type NotedFault, OUTVOTED_WORDS } from '../../archives/stores/archive-facts.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { openStoreFile } from './store-file.ts';
@@ -49,7 +50,7 @@ export async function list(
     const listed = await writeTable(store, holdings, archives, command, write);
     const lost = clusterId === undefined ? await adviseLost(store, listed, signal) : '';
     // Beside a lost history, the newest archive and the newest changes are those of its successor.
-    if (lost === '') write(adviseArchive(listed.at(-1)));
+    if (lost === '') write(adviseArchive(listed));
     const advice = writeChanges(folders, clusterId !== undefined, write);
     write(lost || advice);
   } finally {
@@ -131,13 +132,9 @@ async function writeTable(
     const { held, stranger, facts = {} as NonNullable<KnownArchive['facts']> } = one;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
     const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
-    const proven = verification ? timestamp(new Date(verification.time)) : '-';
-    const remark = stranger
-      ? ` (not by Raftsman: ${stranger})`
-      : held.isCold
-        ? ' (cold: thaw it before a restore)'
-        : '';
-    row([...cells.map(String), proven], `${held.key}${remark}`);
+    const proven = verification && judgeNotes(facts) !== 'Damaged' ? timestamp(new Date(verification.time)) : '-';
+    const remark = stranger ? `not by Raftsman: ${stranger}` : describeFault(one);
+    row([...cells.map(String), proven], `${held.key}${remark ? ` (${remark})` : ''}`);
     if (!stranger) own.push(one);
   }
   const of = cluster === undefined ? (namespace === undefined ? '' : ` of namespace ${namespace}`) : ` of ${cluster}`;
@@ -149,8 +146,22 @@ async function writeTable(
   return own;
 }
 
-function adviseArchive(last: KnownArchive | undefined): string {
-  if (last === undefined) return '';
+/** Why a restore that names this archive would fail, or give other data than the user expects. */
+function describeFault({ held, facts }: KnownArchive): string | undefined {
+  const words: Readonly<Record<NotedFault, string>> = {
+    Damaged: 'damaged: its last verification could not restore it',
+    Outvoted: `outvoted: it ${OUTVOTED_WORDS}`,
+    GivenUp: `given up: restore ${facts?.givenUpBy} has replaced these data`,
+  };
+  const fault = judgeNotes(facts);
+  return fault ? words[fault] : held.isCold ? 'cold: thaw it before a restore' : undefined;
+}
+
+function adviseArchive(listed: readonly KnownArchive[]): string {
+  if (listed.length === 0) return '';
+  const last = listed.findLast(({ facts }) => judgeNotes(facts) === undefined);
+  if (last === undefined)
+    return '\nNone of these archives is good. Look for older ones with --last, or for a copy in another store.\n';
   return `\nTo restore one, name its key in a RaftRestore, beside the name of its RaftSnapshotStore:\n  spec: {source: {archive: {storeName: NAME, key: ${last.held.key}}}, target: …}\n`;
 }
 

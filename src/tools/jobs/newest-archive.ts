@@ -10,7 +10,7 @@ import {
 } from '../../archives/moments/choose-history.ts';
 import { type ClusterPast, expectNoNewerCold, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { isBadArchive, MARGIN_MS, MAX_READ, MAX_SEEN, newestFirst } from '../../archives/moments/newest-first.ts';
-import { OUTVOTED_WORDS } from '../../archives/stores/archive-facts.ts';
+import { judgeNotes, OUTVOTED_WORDS } from '../../archives/stores/archive-facts.ts';
 import { newestIsCold } from '../../archives/stores/cold-objects.ts';
 import { survey } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy } from '../../base/given-up.ts';
@@ -75,7 +75,7 @@ export async function findNewest(
     // Without revisions, nothing but its facts tells whose archive it is.
     if (held.isCold && !facts && !past) throw newestIsCold(held.key);
     if (isOfOther(held.key, facts?.clusterId)) continue;
-    if (facts?.outvoted) {
+    if (judgeNotes(facts) === 'Outvoted') {
       outvoted ??= held.key;
       continue;
     }

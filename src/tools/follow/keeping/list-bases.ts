@@ -3,7 +3,7 @@ import { isTaken } from '../../../archives/format/check.ts';
 import { readMeta } from '../../../archives/format/file.ts';
 import type { Keys } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
-import { readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
+import { isNotedAsBase, judgeNotes, readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
 import { confirmCold } from '../../../archives/stores/cold-objects.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
@@ -82,7 +82,8 @@ export class BaseList {
   async #read(held: HeldArchive, signal: AbortSignal): Promise<Base | undefined> {
     const written = await readFactsOfKey(this.#store, held.key, { signal });
     const noted = written?.sizeBytes === held.sizeBytes ? written : undefined;
-    if (written?.damaged || noted?.outvoted) return undefined;
+    // Damage may have changed its size.
+    if (!isNotedAsBase(judgeNotes(noted ?? { damaged: written?.damaged }))) return undefined;
     const facts = noted?.revision === undefined ? await this.#readOwnFacts(held.key, signal) : noted;
     const { clusterId, revision, compactedRevision, createdAt } = facts ?? {};
     if (clusterId === undefined || revision === undefined) return undefined;
