@@ -108,6 +108,45 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "raftsman.serviceAccount" . }}
     namespace: {{ include "raftsman.namespace" . }}
+{{- if include "raftsman.isOn" (.Values.rbac).leaseReaders }}
+{{- $scope := ternary "" "Cluster" (not (empty $namespaces)) }}
+{{- $readers := printf "%s-lease" $name }}
+{{- if $scope }}{{ $readers = include "raftsman.clusterWide" (dict "name" $readers "root" .) }}{{ end }}
+{{- range $namespaces | default (list "") }}
+---
+# By this one Lease, the kubectl plugin tells whether an operator still stands behind a status.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $scope }}Role
+metadata:
+  name: {{ $readers }}
+  {{- with . }}
+  namespace: {{ . }}
+  {{- end }}
+  {{- include "raftsman.metadata" (dict "root" $) | nindent 2 }}
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [{{ if . }}raftsman-this-namespace{{ else }}raftsman-all-namespaces{{ end }}]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $scope }}RoleBinding
+metadata:
+  name: {{ $readers }}
+  {{- with . }}
+  namespace: {{ . }}
+  {{- end }}
+  {{- include "raftsman.metadata" (dict "root" $) | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: {{ $scope }}Role
+  name: {{ $readers }}
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated
+{{- end }}
+{{- end }}
 {{- if include "raftsman.isOn" (.Values.rbac).aggregate }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -31,6 +31,7 @@ export function changesRow(
   policy: RaftSnapshotPolicy,
   now: number,
   reported: readonly Archived[] = [],
+  isUnattended = false,
 ): ChangesRow | undefined {
   const { metadata, spec, status } = policy;
   const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
@@ -43,7 +44,8 @@ export function changesRow(
     policy: metadata.name,
     store: spec.storeName,
     pause,
-    ...(pause === undefined && (live ? { atRiskSeconds: live.atRiskSeconds } : estimateRisk(policy, now))),
+    ...(pause === undefined &&
+      (live ? { atRiskSeconds: live.atRiskSeconds } : estimateRisk(policy, now, isUnattended))),
     limitSeconds: limitRisk(live?.everySeconds ?? fillChangesDefaults(spec.changes).everySeconds),
     archivedRevision,
     safeUntil,
@@ -69,13 +71,14 @@ const countSeconds = (since: string, now: number) => Math.max(0, Math.round((now
 function estimateRisk(
   { status }: RaftSnapshotPolicy,
   now: number,
+  isUnattended: boolean,
 ): Pick<ChangesRow, 'atRiskSeconds' | 'reportedAt' | 'isStale'> {
   const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
   const { atRiskSeconds, updateTime } = status?.changes ?? {};
   if (atRiskSeconds === undefined || updateTime === undefined)
     return condition?.status === 'False' ? { atRiskSeconds: countSeconds(condition.lastTransitionTime, now) } : {};
   const age = countSeconds(updateTime, now);
-  const isStale = age > STALE_SECONDS;
+  const isStale = isUnattended || age > STALE_SECONDS;
   if (isStale || condition?.status !== 'True') return { atRiskSeconds: atRiskSeconds + age, isStale };
   return { atRiskSeconds, reportedAt: updateTime };
 }
@@ -84,10 +87,13 @@ function estimateRisk(
 export function chooseChanges(
   policies: readonly RaftSnapshotPolicy[],
   now: number,
-  reported?: readonly Archived[],
+  {
+    reported,
+    isUnattended,
+  }: { readonly reported?: readonly Archived[] | undefined; readonly isUnattended?: boolean } = {},
 ): ChangesRow | undefined {
   const rank = ({ atRiskSeconds = Number.MAX_SAFE_INTEGER }: ChangesRow) => atRiskSeconds;
   return policies
-    .flatMap((policy) => changesRow(policy, now, reported) ?? [])
+    .flatMap((policy) => changesRow(policy, now, reported, isUnattended) ?? [])
     .sort((a, b) => rank(a) - rank(b) || (b.safeUntil ?? '').localeCompare(a.safeUntil ?? ''))[0];
 }

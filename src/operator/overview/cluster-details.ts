@@ -55,8 +55,13 @@ const MAX_SNAPSHOTS = 500;
 const MAX_RESTORES = 3;
 
 /** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
-export function clusterLine(cluster: AnyCluster, runs: readonly Run[], now: number): ClusterRow {
-  return clusterRow(cluster, judgeCluster(cluster, { runs, policies: [] }, now));
+export function clusterLine(
+  cluster: AnyCluster,
+  runs: readonly Run[],
+  now: number,
+  unattendedSince?: string,
+): ClusterRow {
+  return clusterRow(cluster, judgeCluster(cluster, { runs, policies: [], unattendedSince }, now));
 }
 
 function clusterRow(cluster: AnyCluster, { state, summary, troubles }: Health): ClusterRow {
@@ -89,7 +94,10 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       one.kind === 'RaftSnapshotPolicy' && !isFleet(one) && one.spec.clusterName === metadata.name,
   );
   const health = judgeCluster(cluster, around, now);
-  const changes = chooseChanges(archiving, now, around.archived);
+  const changes = chooseChanges(archiving, now, {
+    reported: around.archived,
+    isUnattended: around.unattendedSince !== undefined,
+  });
   const restorableSpans = changes && listRestorableSpans(changes);
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
   const findings = health.findings.map(showFinding);
@@ -153,7 +161,8 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     })),
     snapshotCount: snapshots.length,
     oldestBackup: findOldestBackup(snapshots, restorableSpans),
-    heartbeat: describeHeartbeat(archiving, around.policies),
+    // Its condition does not age, so it counts only while an operator works.
+    heartbeat: around.unattendedSince ? undefined : describeHeartbeat(archiving, around.policies),
     restorableSpans,
     momentCommands: changes && formatRestores(cluster, 'TIME', 'TIME', isKubernetes),
     keptAside: keptAsideRows(cluster),

@@ -40,7 +40,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
   const about = (troubles[0] ?? findings.find(({ id }) => id === 'TakingBackup'))?.about;
   const calm = findWith('Hibernated') ? 'Hibernated' : summary === undefined ? 'Healthy' : 'Changing';
-  const state = troubles[0] === undefined ? calm : troubles[0].isOutage ? 'Down' : 'Warning';
+  const state = troubles[0] === undefined ? calm : troubles.some((one) => one.isOutage) ? 'Down' : 'Warning';
   return { state, summary, about, troubles, findings, changesAt: patience.endsAt };
 }
 

@@ -12,13 +12,17 @@ export interface Related {
   /** Those that select many clusters are among them. */
   readonly policies: readonly Policy[];
   readonly stores?: readonly RaftSnapshotStore[];
+  /** Since when no operator has worked for the cluster. Only the plugin can know that. */
+  readonly unattendedSince?: string | undefined;
 }
+
+/** A cluster's own runs and policies, and the stores that these use. */
+export type Own = Required<Pick<Related, 'runs' | 'policies' | 'stores'>>;
 
 export const nameWithKind = ({ kind, metadata }: Run | Policy | RaftSnapshotStore): string =>
   `${kind}/${metadata.name}`;
 
-/** Its own runs and policies, and the stores that these use. */
-export function selectOwn({ metadata: { name } }: AnyCluster, related: Related): Required<Related> {
+export function selectOwn({ metadata: { name } }: AnyCluster, related: Related): Own {
   const runs = related.runs.filter((run) => clusterOf(run) === name && isLasting(run));
   const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
   const used = new Set([

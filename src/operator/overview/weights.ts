@@ -55,6 +55,10 @@ const always = { followsOutage: false } as const;
 const ofBackups = { check: 'data' } as const;
 
 export const weights = {
+  OperatorAway: needsYou(
+    '[No operator has worked for it](#an-old-status) for two minutes. Only the plugin finds this.',
+    always,
+  ),
   NamespaceCopy: needsYou('It is [a copy from another namespace](../recover/velero.md#into-a-second-namespace).'),
   RestoreStuck: down('A restore keeps clients out for too long.'),
   MajorityLost: down('[A majority of the members](../recover/lost-majority.md) does not answer.'),

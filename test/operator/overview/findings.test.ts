@@ -27,15 +27,25 @@ interface Scene {
   readonly runs?: readonly object[];
   readonly policies?: readonly object[];
   readonly stores?: readonly object[];
+  readonly unattendedSince?: string;
 }
 
-function setUp({ said = [], status, spec, metadata, runs = [], policies = [policy()], stores = [storeOf()] }: Scene) {
+function setUp({
+  said = [],
+  status,
+  spec,
+  metadata,
+  runs = [],
+  policies = [policy()],
+  stores = [storeOf()],
+  unattendedSince,
+}: Scene) {
   const usual = [is('Ready True MembersReady'), is('BackedUp True SnapshotsGood')];
   const conditions = [...usual.filter(({ type }) => !said.some((one) => one.type === type)), ...said];
   const lastSnapshot = { name: 'good', time: ago(60) };
   const members = [0, 1, 2].map((at) => member(at));
   const whole = { formed: true, clusterId: 'cafe', members, lastSnapshot, conditions, ...status };
-  const around = { runs: [good, ...runs], policies, stores };
+  const around = { runs: [good, ...runs], policies, stores, unattendedSince };
   return [clusterOf('c', spec, whole, metadata), around as never, now.getTime()] as const;
 }
 
@@ -79,6 +89,7 @@ const earlier = {
 /** HEALTH, the heartbeat, whether `status` and the web UI show it, and the line of `check` with its result. */
 // biome-ignore format: a table
 const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
+  OperatorAway: ['NeedsYou silent status web health:Problem', { unattendedSince: ago(3) }],
   NamespaceCopy: ['NeedsYou silent status web health:Problem', { said: [is('Stalled True CopyOfAnotherNamespace')] }],
   RestoreStuck: ['Down silent status web member:Problem', { said: [is('Available False Restoring')] }],
   MajorityLost: ['Down silent status web member:Problem', lost()],

@@ -22,7 +22,7 @@ export function readScreens(given: AnyCluster, around: Surroundings, now: number
     health,
     details,
     // The list of clusters is made without runs and policies.
-    listed: clusterLine(cluster, [], now),
+    listed: clusterLine(cluster, [], now, around.unattendedSince),
     status: clusterLines(details, now, screen, []).join('\n'),
     check: checkCluster({ cluster, around, details, ...unseen, hidden, now }),
     silence: explainSilence(policyOf(), [{ cluster, related: around }], now),

@@ -16,7 +16,14 @@ import { listOtherWriters } from './other-writers.ts';
 import { listPolicyFindings } from './policy-findings.ts';
 import { byKindAndName, findRunTrouble, findUnprovenStart } from './run-findings.ts';
 import { explainFull, findSpaceTrouble } from './space-findings.ts';
-import { describeIgnored, findChange, findCopy, findSizeTrouble, listSpecFindings } from './spec-findings.ts';
+import {
+  describeIgnored,
+  describeUnattended,
+  findChange,
+  findCopy,
+  findSizeTrouble,
+  listSpecFindings,
+} from './spec-findings.ts';
 import { markRepeats } from './tell-once.ts';
 
 /** The one that matters most comes first. `patience` learns when the list may change although no object does. */
@@ -26,9 +33,11 @@ export function listFindings(
   now: number,
   patience = new Patience(now),
 ): Finding[] {
+  const { unattendedSince } = related;
+  const away = unattendedSince === undefined ? [] : [describeUnattended(cluster.metadata.namespace, unattendedSince)];
   const copy = findCopy(cluster);
   // All else about a copy follows from that, and its cures are for the original.
-  if (copy) return [copy];
+  if (copy) return [...away, copy];
   const own = selectOwn(cluster, related);
   const { runs, policies } = own;
   const recorded = readRecorded(cluster, related);
@@ -39,6 +48,7 @@ export function listFindings(
   const lack = findBackupLack(cluster, { runs: open, policies }, patience, recorded);
   const isUnderway = lack?.id === 'TakingBackup';
   const found = [
+    ...away,
     recorded?.id === 'Recorded' ? recorded : undefined,
     ofMembers,
     ...listSpecFindings(cluster, patience),

@@ -10,7 +10,7 @@ import { chooseChanges } from '../changes-row.ts';
 import type { Cause, Finding } from '../finding.ts';
 import { listLostHistories } from '../lost-histories.ts';
 import { findCrowdedNode } from '../majority.ts';
-import { nameWithKind, type Related } from '../related.ts';
+import { nameWithKind, type Own, type Related } from '../related.ts';
 import { findPolicyProblem, outcomeOf, policyRow, runRow, snapshotRows, storeRow } from '../rows.ts';
 import { waitsForStore } from '../store-troubles.ts';
 
@@ -18,7 +18,7 @@ import { waitsForStore } from '../store-troubles.ts';
 export const NEWEST_SNAPSHOTS = 3;
 
 /** `own`: from `selectOwn`. */
-export function listNotes(cluster: AnyCluster, own: Required<Related>, now: number) {
+export function listNotes(cluster: AnyCluster, own: Own, now: number) {
   const { status } = cluster;
   const taken = own.runs.filter((run) => run.kind === 'RaftSnapshot');
   const archiving = own.policies.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
@@ -139,7 +139,7 @@ function listOfProgress({ metadata, status }: AnyCluster): (Finding | false)[] {
   ];
 }
 
-function listOfBackups({ runs, policies, stores }: Required<Related>): (Finding | false)[] {
+function listOfBackups({ runs, policies, stores }: Own): (Finding | false)[] {
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
   const ended = snapshotRows(taken)
     .slice(0, NEWEST_SNAPSHOTS)

@@ -5,7 +5,7 @@ import { type Condition, findCondition } from '../../../api/conditions.ts';
 import { describeOtherWriter, findUnrecorded } from '../../resources/stores/unrecorded.ts';
 import { describeStoreCommand, namedAs } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
-import { nameWithKind, type Related } from '../related.ts';
+import { nameWithKind, type Own } from '../related.ts';
 import type { Policy } from '../rows.ts';
 
 export function findSharedPrefix({ status }: Policy): Condition | undefined {
@@ -14,7 +14,7 @@ export function findSharedPrefix({ status }: Policy): Condition | undefined {
 }
 
 /** The count of a store notices snapshots, and the pod of a policy notices changes. Either may be first. */
-export function listOtherWriters({ metadata }: AnyCluster, { stores, policies }: Required<Related>): Trouble[] {
+export function listOtherWriters({ metadata }: AnyCluster, { stores, policies }: Own): Trouble[] {
   // The archives in a read-only store are expected to be another cluster's.
   return stores
     .filter(({ spec }) => !spec.readOnly)

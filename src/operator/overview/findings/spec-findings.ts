@@ -13,8 +13,17 @@ import type { Cause, Finding, Trouble } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
 import { nameWithKind } from '../related.ts';
 import type { Policy } from '../rows.ts';
-import { spanWords } from '../time-words.ts';
+import { formatUtc, spanWords } from '../time-words.ts';
 import type { FindingId } from '../weights.ts';
+
+const FIND_OPERATORS = 'kubectl get pods -A -l raftsman.dev/operator';
+
+export const describeUnattended = (namespace: string | undefined, since: string): Trouble => ({
+  id: 'OperatorAway',
+  title: 'No operator works for it',
+  message: `No operator has worked for namespace ${namespace} since ${formatUtc(since)}. The status may be as old, and no backup is scheduled. Check the operator's pod:`,
+  command: FIND_OPERATORS,
+});
 
 export function findCopy(cluster: AnyCluster): Trouble | undefined {
   const { reason, message = '' } = findCondition(cluster.status?.conditions, 'Stalled') ?? {};
@@ -74,7 +83,7 @@ export function listSpecFindings(cluster: AnyCluster, patience: Patience): (Trou
   const mayShorten = resting?.reason === 'StoreNotQuiet' && listAdvised(cluster, resting.message).length > 0;
   return [
     trouble('AwaitsSilence', 'It waits until the old cluster is silent', mayShorten ? resting : undefined, describe),
-    trouble('NoOperator', 'No operator manages it', unseen, 'kubectl get pods -A -l raftsman.dev/operator'),
+    trouble('NoOperator', 'No operator manages it', unseen, FIND_OPERATORS),
     waits && { ...waits, follows },
     trouble('PausedNotReady', 'It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
     trouble(

@@ -12,7 +12,11 @@ export function checkHealth(
       !isRepeat && (health === 'Down' || (health === 'NeedsYou' && lines[check]?.result !== 'Problem')),
   );
   if (troubles[0] === undefined) return undefined;
-  const message = `${describeState(details.state)}: ${troubles.map(({ title }) => title).join('. ')}`;
+  // No other screen has to be asked for that time.
+  const told = troubles.map(({ id, title, message }) =>
+    id === 'OperatorAway' ? `${title}. ${message.replace(/:$/, '')}` : title,
+  );
+  const message = `${describeState(details.state)}: ${told.join('. ')}`;
   return { result: 'Problem', message, command: troubles[0].command };
 }
 
@@ -23,3 +27,9 @@ export const checkNotes =
     const [first] = findingsFor(facts, line);
     return first && { result: 'Note', message: `${first.title}: ${first.message}`, command: first.command };
   };
+
+/** A tick needs evidence, and a status is none while no operator stands behind it. */
+export const doubtIfUnattended = ({ around }: Pick<CheckFacts, 'around'>, line: CheckFinding): CheckFinding =>
+  around.unattendedSince && line.result === 'Good'
+    ? { ...line, result: 'Unknown', message: `by the old status, ${line.message}` }
+    : line;

@@ -10,7 +10,7 @@ import { checkHeartbeat } from './heartbeat.ts';
 import { checkLeftArchives } from './left-archives.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
-import { checkHealth, checkNotes } from './present.ts';
+import { checkHealth, checkNotes, doubtIfUnattended } from './present.ts';
 import { checkRebuild } from './rebuild.ts';
 import { checkSize } from './size.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
@@ -61,7 +61,13 @@ export interface CheckReport extends Named {
 
 export function checkCluster(facts: CheckFacts): CheckReport {
   const { namespace, name } = facts.details;
-  const others = Object.fromEntries(checkLines.map(({ id, check }) => [id, check(facts)]).filter(([, one]) => one));
+  const others = Object.fromEntries(
+    checkLines.flatMap(({ id, check }) => {
+      const line = check(facts);
+      // These two come from the members themselves.
+      return line ? [[id, id === 'disks' || id === 'network' ? line : doubtIfUnattended(facts, line)] as const] : [];
+    }),
+  );
   const health = checkHealth(facts, others);
   const lines = { ...(health && { health }), ...others };
   return { namespace, name, problems: countResults(lines, 'Problem'), lines };

@@ -17,6 +17,7 @@ import { chooseChanges } from '../../../operator/overview/changes-row.ts';
 import { formatRisk, formatSnapshotRisk } from '../../../operator/overview/changes-words.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../../operator/overview/cluster-details.ts';
 import { byUrgency } from '../../../operator/overview/cluster-state.ts';
+import { describeUnattended } from '../../../operator/overview/findings/spec-findings.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
@@ -27,6 +28,7 @@ import { wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
 import { describeEmptyList, formatList, type ListColumn, listSelected } from './lists.ts';
+import { askForOperators } from './operator-presence.ts';
 
 const AGAIN_MS = 1_000;
 
@@ -40,7 +42,11 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
       return { data: rows, lines };
     }
     const [cluster, around] = await Promise.all([session.cluster(name), surroundings(session)]);
-    const details = { ...clusterDetails(cluster, around, session.now), keys: await readKeyCount(session, cluster) };
+    const [unattendedSince, keys] = await Promise.all([
+      askForOperators(session)(cluster),
+      readKeyCount(session, cluster),
+    ]);
+    const details = { ...clusterDetails(cluster, { ...around, unattendedSince }, session.now), keys };
     const lines = clusterLines(details, session.now, screen, [...session.hidden]);
     return { data: details, lines: flags.wide ? [...lines, '', ...formatRows(session, [details])] : lines };
   };
@@ -91,13 +97,21 @@ async function listed(session: Session): Promise<Row[]> {
   const taken = new Map(clusters.map((cluster) => [keyOf(cluster), [] as (typeof snapshots)[number][]]));
   for (const one of snapshots) taken.get(keyBeside(one, one.spec.clusterName))?.push(one);
   const archiving = policies.filter(({ spec }) => spec.changes !== undefined && spec.clusterName !== undefined);
-  return clusters
-    .filter(isLasting)
-    .map((cluster) => ({
-      ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now),
+  const lasting = clusters.filter(isLasting);
+  const unattended = await Promise.all(lasting.map(askForOperators(session)));
+  const first = unattended.findIndex(Boolean);
+  // A screen that is redrawn has it in the column WHY.
+  if (first >= 0 && !session.flags.watch) {
+    const { message, command } = describeUnattended(lasting[first]!.metadata.namespace, unattended[first]!);
+    session.screen.tell(message, command);
+  }
+  return lasting
+    .map((cluster, at) => ({
+      ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now, unattended[at]),
       changes: chooseChanges(
         archiving.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster)),
         session.now,
+        { isUnattended: unattended[at] !== undefined },
       ),
       version: cluster.status?.version,
       revision: cluster.status?.revision,
