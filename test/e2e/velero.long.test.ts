@@ -16,6 +16,7 @@ import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { anywhere, example, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, nothingWasRefused, release, withOperator } from './operator.ts';
+import { newPluginUser } from './plugin-user.ts';
 import { bringReleased, released } from './released.ts';
 import { image } from './setup.ts';
 import { type Backup, idleWorkload, Velero } from './velero.ts';
@@ -310,24 +311,21 @@ describe('a backup with both engines', () => {
     expect(after).toEqual(archives);
   });
 
-  test('a restore into the same namespace, whose volumes are filled late, ends with equal data', async () => {
+  /** Restores production after its loss. The volume of the member with the ordinal `late` is filled once the others serve. */
+  async function comeBack(late: number, afterwards: (cluster: LiveCluster, member: string) => Promise<void>) {
     await removeNamespace(production.kubectl);
     await velero.restoreWithoutVolumes(backup);
     await each(production, async (cluster, at) => {
-      const [first, second, last] = [0, 1, 2].map((ordinal) => `${cluster.name}-${ordinal}`) as [
-        string,
-        string,
-        string,
-      ];
-      for (const member of [first, second, last]) await velero.untilWaiting(cluster, member);
+      const members = [0, 1, 2].map((ordinal) => `${cluster.name}-${ordinal}`);
+      for (const member of members) await velero.untilWaiting(cluster, member);
       await cluster.until('to be seen by the operator', patienceMs, ({ status }) => !!status?.observedGeneration);
       await delay(WATCH_MS);
-      // The late volume is the oldest copy. A late member with writes that the majority has lost could not rejoin it.
-      for (const member of [second, last]) await velero.fill(backup, cluster, member);
+      for (const member of members.toSpliced(late, 1)) await velero.fill(backup, cluster, member);
       // With a majority, the operator could take the waiting member for a broken one.
       await cluster.until('to have a majority', patienceMs, ({ status }) => status?.readyReplicas === 2);
       await delay(WATCH_MS);
-      await velero.fill(backup, cluster, first);
+      await velero.fill(backup, cluster, members[late]!);
+      await afterwards(cluster, members[late]!);
       await cluster.calm(3);
 
       const digests = new Set<string>();
@@ -342,5 +340,18 @@ describe('a backup with both engines', () => {
     });
     // The Services admit clients again.
     await whileWriting(production, async () => {});
-  });
+  }
+
+  test('a restore into the same namespace, whose oldest volume is filled late, ends with equal data', () =>
+    comeBack(0, async () => {}));
+
+  test('so does one into the same namespace whose newest volume is filled late, by the command in the status', () =>
+    comeBack(2, async (cluster, member) => {
+      const command = await until(`advice for ${member}`, async () => {
+        const { status } = await cluster.until('to be read', patienceMs, () => true);
+        return /kubectl raftsman (replace .*)$/.exec(status?.members?.[2]?.message ?? '')?.[1];
+      });
+      const { type } = await newPluginUser(production.kubectl);
+      await type(command);
+    }));
 });

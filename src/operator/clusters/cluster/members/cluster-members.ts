@@ -7,6 +7,8 @@ import type { Member, MemberStatus } from '../../../../engines/engine.ts';
 import type { Crash } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
+import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
+import { BROUGHT_BACK } from '../../../resources/labels.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
 import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
 import { findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
@@ -104,7 +106,8 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
     const serves = found.state === 'Unseen' ? input.formed : heard && ['Serving', 'Slow'].includes(found.state);
     const ready = pod !== undefined && podReady(pod) && serves;
     const waits = found.state === 'Serving' && !ready ? 'its pod is not ready yet' : undefined;
-    const message = found.message ?? waits;
+    const said = found.message ?? waits;
+    const message = said && !ready ? said + adviseOnLaterCopy(input, found.state, pod) : said;
     return {
       name,
       ordinal,
@@ -121,6 +124,21 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       unseenMs: found.state === 'Unseen' ? (view?.silentMs ?? 0) : undefined,
     };
   });
+}
+
+/**
+ * Velero copies each volume at another time. If the older copies elect a leader, the newest one has committed entries that this leader lacks,
+ * and never follows it.
+ */
+function adviseOnLaterCopy(
+  { cluster, leaderId }: MembersInput,
+  state: MemberState,
+  pod: Live<Pod> | undefined,
+): string {
+  const runs = ['Serving', 'Slow', 'Hung'].includes(state);
+  if (!runs || leaderId === undefined || pod?.metadata.labels?.[BROUGHT_BACK] === undefined) return '';
+  const command = pluginCommand('replace', namedAs(cluster), pod.metadata.name);
+  return `. Velero may have copied its volume later than the others, which serve without its last writes. If this lasts, give it their data: ${command}`;
 }
 
 function lacksData({ crash }: MembersInput, pod: Live<Pod>, view: MemberView | undefined): boolean {
