@@ -73,7 +73,10 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     const secret = views.secrets.get(key);
     const origin = secret && findOrigin(secret, client);
     if (!secret || origin === undefined) return;
-    views.secrets.wrote(await deps.client.replace<Secret>(secrets, emptied(secret, origin)));
+    const empty = await deps.client.replace<Secret>(secrets, emptied(secret, origin));
+    views.secrets.wrote(empty);
+    // A copy that a user has made has no RaftClient that would say so.
+    deps.events.record(empty, warning('SecretEmptied', 'WatchUsers', describeEmptied(empty)!));
     log.warn('emptied the Secret of a RaftClient, because it is a copy from another namespace', { origin });
   }
 

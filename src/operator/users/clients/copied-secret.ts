@@ -14,12 +14,13 @@ import { isClientOrphan } from './client-secret.ts';
 /** On a Secret that was emptied: the namespace that it came from. */
 const COPIED_FROM = 'raftsman.dev/copied-from';
 
-/** Reflector, kubernetes-replicator, kubed and Kyverno mark the copies that users order from them. */
+/** Reflector, kubernetes-replicator, kubed and Kyverno mark the copies that users order from them. kubectl marks one that a user has applied. */
 const MIRROR_MARKS = [
   'reflector.v1.k8s.emberstack.com/reflects',
   'replicator.v1.mittwald.de/replicated-at',
   'kubed.appscode.com/origin',
   'generate.kyverno.io/policy-name',
+  'kubectl.kubernetes.io/last-applied-configuration',
 ];
 
 /**

@@ -1,6 +1,6 @@
 /** The Secret of a RaftClient that a restore has created in another namespace, with a real API server. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { type Event, events, type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { until } from '../../../setup/until.ts';
 import { bringBack, saveObjects } from '../../resources/bring-back.ts';
@@ -34,6 +34,11 @@ test('it is emptied before its RaftClient arrives, the status says so, and a clu
     const [api, json] = [application(ground, staging, 'api'), application(ground, staging, 'json')];
     for (const { ref } of [api, json])
       await until(`${ref.name} to be empty`, async () => (await client.get(secrets, ref)).data === undefined);
+    await until('an event about it', async () =>
+      (await client.listAll<Event>(events, { namespace: staging })).items.some(
+        ({ reason }) => reason === 'SecretEmptied',
+      ),
+    );
 
     await api.apply({ ...specs.api, cluster: { name: 'c' } });
     expect(await api.reaches('ClusterNotFound')).toContain(`Secret "api" was a copy from namespace "${namespace}"`);

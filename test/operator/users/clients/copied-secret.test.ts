@@ -42,6 +42,7 @@ const cases: readonly (readonly [string, Live<Secret>, Live<RaftClient> | undefi
   ['no Secret that rightly leads to another namespace', secretOf('shop', 'shop', {}, 'data'), clientIn('shop', 'data'), undefined],
   ['nor that one before its RaftClient arrives', secretOf('shop', 'shop', {}, 'data'), undefined, undefined],
   ['no copy that a user has made', copy({ labels: ours }), undefined, undefined],
+  ['nor an applied one that came back', copy({ annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}' } }), undefined, undefined],
   ['no mirror that came back', copy({ annotations: { 'reflector.v1.k8s.emberstack.com/reflects': 'prod/api' } }), undefined, undefined],
   ['no Secret without our label', copy({ labels: { [BROUGHT_BACK]: 'night' } }), staging, undefined],
   ['no Secret of another owner', copy({ ownerReferences: [ownerOf('ExternalSecret', 'other')] }), staging, undefined],

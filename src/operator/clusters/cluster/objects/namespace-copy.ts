@@ -4,7 +4,7 @@
  */
 import { maxClusterName, type RaftCluster } from '../../../../api/cluster.ts';
 import { madeForVariable } from '../../../../base/namespace-guard.ts';
-import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../kube/kinds.ts';
+import type { ConfigMap, PersistentVolumeClaim, Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import { controllerOf, type Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
 import { advise } from '../../../resources/advice.ts';
@@ -37,14 +37,18 @@ function findOriginalOfDisks({ metadata, spec }: RaftCluster, disks: Disks): str
     .find((namespace) => namespace !== undefined && namespace !== metadata.namespace);
 }
 
+/** The operator gives a copy no objects. So a cluster whose ConfigMap has an owner has run here, wherever its disks were first written. */
+function findOriginalWithoutSet(cluster: RaftCluster, config: Live<ConfigMap> | undefined, disks: Disks) {
+  if (config && controllerOf(config)?.kind === cluster.kind) return undefined;
+  return (config && findOriginal(config, Object.values(config.data ?? {}))) ?? findOriginalOfDisks(cluster, disks);
+}
+
 export type CopyInput = Pick<ClusterObserved, 'cluster' | 'children'> & Partial<Pick<ClusterObserved, 'policies'>>;
 
 /** Blocks a cluster that is a copy. A StatefulSet that was made for this namespace settles that it is none. */
 export function findNamespaceCopy({ cluster, children, policies = [] }: CopyInput, kept: Disks): Blocked | undefined {
   const { statefulSet, config } = children;
-  const original = statefulSet
-    ? findOriginalOfSet(statefulSet)
-    : ((config && findOriginal(config, Object.values(config.data ?? {}))) ?? findOriginalOfDisks(cluster, kept));
+  const original = statefulSet ? findOriginalOfSet(statefulSet) : findOriginalWithoutSet(cluster, config, kept);
   if (original === undefined) return undefined;
   const { name } = cluster.metadata;
   const copy = `it is a copy of RaftCluster ${original}/${name}. Its members would connect to the original, so the operator keeps them stopped, and keeps their claims`;

@@ -38,6 +38,12 @@ describe('a cluster', () => {
     ],
     [undefined, 'only its ConfigMap has come back', { config: orphan(own.config) }, disksFrom('default')],
     [undefined, 'a restore has overwritten its own StatefulSet', { statefulSet: fromProd(own.statefulSet) }],
+    [
+      undefined,
+      'it has moved here and grown, and its StatefulSet is renewed',
+      { config: own.config },
+      disksFrom('prod'),
+    ],
     [undefined, 'it runs beside copied objects', { ...own, config: copiedConfig }, disksFrom('prod')],
     [undefined, 'an application has a ConfigMap of that name', { config: edited(copiedConfig, 'raftsman.dev/', 'a/') }],
   ])('is a copy of %s if %s', (original, _, children, disks = [], replicas = 3) => {
