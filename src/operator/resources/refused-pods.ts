@@ -1,61 +1,104 @@
 /**
  * Why Kubernetes does not create a pod that should exist: a quota, an admission policy, a missing service account. Only
- * events of the StatefulSet or Job say it. They are read only while a pod is missing.
+ * events of the StatefulSet or Job say it. Likewise, only a pod's events say why its volumes do not mount. Events are read only while a pod
+ * is missing, or gets no containers.
  */
 
 import { pause } from '../../base/clock.ts';
 import { type Event, events, type Job, type Pod, type StatefulSet } from '../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, type Live } from '../../kube/objects.ts';
 import { inShort } from '../runtime/event-words.ts';
-import { Polls } from '../runtime/polls.ts';
+import { Polls, type Question } from '../runtime/polls.ts';
 import type { Dependencies } from './dependencies.ts';
-import { podEnded } from './pods/pods.ts';
+import { awaitsContainers, podEnded } from './pods/pods.ts';
 
-/** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. */
+/** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. For a failed mount by the pod's UID. */
 export type RefusedPods = Readonly<Record<string, string>>;
 
 /** A pod that is being created exists by then. */
-const PATIENCE_MS = 1_000;
+const CREATION_MS = 1_000;
+/** Most pods have their containers by then, and cost no request. */
+const MOUNT_MS = 5_000;
 const EVERY_MS = 2_000;
-const TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = 15_000;
 
 export class PodRefusals {
   readonly #deps: Pick<Dependencies, 'client' | 'clock'>;
-  readonly #polls: Polls<RefusedPods>;
+  readonly #creations: Polls<RefusedPods>;
+  /** Separate, because their longer pauses would hold up the other polls. */
+  readonly #mounts: Polls<RefusedPods>;
 
   constructor(deps: Pick<Dependencies, 'client' | 'clock' | 'manager'>, controller: string) {
     this.#deps = deps;
-    this.#polls = new Polls<RefusedPods>({
+    const options = {
       clock: deps.clock,
       everyMs: () => EVERY_MS,
       timeoutMs: TIMEOUT_MS,
       concurrency: 8,
-      wake: (key) => deps.manager.enqueue(controller, key),
-    });
+      wake: (key: Key) => deps.manager.enqueue(controller, key),
+    };
+    this.#creations = new Polls(options);
+    this.#mounts = new Polls(options);
   }
 
-  /** What is known of `owners`, which lack pods. Their events are read from now on, and no others for this key. */
-  of(key: Key, owners: readonly Live<KubeObject>[]): RefusedPods {
-    const { client, clock } = this.#deps;
-    this.#polls.ask(
+  /**
+   * What is known of `owners`, which lack pods, and of those `pods` that get no containers. Their events are read from now on, and no others
+   * for this key.
+   */
+  of(key: Key, owners: readonly Live<KubeObject>[], pods: readonly Live<Pod>[] = []): RefusedPods {
+    this.#creations.ask(
       key,
-      owners.map(({ metadata: { uid, namespace } }) => ({
-        id: uid,
-        of: uid,
-        ask: async (signal) => {
-          await pause(clock, PATIENCE_MS, signal);
-          signal.throwIfAborted();
-          const { items } = await client.listAll(events, { namespace, fieldSelector: `regarding.uid=${uid}`, signal });
-          return refusedPods(uid, items);
-        },
-      })),
+      owners.map((owner) => this.#question(owner, CREATION_MS, (said) => refusedPods(owner.metadata.uid, said))),
     );
-    return Object.assign({}, ...[...this.#polls.answers(key).values()].map(({ value }) => value));
+    this.#mounts.ask(
+      key,
+      pods.filter(awaitsContainers).map((pod) => this.#question(pod, MOUNT_MS, (said) => failedMounts(pod, said))),
+    );
+    const answers = [...this.#creations.answers(key).values(), ...this.#mounts.answers(key).values()];
+    return Object.assign({}, ...answers.map(({ value }) => value));
   }
 
   close(): void {
-    this.#polls.close();
+    this.#creations.close();
+    this.#mounts.close();
   }
+
+  #question(
+    { metadata: { uid, namespace } }: Live<KubeObject>,
+    patienceMs: number,
+    read: (events: readonly Live<Event>[]) => RefusedPods,
+  ): Question<RefusedPods> {
+    const { client, clock } = this.#deps;
+    const ask = async (signal: AbortSignal) => {
+      await pause(clock, patienceMs, signal);
+      signal.throwIfAborted();
+      const { items } = await client.listAll(events, { namespace, fieldSelector: `regarding.uid=${uid}`, signal });
+      return read(items);
+    };
+    return { id: uid, of: uid, ask };
+  }
+}
+
+/** The kubelet turns to images only after it has mounted all volumes. */
+const AFTER_MOUNTS = ['Pulling', 'Pulled', 'Created', 'Started'];
+/** The kubelet repeats this every two minutes, whatever the cause. */
+const MERE_TIMEOUT = /^Unable to attach or mount volumes: .*(timed out waiting|deadline exceeded)/s;
+
+export function failedMounts({ metadata }: Live<Pod>, events: readonly Live<Event>[]): RefusedPods {
+  const hasEnded = (failure: Live<Event>) =>
+    events.some(
+      (later) =>
+        lastSeen(later) >= lastSeen(failure) &&
+        (AFTER_MOUNTS.includes(later.reason ?? '') ||
+          (later.reason === 'SuccessfulAttachVolume' && failure.reason === 'FailedAttachVolume')),
+    );
+  const failures = events
+    .filter((event) => (event.reason === 'FailedMount' || event.reason === 'FailedAttachVolume') && !hasEnded(event))
+    .sort((a, b) => lastSeen(b) - lastSeen(a))
+    .map(({ note = '' }) => note);
+  const cause = failures.find((note) => !MERE_TIMEOUT.test(note)) ?? failures[0];
+  if (cause === undefined) return {};
+  return { [metadata.uid]: inShort(`pod "${metadata.name}" cannot mount a volume: ${cause.trim()}`) };
 }
 
 /** The last event of each pod counts: a pod that was created since is no longer refused. */

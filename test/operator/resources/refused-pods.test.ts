@@ -4,8 +4,9 @@ import type { Event } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { observeMembers } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { readJob } from '../../../src/operator/resources/jobs/job-state.ts';
-import { refusedPods, withoutPods } from '../../../src/operator/resources/refused-pods.ts';
-import { clusterOf, failedJob, jobOf, jobPod, meta, now, ownerOf } from './objects.ts';
+import { awaitsContainers } from '../../../src/operator/resources/pods/pods.ts';
+import { failedMounts, refusedPods, withoutPods } from '../../../src/operator/resources/refused-pods.ts';
+import { clusterOf, failedJob, jobOf, jobPod, memberPod, meta, now, ownerOf } from './objects.ts';
 
 let made = 0;
 /** An event as Kubernetes' own controllers write it. */
@@ -66,5 +67,34 @@ describe('why Kubernetes does not create a pod', () => {
   test('is read only while a pod is missing', () => {
     expect(withoutPods([job], [])).toEqual([job]);
     expect(withoutPods([job], [jobPod(job, { phase: 'Pending' })])).toEqual([]);
+  });
+});
+
+describe('why a pod cannot mount a volume', () => {
+  const pod = memberPod('c', 0, { ready: false, waiting: { reason: 'ContainerCreating' } });
+  const missing = event('FailedMount', 'configmap "ca" not found', 1);
+  const taken = event('FailedAttachVolume', 'Multi-Attach error for volume "pvc-1"', 1);
+  const timeout = event('FailedMount', 'Unable to attach or mount volumes: timed out waiting for the condition', 3);
+  const attached = event('SuccessfulAttachVolume', 'succeeded', 2);
+
+  test.each<[string, Live<Event>[], Live<Event> | undefined]>([
+    ['is in its events', [event('Scheduled', 'assigned', 0), missing], missing],
+    ['may be that the volume is not attached', [taken], taken],
+    ['is the last cause', [event('FailedMount', 'an earlier cause', 0), missing], missing],
+    ['is the cause, and not the later timeout', [timeout, taken], taken],
+    ['is the timeout if nothing else is known', [timeout], timeout],
+    ['is over once the volume is attached', [taken, attached], undefined],
+    ['is not over because another volume is attached', [missing, attached], missing],
+    ['is over once an image is pulled', [event('Pulling', 'image', 1), missing], undefined],
+  ])('%s', (_, said, quoted) => {
+    expect(Object.values(failedMounts(pod, said))).toEqual(
+      quoted ? [`pod "c-0" cannot mount a volume: ${quoted.note}`] : [],
+    );
+  });
+
+  test('is read only while no container has been created, and nothing else explains that', () => {
+    const unpulled = memberPod('c', 0, { waiting: { reason: 'ErrImagePull' } });
+    const unscheduled = { ...pod, status: { phase: 'Pending' } } as typeof pod;
+    expect([pod, unpulled, unscheduled, memberPod('c', 0)].map(awaitsContainers)).toEqual([true, false, false, false]);
   });
 });

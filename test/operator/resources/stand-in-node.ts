@@ -14,7 +14,7 @@ import { createLog } from '../../../src/base/log.ts';
 import { progressPort } from '../../../src/engines/member-containers.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { isNotFound } from '../../../src/kube/errors.ts';
-import { configMaps, type Pod, pods, secrets } from '../../../src/kube/kinds.ts';
+import { configMaps, events, type Pod, pods, secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
 import { podEnded } from '../../../src/operator/resources/pods/pods.ts';
@@ -65,6 +65,8 @@ export interface StandInNode {
   kill(member: string, signal?: NodeJS.Signals): void;
   /** Images that cannot be pulled. */
   readonly badImages: Set<string>;
+  /** Pods that come from now on never start, and an event gives this as the reason. */
+  mountFailure?: string | undefined;
   /** Adds a proxy to the pods of Jobs, as service meshes do. It runs until its pod is deleted. */
   proxies: boolean;
   /** Runs a pod only once a scheduler has given it a Node. */
@@ -252,6 +254,25 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     return { exitCode, statuses: { [statuses]: [containerStatus(container, { terminated })] } };
   };
 
+  const failToMount = async (pod: Live<Pod>, container: Container, note: string): Promise<void> => {
+    const { name, uid } = pod.metadata;
+    const waiting = { reason: 'ContainerCreating' };
+    await report(pod, { phase: 'Pending', containerStatuses: [containerStatus(container, { waiting })] });
+    await client.create(events, {
+      apiVersion: 'events.k8s.io/v1',
+      kind: 'Event',
+      metadata: { namespace, name: `mount-${uid}` },
+      regarding: { apiVersion: 'v1', kind: 'Pod', namespace, name, uid },
+      eventTime: new Date().toISOString().replace('Z', '000Z'),
+      reportingController: 'kubelet',
+      reportingInstance: 'stand-in',
+      type: 'Warning',
+      action: 'Mount',
+      reason: 'FailedMount',
+      note,
+    });
+  };
+
   const run = async (pod: Live<Pod>): Promise<void> => {
     const { name, uid } = pod.metadata;
     const state: Running = { uid, ip: addressOf(name), stopped: false, output: '' };
@@ -262,6 +283,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     if (!container) return;
     await provision(pod);
     await certificates.provide(pod);
+    if (node.mountFailure !== undefined) return failToMount(pod, container, node.mountFailure);
     if (badImages.has(container.image)) {
       const waiting = { reason: 'ErrImagePull', message: `${container.image}: not found` };
       await report(pod, { phase: 'Pending', containerStatuses: [containerStatus(container, { waiting })] });

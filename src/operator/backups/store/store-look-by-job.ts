@@ -117,7 +117,7 @@ export class LooksByJob {
       return { requeueAfterMs: JOB_POLL_MS };
     }
     const pods = views.pods.list().filter((pod) => controllerOf(pod)?.uid === job.metadata.uid);
-    const refused = this.#refusedPods.of(key, withoutPods([job], pods));
+    const refused = this.#refusedPods.of(key, withoutPods([job], pods), pods);
     const state = readJob(job, pods, new Date(context.now), refused);
     const found = readCheck(job, state, locationOf(store));
     if (found.kind === 'checking') {

@@ -104,11 +104,12 @@ export function clusterController(deps: Dependencies): ClusterController {
     if (seen === undefined) return {};
     const backups = await observeBackups(deps, cluster, deleted.idsOf(key), context.signal);
     const idle = backups ? withoutPods(backups.jobs, backups.jobPods) : [];
+    const lacking = [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle];
     const observed = {
       ...seen,
       backups,
       ...refusals.of(key),
-      refusedPods: refusedPods.of(key, [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle]),
+      refusedPods: refusedPods.of(key, lacking, [...seen.pods, ...(backups?.jobPods ?? [])]),
       pace: () => updating.paceOf(key, now),
       lastHeard: () => polls.lastHeard(key),
     };

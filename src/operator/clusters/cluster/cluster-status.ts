@@ -29,6 +29,7 @@ import { isCompared } from '../../resources/odd-members.ts';
 import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import { isResting, type Progress, weighProgress } from '../../resources/progress-reasons.ts';
+import type { RefusedPods } from '../../resources/refused-pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
 import { staysOff } from '../../resources/users-state.ts';
@@ -174,7 +175,7 @@ function listImages(members: readonly MemberObserved[]): string | undefined {
 function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus {
   const { name, ready, status, message, pod } = member;
   const { cluster, refusedPods } = input.observed;
-  const obstacle = pod ? findObstacle(pod) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
+  const obstacle = pod ? findObstacle(pod, refusedPods) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
   return {
     name,
     id: status?.memberId ?? cluster.status?.members?.find((one) => one.name === name)?.id,
@@ -187,7 +188,8 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
   };
 }
 
-function findObstacle(pod: Live<Pod>): MemberStatus['obstacle'] {
+function findObstacle(pod: Live<Pod>, refusedPods: RefusedPods = {}): MemberStatus['obstacle'] {
+  if (refusedPods[pod.metadata.uid] !== undefined) return 'CannotStart';
   if (pod.metadata.deletionTimestamp !== undefined || !isHopeless(pod)) return undefined;
   const isUnscheduled = pod.status?.conditions?.some(
     ({ type, status }) => type === 'PodScheduled' && status === 'False',

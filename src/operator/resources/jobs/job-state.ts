@@ -113,7 +113,8 @@ export function readJob(
   return { kind: 'starting', obstacle: retry, failedBefore: true, ...idle };
 
   function obstacleOfJob(): string | undefined {
-    return own.map(obstacleOf).findLast((one) => one !== undefined) ?? refusedPods[job.metadata.uid];
+    const obstacles = own.map((pod) => obstacleOf(pod) ?? refusedPods[pod.metadata.uid]);
+    return obstacles.findLast((one) => one !== undefined) ?? refusedPods[job.metadata.uid];
   }
 
   function failureOf(condition: ReturnType<typeof conditionOf>): JobState {

@@ -91,7 +91,7 @@ export class OwnedJobs<T extends Owner> {
     return {
       jobs: own,
       pods: theirPods,
-      refusedPods: this.#refusedPods.of(key, lacking),
+      refusedPods: this.#refusedPods.of(key, lacking, theirPods),
       ...this.#refusals.of(key),
       settings,
     };

@@ -83,6 +83,13 @@ export function obstacleOf(pod: Live<Pod>): string | undefined {
   return undefined;
 }
 
+/** Whether its kubelet has created no container yet, and the status does not say why. A volume that does not mount looks like this. */
+export function awaitsContainers({ metadata, status }: Live<Pod>): boolean {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  if (metadata.deletionTimestamp !== undefined || status?.phase !== 'Pending' || containers.length === 0) return false;
+  return containers.every(({ state }) => harmless.has(state?.waiting?.reason ?? ''));
+}
+
 export function podReady(pod: Live<Pod>): boolean {
   if (pod.metadata.deletionTimestamp !== undefined) return false;
   return pod.status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;

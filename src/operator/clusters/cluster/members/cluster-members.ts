@@ -212,6 +212,8 @@ function stateOf(
   const obstacle = obstacleOf(pod);
   if (obstacle !== undefined)
     return { state: away, message: `${obstacle}${withoutVolume(input, name)}${adviseOnSpread(obstacle)}` };
+  const failedMount = input.refusedPods?.[pod.metadata.uid];
+  if (failedMount !== undefined) return { state: away, message: failedMount };
   if (isBeingFilled(pod)) return { state: 'Starting', message: 'Velero fills its volume' };
   if ((pod.status?.phase ?? 'Pending') === 'Pending') return { state: 'Starting', message: 'its pod is starting' };
   if (answered && view.failures < SILENT_AFTER) return ofAnswer(input, name, view, answered, newest);
