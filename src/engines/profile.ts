@@ -127,6 +127,8 @@ export interface Crash {
   readonly verdict?: 'lost' | 'empty' | 'corrupt' | 'removed';
   /** The last words do not tell why it ended, but the disk may. The init container examines the disk. */
   readonly unexplained?: boolean;
+  /** It could not write, because its volume is mounted read-only. */
+  readonly isReadOnly?: boolean;
 }
 
 export interface EngineProfile {

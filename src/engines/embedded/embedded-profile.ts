@@ -27,6 +27,7 @@ import {
 } from '../member-flags.ts';
 import { flagProblems } from '../owned-flags.ts';
 import type { Crash, EngineProfile, MemberInput, MemberParts } from '../profile.ts';
+import { blameMount } from '../read-only-crash.ts';
 import { invalidVersion, isVersion } from '../versions.ts';
 
 const archiveFile = `${dataFolder}/${fetchedArchive}`;
@@ -175,5 +176,5 @@ function crash(message: string | undefined): Crash {
   const { text, isWhole } = lastLine(message);
   const code = isWhole ? /^raftsman node: ([A-Z_]+): /.exec(text)?.[1] : undefined;
   const verdict = code === undefined ? undefined : verdicts[code];
-  return { text: text.trim().slice(0, 500), verdict };
+  return blameMount({ text: text.trim().slice(0, 500), verdict });
 }

@@ -1,6 +1,7 @@
 /** Reads why etcd, or a container that runs before it, ended. Pure. */
 import { lastLine } from '../last-log-line.ts';
 import type { Crash } from '../profile.ts';
+import { blameMount } from '../read-only-crash.ts';
 
 /** Levels of zap's log lines that say why a process ends. */
 const final = new Set(['fatal', 'panic', 'dpanic']);
@@ -24,7 +25,9 @@ const stack = /^\t\S+\.go:\d+|^created by |^goroutine \d+ /;
 const passing =
   /no space left on device|already locked|locked by other process|permission denied|too many open files|cannot allocate memory|read-only file system|input\/output error/;
 
-export function crash(message: string | undefined): Crash {
+export const crash = (message: string | undefined): Crash => blameMount(readCrash(message));
+
+function readCrash(message: string | undefined): Crash {
   const last = lastLine(message);
   const lines = (message ?? '')
     .split('\n')

@@ -24,6 +24,7 @@ import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
 import { type NewDisks, planNewDisks, presentAsOne } from './members/new-disks.ts';
 import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts';
+import { withRemount } from './members/read-only-mount.ts';
 import { foreignDisk, listKeptDisks } from './objects/cluster-ownership.ts';
 import { planDisks } from './objects/disks.ts';
 import { wantedOf } from './objects/member-template.ts';
@@ -82,7 +83,7 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   if (filling) return { ...decision, work: filling };
   const work = workOf(observed, facts, decision, now);
   const known = { voters: membership.voters, outdated: update.outdated };
-  return { ...decision, work: withCures(observed, facts, known, work, now) };
+  return { ...decision, work: withRemount(observed, members, withCures(observed, facts, known, work, now), now) };
 }
 
 /** A new pod would start on a volume that is half filled, and Velero would wait for hours for the old one. */

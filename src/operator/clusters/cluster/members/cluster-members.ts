@@ -45,6 +45,9 @@ const LAG_ENTRIES = 5_000;
  */
 const TRIES_UNTIL_LOST = { atOnce: 2, ever: 4 } as const;
 
+/** The volume may be writable again at the first restart. */
+const TRIES_UNTIL_REMOUNT = 2;
+
 /** A process that has run for this long does not end because of what it runs. */
 export const STEADY_MS = 60_000;
 
@@ -58,6 +61,8 @@ export interface MemberObserved {
   readonly isEmpty?: boolean;
   /** Its last start has found no data. Without the others, it takes several more starts to count as `Lost`. */
   readonly lacksData?: boolean;
+  /** It has ended several times, the last time because its volume is read-only. */
+  readonly isReadOnly?: boolean;
   readonly state: MemberState;
   /** It is up to date, and counts as slow only because its answers take long. */
   readonly late?: boolean;
@@ -116,6 +121,7 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       state: found.state,
       late: found.late,
       isEmpty: found.isEmpty,
+      isReadOnly: found.isReadOnly,
       lacksData: (pod && !heard && lacksData(input, pod, view)) || undefined,
       status: heard ? view.status : undefined,
       message,
@@ -174,12 +180,15 @@ export function unreachableIn(views: MemberViews): ReadonlySet<string> {
 const NOT_ITS_FILES =
   '. If you have changed runAsUser, also give fsGroup and runAsGroup a new value in spec.podTemplate.securityContext. If the volume ignores fsGroup, as a hostPath does, give its folder to that user (by default: chown -R 65532)';
 
+const READ_ONLY =
+  '. Its volume is read-only, so the operator gives it a new pod, at most every five minutes. If this lasts, check the storage';
+
 const adviseOnSpread = (obstacle: string): string =>
   obstacle.includes('topology spread constraints')
     ? '. Add nodes, or remove spec.podTemplate.topologySpreadConstraints to let members share one'
     : '';
 
-type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'message'>;
+type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'isReadOnly' | 'message'>;
 
 function stateOf(
   input: MembersInput,
@@ -198,7 +207,7 @@ function stateOf(
   const end = endOf(pod);
   // If the process runs again and has answered since, that end does not explain why it is silent now.
   if (end && (end.waits || !answered)) {
-    const { text, verdict } = withoutArchive(input, end) ?? input.crash(end.message);
+    const { text, verdict, isReadOnly } = withoutArchive(input, end) ?? input.crash(end.message);
     const cause = end.lack ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${lackWords[end.lack]}` : text;
     const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}${/EACCES|permission denied/.test(cause) ? NOT_ITS_FILES : ''}`;
     const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
@@ -206,6 +215,8 @@ function stateOf(
     const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
     const lost = neverStarted(input, name) ? verdict !== undefined && often : isGone || (verdict && often);
     if (lost) return { state: 'Lost', isEmpty: isGone, message: words };
+    if (end.waits && isReadOnly && end.restarts >= TRIES_UNTIL_REMOUNT)
+      return { state: away, isReadOnly, message: `${words}${READ_ONLY}` };
     if (end.waits) return { state: away, message: words };
     return { state: 'Starting', message: `it was restarted: ${words}` };
   }
