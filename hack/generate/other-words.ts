@@ -32,7 +32,7 @@ const groups = {
     Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
     PodDisruptionBudget PodInitializing PodScheduled ReadWriteOnce RuntimeDefault NotIn ScheduleAnyway Secret Service StatefulSet
     SuccessfulCreate Unschedulable Warning
-    Exists NoExecute OnFailure`,
+    Exists NoExecute OnFailure FailedAttachVolume FailedMount Pulled Pulling Started SuccessfulAttachVolume`,
   'other names': 'KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError',
   'environment variables, or their ends': `RAFTSMAN_* AWS_* AZURE_* GOOGLE_* ETCDCTL_* HTTP_* POD_* AGENT_ADDR CACERT_BYTES CLIENT_CERT
     CLIENT_KEY CONFIG_PATH DISABLE_REDIRECTS ETCD_CONFIG_FILE ETCD_INITIAL_CLUSTER ETCD_INITIAL_CLUSTER_STATE GCE_METADATA_HOST HTTPS_PROXY
