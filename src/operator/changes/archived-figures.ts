@@ -17,7 +17,15 @@ import type { WantedArchiving } from './wanted-changes.ts';
 /** What stays true of a store while no pod reports. */
 export type Figures = Pick<
   ChangesStatus,
-  'clusterId' | 'archivedRevision' | 'safeUntil' | 'anyMomentSince' | 'gaps' | 'lastGaps' | 'undated' | 'historyId'
+  | 'clusterId'
+  | 'archivedRevision'
+  | 'safeUntil'
+  | 'anyMomentSince'
+  | 'earlier'
+  | 'gaps'
+  | 'lastGaps'
+  | 'undated'
+  | 'historyId'
 >;
 
 export function pickFigures({
@@ -25,12 +33,13 @@ export function pickFigures({
   archivedRevision,
   safeUntil,
   anyMomentSince,
+  earlier,
   gaps,
   lastGaps,
   undated,
   historyId,
 }: Figures = {}): Figures {
-  return { clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps, undated, historyId };
+  return { clusterId, archivedRevision, safeUntil, anyMomentSince, earlier, gaps, lastGaps, undated, historyId };
 }
 
 /** Undefined if the policy had another store when it was written. */
@@ -58,10 +67,16 @@ export function recordCluster(
   const before = observed.recorded.get(keyOf(cluster)) ?? recallStatus(policies, monotonic, now);
   const report = follower?.reports.get(name);
   const known = { storeName, policies: policies.map(({ metadata }) => metadata.name), everySeconds, job, report };
+  // A cluster that was created again, empty, continues no earlier history.
+  const continues = isRestored(cluster) || cluster.status?.lineage !== undefined;
+  const reported = readEarlier(report);
   // A pod that has just begun counts the risk from its own beginning, and knows no gaps yet.
-  if (follower === undefined || report?.safeUntil === undefined || report.state === 'Starting')
-    return { ...known, ...limitMoments(pickFigures(before), observed.snapshotsOf(name)), riskSince: before.riskSince };
-  const figures = readFigures(report);
+  if (follower === undefined || report?.safeUntil === undefined || report.state === 'Starting') {
+    const last = limitMoments(pickFigures(before), observed.snapshotsOf(name));
+    const earlier = continues ? (reported ?? last.earlier) : undefined;
+    return { ...known, ...last, earlier, riskSince: before.riskSince };
+  }
+  const figures = { ...readFigures(report), earlier: continues ? reported : undefined };
   // The store has a mark of a cluster at rest only every few minutes. The pod before knew better.
   if (
     figures.clusterId === before.clusterId &&
@@ -115,9 +130,7 @@ function readFigures(report: ClusterReport): Figures {
   };
 }
 
-/** A cluster that was created again, empty, continues no earlier history. */
-export function readEarlier({ cluster }: WantedArchiving, report: ClusterReport | undefined): ChangesStatus['earlier'] {
-  if (!isRestored(cluster) && cluster.status?.lineage === undefined) return undefined;
+function readEarlier(report: ClusterReport | undefined): ChangesStatus['earlier'] {
   const periods = (report?.earlier ?? []).slice(-MAX_EARLIER_PERIODS).flatMap((one) => {
     const [from, until] = [formatTime(one.from, Math.ceil), formatTime(one.until)];
     return from && until && from <= until ? [{ from, until }] : [];

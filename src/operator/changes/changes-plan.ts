@@ -4,7 +4,7 @@ import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
 import { limitMoments } from '../resources/restorable.ts';
 import { measureRisk, type Recorded } from '../resources/stores/archived-changes.ts';
 import { isFull, storeFor, whyUnprotected } from '../resources/stores/store-readiness.ts';
-import { chooseFollower, pickFigures, readEarlier, readOwnStatus, recordCluster } from './archived-figures.ts';
+import { chooseFollower, pickFigures, readOwnStatus, recordCluster } from './archived-figures.ts';
 import { planRemoval, planStatus } from './changes-status.ts';
 import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
 import { judgeCluster } from './changes-verdict.ts';
@@ -91,7 +91,6 @@ function planCluster(
   const wantsSnapshotFor = following?.wantsSnapshotFor ?? (following?.isOutgrown ? 'Size' : undefined);
   const facts = {
     ...pickFigures(recorded),
-    earlier: readEarlier(wanted, recorded.report),
     job: recorded.job,
     atRiskSeconds,
   };

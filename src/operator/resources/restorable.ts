@@ -109,13 +109,36 @@ export const newestFirst = (a: RaftSnapshot, b: RaftSnapshot): number =>
 /** A pod dates a snapshot by the clock of its Job, and its record has the times of other clocks. */
 const SKEW_MS = 30_000;
 
-type Moments = Pick<ChangesStatus, 'clusterId' | 'anyMomentSince' | 'safeUntil' | 'archivedRevision' | 'lastGaps'>;
+type Moments = Pick<
+  ChangesStatus,
+  'clusterId' | 'anyMomentSince' | 'safeUntil' | 'archivedRevision' | 'lastGaps' | 'earlier'
+>;
 
 /**
  * Takes the moments that have lost their snapshot out of figures that no pod keeps up to date. `snapshots`: those of the cluster in the
  * store of the changes. A copy elsewhere does not help, since a restore reads one store.
  */
 export function limitMoments<T extends Moments>(moments: T, snapshots: readonly RaftSnapshot[]): T {
+  const earlier = moments.earlier?.flatMap((period) => limitPeriod(period, snapshots));
+  return { ...limitPresent(moments, snapshots), earlier: earlier?.length ? earlier : undefined };
+}
+
+/** A period of an earlier history begins with the first snapshot that is left of it. */
+function limitPeriod({ from, until }: NonNullable<Moments['earlier']>[number], snapshots: readonly RaftSnapshot[]) {
+  const first = snapshots
+    .filter((one) => usesOf(one).isBase)
+    .map(({ status: { startTime = '', completionTime = '' } = {} }) => ({
+      began: Date.parse(startTime),
+      completionTime,
+    }))
+    .filter(({ completionTime }) => Date.parse(completionTime) >= Date.parse(from) - SKEW_MS)
+    .sort((a, b) => a.began - b.began)[0];
+  if (first === undefined) return [];
+  if (first.began <= Date.parse(from) + SKEW_MS) return [{ from, until }];
+  return first.completionTime <= until ? [{ from: first.completionTime, until }] : [];
+}
+
+function limitPresent<T extends Moments>(moments: T, snapshots: readonly RaftSnapshot[]): T {
   const { clusterId, anyMomentSince, safeUntil = '', archivedRevision = 0, lastGaps } = moments;
   if (anyMomentSince === undefined) return moments;
   const bases = snapshots

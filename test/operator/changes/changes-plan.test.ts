@@ -409,3 +409,21 @@ test('a suspended policy offers no moment once its store has lost the snapshots'
     anyMomentSince: undefined,
   });
 });
+
+describe('the moments from before a restore', () => {
+  const earlier = [{ from: ago(3600), until: ago(1800) }];
+  const restored = cluster('c', {}, { cluster: clusterOf('c', {}, { ...formedStatus, lineage: 2 }) });
+  const following = settle(start(observe(withClusters(restored)), [report({ earlier })]));
+  const policies = following.policies.map((one) => ({ ...one, spec: { ...one.spec, suspend: true } }));
+
+  test('stay while the policy is suspended, as long as they have a snapshot', () => {
+    expect(plan({ ...following, policies }).changes?.earlier).toEqual(earlier);
+    expect(plan({ ...following, policies, snapshotsOf: () => [] }).changes?.earlier).toBeUndefined();
+  });
+
+  test('stay while no pod reports, unless the cluster was created again, empty', () => {
+    const silent = { ...change(following, 0, 'silent'), recorded: new Map() };
+    expect(plan(silent, later(9999)).changes?.earlier).toEqual(earlier);
+    expect(plan({ ...silent, ...withClusters(cluster()) }, later(9999)).changes?.earlier).toBeUndefined();
+  });
+});
