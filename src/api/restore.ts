@@ -418,7 +418,11 @@ export const restoreStatus = Type.Object(
           lineage: Type.Optional(
             integer("The lineage of the members' data in which it was found.", { minimum: 1, maximum: 1_000_000 }),
           ),
-          time: Type.Optional(time('When that revision was certainly reached, if it is known.')),
+          time: Type.Optional(
+            time(
+              'By when that revision was certainly reached, if it is known. If all data of the last moment are restored from a store, it is the time up to which no write is missing.',
+            ),
+          ),
           recordsHash: Type.Optional(
             count('A hash of the data at that revision, which the members are compared with.'),
           ),

@@ -168,7 +168,7 @@ export interface MomentFacts {
   readonly recordsHash: number;
   /** The `KeySum`. `moment` computes it only with `--sum`. */
   readonly sum?: string;
-  /** By when the revision was certainly reached. RFC 3339, UTC. */
+  /** By when the revision was certainly reached. For `--last` in a store, the time up to which no write is missing. RFC 3339, UTC. */
   readonly reachedAt?: string;
   /** The revisions that could have been chosen. */
   readonly oldestRevision: number;

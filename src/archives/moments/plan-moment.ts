@@ -11,12 +11,7 @@ import type { ClusterPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
 import { MAX_READ } from './newest-first.ts';
 import { planLast } from './plan-last.ts';
-import { findEnd, type Plans, planBehind, type Shortfall } from './plans.ts';
-
-/** What the pod that archives changes has last reported. The store learns that of a quiet cluster only every few minutes. */
-export interface SafePoint extends RevisionTime {
-  readonly folder: string;
-}
+import { findEnd, type Plans, planBehind, type SafePoint, type Shortfall, withReport } from './plans.ts';
 
 /** How many snapshots before a moment are tried as the base of its changes. */
 const MAX_BASES = 3;
@@ -39,7 +34,7 @@ export function planMoment(
     case 'time':
       return planTime(past, history, moment.time, safe);
     case 'last':
-      return planLast(past, history, restores, moment.noOlder);
+      return planLast(past, history, restores, moment.noOlder, safe);
   }
 }
 
@@ -125,14 +120,6 @@ async function* planTime(
   yield* planAlone(later, []).map((plan) => ({ ...plan, time }));
   const after = findBeginning(later[0], end?.revision ?? Number.POSITIVE_INFINITY);
   return isReached ? { after } : describeShortfall(what, end, after);
-}
-
-/** Adds the marker that the pod has not written yet. Only the names of markers are read. */
-function withReport(reach: Reach, safe: SafePoint | undefined): Reach {
-  const { folder, last, objects } = reach;
-  if (safe?.folder !== folder || safe.revision !== last || safe.time <= reach.safeUntil) return reach;
-  const marker = { key: '', sizeBytes: 0, random: '', folder, first: last + 1, last, safeUntil: safe.time };
-  return { ...reach, safeUntil: safe.time, objects: [...objects, marker] };
 }
 
 /** The newest deletion counts. So each snapshot is read with the changes up to the next one, from the newest on. */

@@ -17,8 +17,8 @@ import { type ClusterPast, expectNoNewerCold, type PastOptions, readPast } from 
 import { narrowMoment } from './find-moment.ts';
 import { idOfFolder } from './histories.ts';
 import { isBadArchive, MAX_READ } from './newest-first.ts';
-import { planMoment, type SafePoint } from './plan-moment.ts';
-import type { Plans, Shortfall } from './plans.ts';
+import { planMoment } from './plan-moment.ts';
+import type { Plans, SafePoint, Shortfall } from './plans.ts';
 
 export interface ClusterArchives extends PastOptions, HistoryHints {
   readonly safe?: SafePoint | undefined;

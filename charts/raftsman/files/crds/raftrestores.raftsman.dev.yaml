@@ -3111,7 +3111,8 @@ spec:
                       minimum: 1
                       maximum: 1000000
                     time:
-                      description: When that revision was certainly reached, if it is known.
+                      description: By when that revision was certainly reached, if it is known. If all data of the last moment are restored
+                        from a store, it is the time up to which no write is missing.
                       type: string
                       format: date-time
                     recordsHash:

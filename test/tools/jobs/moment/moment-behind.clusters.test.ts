@@ -111,6 +111,14 @@ describe('moment', () => {
     expect(found).not.toHaveProperty('changes');
   });
 
+  test('dates the last moment by the end of the archived changes, unless it restores less than these', async () => {
+    const time = Date.now();
+    const safe = `--safe=${folder},8,${time}`;
+    expect(await find('--last', safe)).toMatchObject({ revision: 8, reachedAt: new Date(time).toISOString() });
+    const { reachedAt } = await find('--last', safe, '--restores=1,oops:6:8');
+    expect(Date.parse(reachedAt!)).toBeLessThanOrEqual(Date.parse(quietTime));
+  });
+
   test('takes the last revision that no restore has given up', async () => {
     expect(await find('--last', '--restores=1,oops:6:8')).toMatchObject({ ...held.get(6), changes: { count: 2 } });
   });
