@@ -1,5 +1,6 @@
 /** How far a policy has archived the changes of its cluster: the one answer for the web UI, the plugin and the metrics. Pure. */
 import { CHANGES_ARCHIVED, fillChangesDefaults, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
+import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { AnySnapshotPolicy, RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
@@ -83,17 +84,37 @@ function estimateRisk(
   return { atRiskSeconds, reportedAt: updateTime };
 }
 
+/** The times of a status are rounded, and those of two statuses in different directions. */
+const ROUNDING_SECONDS = 2;
+
+/** Nobody writes to a cluster without a majority, so the time since then adds no risk. In doubt, the figure stays. */
+function stopWithMajority(row: ChangesRow, { status }: AnyCluster, now: number): ChangesRow {
+  const { atRiskSeconds, reportedAt, isStale } = row;
+  const stoppedAt = status?.quorumLoss?.since;
+  if (stoppedAt === undefined || atRiskSeconds === undefined || isStale) return row;
+  // Members that the operator merely cannot see may still take writes.
+  if (status?.members?.some(({ state }) => state === 'Unseen')) return row;
+  const before = atRiskSeconds - countSeconds(stoppedAt, reportedAt ? Date.parse(reportedAt) : now);
+  // The pod has read the cluster after that time, so it did serve.
+  if (before < -ROUNDING_SECONDS) return row;
+  return { ...row, atRiskSeconds: Math.max(0, before), stoppedAt };
+}
+
+interface Known {
+  readonly cluster?: AnyCluster | undefined;
+  readonly reported?: readonly Archived[] | undefined;
+  readonly isUnattended?: boolean;
+}
+
 /** Of a cluster's policies, the one that leaves the least at risk. */
 export function chooseChanges(
   policies: readonly RaftSnapshotPolicy[],
   now: number,
-  {
-    reported,
-    isUnattended,
-  }: { readonly reported?: readonly Archived[] | undefined; readonly isUnattended?: boolean } = {},
+  { cluster, reported, isUnattended }: Known = {},
 ): ChangesRow | undefined {
   const rank = ({ atRiskSeconds = Number.MAX_SAFE_INTEGER }: ChangesRow) => atRiskSeconds;
   return policies
     .flatMap((policy) => changesRow(policy, now, reported, isUnattended) ?? [])
+    .map((row) => (cluster ? stopWithMajority(row, cluster, now) : row))
     .sort((a, b) => rank(a) - rank(b) || (b.safeUntil ?? '').localeCompare(a.safeUntil ?? ''))[0];
 }

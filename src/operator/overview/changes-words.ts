@@ -28,14 +28,21 @@ export const formatSnapshotRisk = ({ lastSnapshot }: ClusterRow): string =>
 
 /** What has to be said beside that, if anything. */
 export function explainRisk(changes: ChangesRow, now: number): string | undefined {
-  const { pause, atRiskSeconds, isStale, reportedAt } = changes;
+  const { pause, atRiskSeconds, isStale, reportedAt, stoppedAt } = changes;
   const last = findLastMoment(changes);
   if (pause !== undefined) return `${pause}${last ? `. The last archived moment was ${fromNow(last, now)}` : ''}`;
   if (atRiskSeconds === undefined) return 'archiving has not begun';
+  if (stoppedAt) return `before the majority ended ${fromNow(stoppedAt, now)}`;
   if (changes.needsSnapshot) return 'until the next snapshot';
   if (isStale) return 'or less: no operator has reported since then';
   return reportedAt && `as of ${fromNow(reportedAt, now)}`;
 }
+
+/** In place of the earliest moment. Until a pod has reported, the store may have moments that the status does not tell. */
+export const explainNoMoment = ({ safeUntil, archivedRevision, needsSnapshot }: ChangesRow): string =>
+  needsSnapshot || (safeUntil ?? archivedRevision) !== undefined
+    ? 'none yet, since changes need a snapshot to build on'
+    : 'not known, since no pod has looked at the archived changes';
 
 /** `revisions 13 to 40`: those that cannot be restored. */
 export function formatMissing({ afterRevision, nextRevision }: GapRow): string {

@@ -14,6 +14,7 @@ import { describeKeyDrops } from '../resources/holds.ts';
 import { CONFIRMED } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
+import { holdsData } from '../resources/replacement/kept-aside.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import { wantsUsers } from '../resources/users-state.ts';
 import { chooseChanges } from './changes-row.ts';
@@ -95,6 +96,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   );
   const health = judgeCluster(cluster, around, now);
   const changes = chooseChanges(archiving, now, {
+    cluster,
     reported: around.archived,
     isUnattended: around.unattendedSince !== undefined,
   });
@@ -103,14 +105,15 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const findings = health.findings.map(showFinding);
   const otherWriters = findings.filter(({ id }) => id === 'SecondWriter').map(({ message }) => message);
   const isKubernetes = areOfKubernetes(taken);
+  const restored = describeRestore(cluster, around.runs);
   const odd = listOddMembers(cluster);
   const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
     changes,
     ...(keyDrops.length > 0 && { keyDrops }),
-    firstStart: describeRecentStart(cluster, now),
-    restored: describeRestore(cluster, around.runs),
+    ...describeRecentStart(cluster, now, restored !== undefined),
+    restored,
     ...(otherWriters.length > 0 && { otherWriters }),
     lostHistories: listLostHistories(cluster, taken, changes?.store),
     version: status?.version,
@@ -278,13 +281,17 @@ function showFinding({ tells: _, follows: __, brief: ___, ...finding }: Finding)
 }
 
 function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {
-  return (status?.keptAside ?? []).toReversed().map(({ lineage, record, revision, sizeBytes, until }) => ({
-    name: `before-${lineage}`,
-    what: `before ${record?.replace('/', ' ') ?? 'a restore or a recovery'}`,
-    revision,
-    sizeBytes,
-    until,
-  }));
+  return (status?.keptAside ?? [])
+    .filter(holdsData)
+    .toReversed()
+    .map(({ lineage, record, uid, revision, sizeBytes, until }) => ({
+      name: `before-${lineage}`,
+      what: `before ${record?.replace('/', ' ') ?? 'a restore or a recovery'}`,
+      ...(status?.pastRestores?.some((past) => past.uid === uid) && { isForUndo: true }),
+      revision,
+      sizeBytes,
+      until,
+    }));
 }
 
 /** The restores whose data of before the members keep. */
@@ -292,7 +299,7 @@ function undoable(status: AnyCluster['status'], runs: readonly Run[]): { name: s
   const { keptAside, pastRestores = [], lineage } = status ?? {};
   if (keptAside !== undefined)
     return pastRestores.flatMap(({ name, uid }) =>
-      keptAside.filter((kept) => kept.uid === uid).map(({ until }) => ({ name, until })),
+      keptAside.filter((kept) => kept.uid === uid && holdsData(kept)).map(({ until }) => ({ name, until })),
     );
   // With an operator of version 0.3, only the RaftRestore says so.
   return runs.flatMap((run) => {

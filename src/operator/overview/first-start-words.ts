@@ -6,6 +6,7 @@ import { ACCEPT_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
 import type { Trouble } from './finding.ts';
+import type { ClusterDetails } from './shown.ts';
 import { formatUtc } from './time-words.ts';
 
 export function restoreLastCommand(
@@ -27,20 +28,26 @@ export const describeSearch = ({ stores }: FirstStart): string =>
     .join(' or ');
 
 export function describeFirstStart(firstStart: FirstStart): string {
-  const { time, taken, stores } = firstStart;
+  const { time, taken } = firstStart;
   const choice = taken
     ? `At ${formatUtc(time)}, autoRestore chose the data of ${formatUtc(taken.time)} in store ${taken.storeName}`
     : `At ${formatUtc(time)}, it started empty: there was no backup with its name in ${describeSearch(firstStart)}`;
-  const silent = stores.flatMap(({ name, message }) =>
-    message ? `Store ${name} did not tell what it has: ${message}` : [],
-  );
-  return [choice, ...silent].join('. ');
+  return [choice, ...describeSilent(firstStart)].join('. ');
 }
 
-/** The screens show it for a week. */
-export function describeRecentStart({ status }: AnyCluster, now: number): string | undefined {
+const describeSilent = ({ stores }: FirstStart): string[] =>
+  stores.flatMap(({ name, message }) => (message ? `Store ${name} did not tell what it has: ${message}` : []));
+
+/** The screens show it for a week. `isTold`: another line says which data the cluster was restored with. */
+export function describeRecentStart(
+  { status }: AnyCluster,
+  now: number,
+  isTold: boolean,
+): Pick<ClusterDetails, 'firstStart' | 'startNote'> {
   const { firstStart } = status ?? {};
-  return firstStart && now - Date.parse(firstStart.time) < 7 * DAY_MS ? describeFirstStart(firstStart) : undefined;
+  if (firstStart === undefined || now - Date.parse(firstStart.time) >= 7 * DAY_MS) return {};
+  const whole = describeFirstStart(firstStart);
+  return { firstStart: whole, startNote: isTold ? describeSilent(firstStart).join('. ') || undefined : whole };
 }
 
 export function findMissedData(cluster: AnyCluster): Trouble | undefined {

@@ -18,7 +18,8 @@ export function describeRestore({ metadata, status }: AnyCluster, runs: readonly
   const time = last?.time ?? restore?.status?.completionTime ?? automatic?.time ?? metadata.creationTimestamp ?? '';
   const dataTime = (restore && findDataTime(restore, runs)) ?? automatic?.taken?.time;
   const data = dataTime ? formatUtc(dataTime) : source.revision && `revision ${source.revision}`;
-  return `restored at ${formatUtc(time)}${data ? ` with the data of ${data}` : ''}`;
+  const chosen = automatic?.taken ? `, which autoRestore chose in store ${automatic.taken.storeName}` : '';
+  return `restored at ${formatUtc(time)}${data ? ` with the data of ${data}${chosen}` : ''}`;
 }
 
 /**
@@ -41,6 +42,7 @@ export function describeRestoredData(
   return sentences.join(' ') || undefined;
 }
 
+/** The one time that screens give for the data of a restore. For the last moment, no write before it is missing. */
 function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]): string | undefined {
   const [key, time] = [status?.archive?.key, status?.moment?.time];
   if (spec.source.moment || key === undefined) return time ?? spec.source.moment?.time;

@@ -68,6 +68,8 @@ export interface ChangesRow {
   readonly atRiskSeconds?: number;
   /** The time of that figure, if it is not of now. */
   readonly reportedAt?: string;
+  /** When the cluster lost its majority. No write was possible since, so `atRiskSeconds` ends there. */
+  readonly stoppedAt?: string;
   /** No operator keeps the figures up to date. */
   readonly isStale?: boolean;
   /** The newest changes are in the store, but have no snapshot to build on. They count as at risk. */
@@ -238,12 +240,25 @@ export interface KeptAsideRow {
   readonly name: string;
   /** Such as `before RaftRestore oops`. */
   readonly what: string;
+  /** `restore NAME undo` brings them back. */
+  readonly isForUndo?: boolean;
   readonly revision?: number;
   /** On each volume. */
   readonly sizeBytes?: number;
   /** Absent: until a user confirms that they can go. */
   readonly until?: string;
 }
+
+/** The data that members keep, by what they are for. A title without any is left out. */
+export const groupKeptAside = ({ keptAside }: ClusterDetails): { title: string; rows: KeptAsideRow[] }[] =>
+  [
+    { title: 'Kept for undo', rows: keptAside.filter(({ isForUndo }) => isForUndo) },
+    { title: 'Kept aside', rows: keptAside.filter(({ isForUndo }) => !isForUndo) },
+  ].filter(({ rows }) => rows.length > 0);
+
+/** What the screens show. While a cluster is down, a client that is Ready and a plan for tomorrow would read as good news. */
+export const trimIfDown = <T extends ClusterDetails>(cluster: T): T =>
+  cluster.state === 'Down' ? { ...cluster, clients: undefined, upcoming: [] } : cluster;
 
 const keptWords: Readonly<Record<string, string>> = {
   last: 'one of the newest',
@@ -328,6 +343,8 @@ export interface ClusterDetails extends ClusterRow {
   readonly restored?: string;
   /** What `spec.autoRestore` has chosen, and where it looked. */
   readonly firstStart?: string;
+  /** The part of `firstStart` that `restored` does not tell. */
+  readonly startNote?: string;
   /** One message for each store in which another cluster has written under this name. */
   readonly otherWriters?: readonly string[];
   readonly lostHistories: readonly LostHistoryRow[];

@@ -70,7 +70,7 @@ export class Lists {
       const asking = withChanges.has(cluster.metadata.namespace ?? '')
         ? policies.cache.byIndex('cluster', keyOf(cluster))
         : [];
-      const changes = chooseChanges(asking, this.#now, { reported: archived(keyOf(cluster)) });
+      const changes = chooseChanges(asking, this.#now, { cluster, reported: archived(keyOf(cluster)) });
       rows.push({ ...clusterLine(cluster, [...own, ...taken], this.#now), changes });
     }
     const counts = Object.fromEntries(states.map((one) => [one, rows.filter(({ state }) => state === one).length]));

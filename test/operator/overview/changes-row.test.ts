@@ -4,7 +4,7 @@ import type { ChangesStatus } from '../../../src/api/changes.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesRow, chooseChanges } from '../../../src/operator/overview/changes-row.ts';
 import { explainRisk, formatRisk, isOverLimit } from '../../../src/operator/overview/changes-words.ts';
-import { condition, now, policyOf } from '../resources/objects.ts';
+import { clusterOf, condition, formedStatus, now, policyOf } from '../resources/objects.ts';
 
 const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
 const archiving = condition('ChangesArchived', 'True', 'Archiving');
@@ -58,4 +58,30 @@ test('of several policies, the one with the least at risk counts, and one withou
   const best = policy(written(30), archiving, { storeName: 'far' });
   expect(chooseChanges([...others, best], now.getTime())?.store).toBe('far');
   expect(chooseChanges([policyOf()], now.getTime())).toBeUndefined();
+});
+
+const lostSince = (seconds: number, state: 'Lost' | 'Unseen' = 'Lost') =>
+  clusterOf(
+    'c',
+    {},
+    {
+      ...formedStatus,
+      members: [{ name: 'c-0', ready: false, state }],
+      quorumLoss: { since: ago(seconds), message: '', members: [] },
+    },
+  );
+const ended = 'before the majority ended 90 seconds ago';
+
+// biome-ignore format: a table
+test.each([
+  ['stops in a report', policy(written(30)), { cluster: lostSince(90), reported: reported(92) }, `2 seconds, ${ended}`],
+  ['stops in a status', policy(written(20, 72), away), { cluster: lostSince(90) }, `2 seconds, ${ended}`],
+  ['stops in a status that still says Archiving', policy(written(80, 12)), { cluster: lostSince(90) }, `2 seconds, ${ended}`],
+  ['keeps what was late before', policy(written(30)), { cluster: lostSince(90), reported: reported(690) }, `10 minutes, ${ended}`],
+  ['goes on if a member is only unseen', policy(written(30)), { cluster: lostSince(90, 'Unseen'), reported: reported(92) }, '92 seconds'],
+  ['goes on if the pod has read the cluster since', policy(written(30)), { cluster: lostSince(90), reported: reported(30) }, '30 seconds'],
+  ['goes on while no operator works', policy(written(20, 72), away), { cluster: lostSince(90), isUnattended: true }, '92 seconds, or less: no operator has reported since then'],
+])('without a majority, the time at risk %s', (_, given, known, words) => {
+  const row = chooseChanges([given], now.getTime(), known)!;
+  expect([formatRisk(row), explainRisk(row, now.getTime())].filter(Boolean).join(', ')).toBe(words);
 });

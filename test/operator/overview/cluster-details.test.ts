@@ -89,8 +89,10 @@ test('after a restore, the screen says what is kept aside, and which backups are
     'oops-before | 14 minutes ago | given up',
     'last backup: 30 minutes ago, from before the restore',
     '',
-    'Kept aside on each volume',
+    'Kept for undo on each volume',
     'before RaftRestore oops | 1.0 GiB | ends in 5 hours',
+    '',
+    'Kept aside on each volume',
     'before RaftRecovery night | 1.0 MiB | until you confirm',
     '',
     'Next',
@@ -299,4 +301,36 @@ test.each([
     verbs,
     verbs,
   ]);
+});
+
+const detailsOf = (status: object) =>
+  clusterDetails(
+    clusterOf('c', {}, { ...formedStatus, ...status }),
+    { runs: [], policies: [], stores: [] },
+    now.getTime(),
+  );
+
+test('a restore onto empty disks offers no undo', () => {
+  const [since, until] = ['2026-11-22T02:00:00Z', '2026-11-22T07:14:00Z'];
+  const details = detailsOf({
+    keptAside: [{ lineage: 1, since, until, record: 'RaftRestore/r', uid: 'r', members: [] }],
+    pastRestores: [{ name: 'r', uid: 'r', time: since, source: '', lineage: 2, from: { lineage: 1, revision: 2 } }],
+  });
+  expect(details).toMatchObject({ keptAside: [], upcoming: [] });
+});
+
+test('a notice stands above the members', () => {
+  const details = detailsOf({ members: [{ name: 'c-0', ready: true }] });
+  const notice = { place: 'notice', title: 'Many keys are gone', message: '300 of 301' } as never;
+  expect(onScreen({ ...details, findings: [notice] }).join('\n')).toMatch(/Many keys are gone.*\nMembers/s);
+});
+
+test('a cluster that is down shows neither its clients nor what comes next', () => {
+  const details = detailsOf({
+    clients: { ready: 1, total: 1, listed: [{ namespace: 'shop', name: 'a' }] },
+    certificatesExpire: '2027-11-22T02:00:00Z',
+  });
+  const titles = (state: 'Down' | 'Healthy') =>
+    onScreen({ ...details, state }).filter((line) => /^(Clients|Next)/.test(line));
+  expect([titles('Healthy'), titles('Down')]).toEqual([['Clients 1/1', 'Next'], []]);
 });

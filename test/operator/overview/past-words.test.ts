@@ -37,7 +37,7 @@ function show(status: object, runs: ReturnType<typeof restoreOf>[], policies: Re
     { runs: [snapshot, ...runs], policies, stores: [] },
     now.getTime(),
   );
-  return clusterLines(details, now.getTime(), { columns: 100, toned: (_, text) => text, formatCommand: String }, []);
+  return clusterLines(details, now.getTime(), { columns: 200, toned: (_, text) => text, formatCommand: String }, []);
 }
 
 test.each([
@@ -49,7 +49,7 @@ test.each([
     [restoreOf({ snapshotName: 'n' }, { archive })],
     `restored at ${at(1)} with the data of ${at(9)}`,
   ],
-  ['a rebuild', automatic, [], `restored at ${at(2)} with the data of ${at(3)}`],
+  ['a rebuild', automatic, [], `restored at ${at(2)} with the data of ${at(3)}, which autoRestore chose in store s`],
   ['a deleted RaftRestore', { ...automatic, ...inPlace }, [], `restored at ${at(1)} with the data of revision 7`],
 ])('what status says after %s', (_, status, runs, line) => {
   expect(show(status, runs).find((one) => one.startsWith('restored'))).toBe(line);
@@ -70,4 +70,19 @@ test('a restore ends with its keys, and with their time if that is known', () =>
     'Restored the data of 2026-11-21 21:14:00 UTC. The cluster has 1 key now.',
   );
   expect(describeRestoredData(restoreOf({ undoOf: 'gone' }), [])).toBeUndefined();
+});
+
+test('a rebuild has one time for its data, and still names a store that was silent', () => {
+  expect(show(automatic, [])).not.toContain('First start');
+  const firstStart = { ...automatic.firstStart, stores: [{ name: 'far', message: 'no route' }] };
+  const lines = show({ ...automatic, firstStart }, []);
+  expect(lines.filter((line) => line.includes('the data of'))).toHaveLength(1);
+  expect(lines).toContain('  Store far did not tell what it has: no route');
+});
+
+test.each([
+  ['no pod has looked', {}, 'not known'],
+  ['a pod has found no snapshot', { safeUntil: hoursAgo(1) }, 'none yet'],
+])('the earliest moment if %s', (_, changes, words) => {
+  expect(show({}, [], [policyOf({ changes: {} }, { changes })]).join('\n')).toContain(`Earliest moment  ${words}`);
 });

@@ -347,7 +347,7 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
   );
   await one.page.getByText('Last chance to undo restore rehearsal').waitFor();
   await one.turnTo('Snapshots');
-  expect((await one.rows('Kept aside')).map((row) => row.slice(0, 3))).toEqual([
+  expect((await one.rows('Kept for undo')).map((row) => row.slice(0, 3))).toEqual([
     ['From before RaftRestore rehearsal', expect.stringMatching(/^in \d+ /), 'before-1'],
   ]);
   expect(await list.inaccessible()).toEqual([]);

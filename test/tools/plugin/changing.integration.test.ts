@@ -66,6 +66,7 @@ beforeAll(async () => {
     }),
     here.put(kinds.cluster, 'mended', small, { pastRestores, keptAside: [kept(1, 'first'), kept(2, 'deleted')] }),
     here.put(kinds.cluster, 'settled', small, { pastRestores, keptAside: [kept(1, 'first')] }),
+    here.put(kinds.cluster, 'rebuilt', small, { pastRestores, keptAside: [{ ...kept(2, 'deleted'), members: [] }] }),
     here.put(kinds.cluster, 'theirs', external),
     here.put(kinds.cluster, 'vault', {
       external: { engine: 'Vault', endpoints: ['https://vault.invalid:8200'], secretNames: ['token'] },
@@ -115,6 +116,7 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore orders undo --into copy', 'undo is for the existing cluster', UsageError],
   ['restore carts undo', 'there is nothing to undo'],
   ['restore settled undo', 'no longer keep the data that settled had before RaftRestore deleted'],
+  ['restore rebuilt undo', 'no member of rebuilt had data before RaftRestore deleted, so there is no undo'],
   ['restore orders snapshot broken', 'has no archive: the disk is full'],
   ['restore orders snapshot goof', '(did you mean "good"?)'],
   ['restore theirs snapshot good', 'cannot replace their data'],

@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import {
+  explainNoMoment,
   explainRisk,
   findLastMoment,
   findOpenGap,
@@ -17,6 +18,7 @@ import {
   describeMember,
   describeRestoreTest,
   findingsAt,
+  groupKeptAside,
   isAbout,
   type KeptAsideRow,
   listOtherRuns,
@@ -25,6 +27,7 @@ import {
   type ShownFinding,
   type ShownTrouble,
   type SnapshotRow,
+  trimIfDown,
 } from '../../overview/shown.ts';
 import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
@@ -101,7 +104,7 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
       <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
     </div>
     ${facts(cluster, now)}
-    ${[cluster.restored, cluster.firstStart].map((words) => (words ? html`<p class="faint">${sentence(words)}</p>` : nothing))}
+    ${[cluster.restored, cluster.startNote].map((words) => (words ? html`<p class="faint">${sentence(words)}</p>` : nothing))}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
     ${findingsAt(cluster, 'notice').map(notice)}
     ${
@@ -113,15 +116,15 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
           )
     }
     <nav class="tabs" aria-label="Parts of this cluster">${Object.keys(tabs).map(link)}</nav>
-    ${draw(cluster, beside)}`;
+    ${draw(trimIfDown(cluster), beside)}`;
 }
 
-function overviewTab({ memberRows, upcoming, crowding }: ClusterDetails, { history, now }: Beside): Shown {
+function overviewTab({ state, memberRows, upcoming, crowding }: ClusterDetails, { history, now }: Beside): Shown {
   const next = upcoming.map(({ time, what }) => html`<li>${what} <span class="faint">${when(time, now)}</span></li>`);
   const crowded = crowding ? html`<p class="notice warn">${sentence(crowding)}</p>` : nothing;
   return html`<div class="beside">
       ${section('Members', memberRows.length === 0 ? empty('No member is known.') : html`${members(memberRows)}${crowded}`)}
-      ${section('What comes next', next.length === 0 ? empty('Nothing is scheduled.') : html`<ul class="upcoming">${next}</ul>`)}
+      ${state === 'Down' ? nothing : section('What comes next', next.length === 0 ? empty('Nothing is scheduled.') : html`<ul class="upcoming">${next}</ul>`)}
     </div>
     ${section('The last hours', history ? historyCharts(history) : empty('The numbers are being fetched.'))}`;
 }
@@ -130,7 +133,7 @@ function snapshotsTab(cluster: ClusterDetails, { choice, now }: Beside): Shown {
   return html`${section('Snapshots', snapshots(cluster, choice, now))}
     ${cluster.changes ? section('Archived changes', archivedChanges(cluster, cluster.changes, now)) : nothing}
     ${cluster.restores.length === 0 ? nothing : section('Last restores', restoreTable(cluster.restores, now))}
-    ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}`;
+    ${groupKeptAside(cluster).map(({ title, rows }) => section(title, keptAside(title, rows, now)))}`;
 }
 
 function policiesTab({ policies, stores, heartbeat }: ClusterDetails, { now }: Beside): Shown {
@@ -258,10 +261,13 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
   const { policy, store, anyMomentSince, archivedRevision, gapCount = 0, gaps } = changes;
   const open = findOpenGap(changes);
   const [end, last] = [findLastMoment(changes), open?.afterRevision ?? archivedRevision];
-  if (anyMomentSince === undefined)
-    return empty(`Policy ${policy} has no moment in store ${store} yet: changes need a snapshot to build on.`);
   const exact = (time: string | undefined) =>
     time === undefined ? none : html`<time datetime=${time}>${formatUtc(time)}</time>`;
+  const earlier = (changes.earlier ?? []).map(
+    ({ from, until }) => html`<p>From before a restore, it has ${exact(from)} to ${exact(until)}.</p>`,
+  );
+  if (anyMomentSince === undefined)
+    return html`${empty(`Moments of policy ${policy} in store ${store}${earlier.length > 0 ? ', since the restore' : ''}: ${explainNoMoment(changes)}.`)}${earlier}`;
   const rows = gaps.map((gap) => ({ ...gap, name: formatMissing(gap) }));
   const gapTable = table('Gaps', rows, [
     { title: 'Gap', is: 'prose', cell: (gap) => sentence(gap.name) },
@@ -274,7 +280,7 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
     },
   ]);
   return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
-    ${(changes.earlier ?? []).map(({ from, until }) => html`<p>From before a restore, it has ${exact(from)} to ${exact(until)}.</p>`)}
+    ${earlier}
     ${rows.length === 0 ? nothing : gapTable}
     ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed and drawn.` : undefined)}
     <p>Find the time of a mistake with this command. Then choose a point before it on the timeline.</p>
@@ -289,8 +295,8 @@ function restoreTable(rows: readonly RunRow[], now: number): Shown {
   ]);
 }
 
-function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {
-  return table('Kept aside', rows, [
+function keptAside(label: string, rows: readonly KeptAsideRow[], now: number): Shown {
+  return table(label, rows, [
     { title: 'Data', is: 'prose', cell: ({ what }) => `From ${what}` },
     { title: 'Kept until', cell: ({ until }) => (until === undefined ? 'you confirm' : when(until, now)) },
     { title: 'Folder', is: 'wide', cell: ({ name }) => html`<span class="name">${name}</span>` },

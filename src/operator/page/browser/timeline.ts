@@ -43,8 +43,9 @@ function listPeriods(changes: ChangesRow, now: number): Period[] {
     }),
   );
   if (anyMomentSince === undefined) return earlier;
+  const stoppedMs = changes.stoppedAt === undefined ? 0 : age(changes.stoppedAt);
   // The clock of the pod, by which `safeUntil` is, may differ from the operator's.
-  const riskMs = atRiskSeconds === undefined ? age(safeUntil ?? anyMomentSince) : atRiskSeconds * 1000;
+  const riskMs = atRiskSeconds === undefined ? age(safeUntil ?? anyMomentSince) : stoppedMs + atRiskSeconds * 1000;
   const periods: Period[] = [
     ...earlier,
     {
@@ -63,7 +64,12 @@ function listPeriods(changes: ChangesRow, now: number): Period[] {
         untilMs: age(gap.until),
       });
   if (isOverLimit(changes))
-    periods.push({ kind: 'risk', title: `At risk: the last ${spanWords(riskMs)}`, fromMs: riskMs, untilMs: 0 });
+    periods.push({
+      kind: 'risk',
+      title: `At risk: the last ${spanWords(riskMs - stoppedMs)}`,
+      fromMs: riskMs,
+      untilMs: stoppedMs,
+    });
   return periods;
 }
 

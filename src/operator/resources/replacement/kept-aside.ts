@@ -50,6 +50,9 @@ export const undoTime = ({ spec }: RaftRestore, endedAt: Date): string =>
 
 export const lastLineageOf = ({ lineage, lastLineage = lineage }: KeptAside): number => lastLineage;
 
+/** A restore onto empty disks has an entry too, but no member whose data an undo could take. */
+export const holdsData = ({ members }: KeptAside): boolean => members?.length !== 0;
+
 export const isOfRecovery = ({ record }: KeptAside): boolean => record?.startsWith(`${raftRecovery.kind}/`) ?? false;
 
 /** The next `status.keptAside`. Undefined while the data were never replaced. */

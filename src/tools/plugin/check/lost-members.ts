@@ -33,6 +33,11 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   const voters = readVoters(facts);
   if (hibernates(cluster)) return { result: 'Unknown', message: 'the cluster hibernates' };
   if (voters.length === 0) return { result: 'Unknown', message: 'its status names no member yet' };
+  // New members cannot join a cluster that is down.
+  if (voters.length < 3 && details.state === 'Down')
+    return voters.some(({ ready }) => !ready)
+      ? describeAbsent(facts, voters)
+      : { result: 'Problem', message: 'writes have stopped already', command: details.command };
   if (voters.length < 3)
     return {
       result: 'Problem',

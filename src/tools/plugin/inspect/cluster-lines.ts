@@ -1,7 +1,13 @@
 /** One cluster as lines for a terminal. Pure. */
 
 import { raftSnapshot } from '../../../api/kinds.ts';
-import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../../operator/overview/changes-words.ts';
+import {
+  explainNoMoment,
+  explainRisk,
+  formatMissing,
+  formatRisk,
+  isOverLimit,
+} from '../../../operator/overview/changes-words.ts';
 import { NEWEST_SNAPSHOTS } from '../../../operator/overview/findings/note-findings.ts';
 import {
   type ChangesRow,
@@ -13,10 +19,12 @@ import {
   describeRestoreTest,
   describeState,
   findingsAt,
+  groupKeptAside,
   listOtherRuns,
   type RunRow,
   type SnapshotRow,
   type State,
+  trimIfDown,
 } from '../../../operator/overview/shown.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import type { Place } from '../../../operator/overview/weights.ts';
@@ -81,7 +89,7 @@ export function clusterLines(
   ];
   const access = [...cluster.endpoints, ...(cluster.usersState ? [`users are ${cluster.usersState}`] : [])];
   const shown = snapshots.slice(0, NEWEST_SNAPSHOTS);
-  const { troubles, clients, heartbeat } = cluster;
+  const { troubles, clients, upcoming, heartbeat } = trimIfDown(cluster);
   // While the cluster is down, all that waits for it quotes its status.
   const isDown = state === 'Down';
   const remarks = (place: Place) =>
@@ -116,6 +124,7 @@ export function clusterLines(
       ...(choices || broken?.length ? withChoices(message, choices ?? []) : text(message)),
       ...toType(command),
     ]),
+    ...notices('notice'),
     ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),
     ...part('Going on', [
       ...runs.filter(({ problem, isWaiting }) => !(problem ?? isWaiting)).flatMap(runLines),
@@ -162,30 +171,31 @@ export function clusterLines(
     ...(cluster.changes
       ? part(plain(`Changes, archived in store ${cluster.changes.store}`), changesLines(cluster.changes, now, screen))
       : []),
-    ...part(
-      'Kept aside on each volume',
-      tabled(
-        cluster.keptAside.map(({ what, sizeBytes: size, until }) => [
-          what,
-          size === undefined ? '' : inUnits(size),
-          until === undefined ? 'until you confirm' : `ends ${fromNow(until, now)}`,
-        ]),
-        columns,
-        '  ',
+    ...groupKeptAside(cluster).flatMap(({ title: purpose, rows }) =>
+      part(
+        `${purpose} on each volume`,
+        tabled(
+          rows.map(({ what, sizeBytes: size, until }) => [
+            what,
+            size === undefined ? '' : inUnits(size),
+            until === undefined ? 'until you confirm' : `ends ${fromNow(until, now)}`,
+          ]),
+          columns,
+          '  ',
+        ),
       ),
     ),
     ...part(
       'Next',
-      cluster.upcoming.length === 0
+      upcoming.length === 0
         ? []
         : explained(
-            cluster.upcoming.map(({ time, what }) => [fromNow(time, now), what]),
+            upcoming.map(({ time, what }) => [fromNow(time, now), what]),
             columns,
             '  ',
           ),
     ),
-    ...notices('notice'),
-    ...part('First start', cluster.firstStart ? text(cluster.firstStart) : []),
+    ...part('First start', cluster.startNote ? text(cluster.startNote) : []),
     ...(hidden.length === 0
       ? []
       : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, columns)]),
@@ -209,10 +219,7 @@ function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'co
   return [
     ...(isOverLimit(changes) ? risk.map((line) => screen.toned('yellow', line)) : risk),
     ...lines(
-      [
-        EARLIEST,
-        earliest ? `${at(earliest)} (${fromNow(earliest, now)})` : 'none yet: changes need a snapshot to build on',
-      ],
+      [EARLIEST, earliest ? `${at(earliest)} (${fromNow(earliest, now)})` : explainNoMoment(changes)],
       ...(earlier.length === 0
         ? []
         : [

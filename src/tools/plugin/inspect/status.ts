@@ -111,7 +111,7 @@ async function listed(session: Session): Promise<Row[]> {
       changes: chooseChanges(
         archiving.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster)),
         session.now,
-        { isUnattended: unattended[at] !== undefined },
+        { cluster, isUnattended: unattended[at] !== undefined },
       ),
       version: cluster.status?.version,
       revision: cluster.status?.revision,

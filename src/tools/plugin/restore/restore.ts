@@ -5,6 +5,7 @@ import {
   awaitsData,
   clusterNamePattern,
   engineTypeOf,
+  hasDamagedData,
   hasLostAllData,
   isExternal,
   maxClusterName,
@@ -24,6 +25,7 @@ import { outcomeOf, runRow } from '../../../operator/overview/rows.ts';
 import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
+import { holdsData } from '../../../operator/resources/replacement/kept-aside.ts';
 import { REBUILD } from '../../../operator/resources/replacement/question.ts';
 import { hadNoData } from '../../../operator/resources/replacement/restore-state.ts';
 import { describeUndo } from '../../../operator/resources/replacement/undo-words.ts';
@@ -95,7 +97,8 @@ export async function restore(
     const heading = `This creates a cluster with the data of ${from === undefined ? '' : `${from}/`}${name}. No existing cluster changes.`;
     tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
   } else if (hasNoData) {
-    tellFacts(session, isRebuild ? REBUILDS : STARTS, name, [...facts, ...describeAffected(cluster)]);
+    const rebuilds = hasDamagedData(cluster) ? REPAIRS : REBUILDS;
+    tellFacts(session, isRebuild ? rebuilds : STARTS, name, [...facts, ...describeAffected(cluster)]);
     if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
@@ -134,6 +137,8 @@ async function tellRestored(session: Session, run: RaftRestore): Promise<void> {
 const REPLACES = 'This replaces all data of a cluster.';
 const REBUILDS =
   'No member has its data any more. This starts them with a backup. Later writes are lost, and there is no undo.';
+const REPAIRS =
+  'The data of the only member are damaged. This starts it with a backup. Later writes are lost, and there is no undo. The damaged files stay on its volume for 24 hours.';
 const STARTS = 'This gives a cluster the data that it waits for. If it starts meanwhile, this replaces its data.';
 
 async function adviseGentleWay(
@@ -276,7 +281,10 @@ async function undoOf(
     throw new Failure(
       `no RaftRestore ${named === undefined ? '' : `"${named}" `}has replaced the data of ${metadata.name}, so there is nothing to undo`,
     );
-  if (remembered && !status?.keptAside?.some(({ uid }) => uid === remembered.uid))
+  const kept = remembered && status?.keptAside?.find(({ uid }) => uid === remembered.uid);
+  if (kept && !holdsData(kept))
+    throw new Failure(`no member of ${metadata.name} had data before RaftRestore ${last.name}, so there is no undo`);
+  if (remembered && !kept)
     throw new Failure(
       `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,
       pluginCommand('status', session.ref(metadata.name)),
