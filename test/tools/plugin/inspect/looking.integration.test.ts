@@ -347,7 +347,7 @@ describe('check', () => {
   test('without a name, it lists the problems of each cluster that lasts', async () => {
     const { printed } = await typed('check');
     expect(printed).toMatch(
-      /^NAME +PROBLEMS +NOTES +NOT KNOWN\norders +a member; a node; a zone; all disks;.* disks; network.*\norders-b +all disks;/,
+      /^NAME +PROBLEMS +NOTES +NOT KNOWN\norders +a member; a node; a zone; all disks;.* disks; network.*\norders-b +health; all disks;/,
     );
     expect(printed).not.toContain('throw-away');
   });
