@@ -148,7 +148,12 @@ const quorumLoss = Type.Object(
         'What members ran out of. They return with their data once they have more of it.',
       ),
     ),
-    allDataLost: Type.Optional(flag('Whether every member has started without its data. Only a restore helps then.')),
+    allDataLost: Type.Optional(
+      flag('Whether every member has started without data that it can use. Only a restore helps then.'),
+    ),
+    damaged: Type.Optional(
+      flag('Whether the only member still has its files, but they are damaged. A restore puts them aside.'),
+    ),
     message: text('Which members are missing, and what to do.', 4096),
     members: listOf(memberWithoutQuorum, { description: 'The voting members.', maxItems: 32, keys: ['name'] }),
   },

@@ -359,3 +359,6 @@ export const awaitsData = ({ status }: AnyCluster): boolean =>
   status?.autoRestore !== undefined && status.autoRestore.from === undefined;
 
 export const hasLostAllData = ({ status }: AnyCluster): boolean => status?.quorumLoss?.allDataLost === true;
+
+/** A case of `hasLostAllData`, in which the only member still has its files. */
+export const hasDamagedData = ({ status }: AnyCluster): boolean => status?.quorumLoss?.damaged === true;

@@ -52,16 +52,16 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
     // A recovery needs new pods too, and these members return with their data.
     if (obstacle?.kind === 'PodRefused')
       return { id: 'MajorityLost', title: 'The majority is lost: Kubernetes refuses pods', message, command };
-    const { lack, members, message: ways, allDataLost } = status.quorumLoss;
+    const { lack, members, message: ways, allDataLost, damaged } = status.quorumLoss;
+    const restore = pluginCommand('restore', named, 'last moment');
+    if (damaged) {
+      const why = `${message}. Restore its backup under the same name. That keeps the damaged files aside on the volume:`;
+      return { id: 'AllDisksLost', title: 'Its only member has damaged data', message: why, command: restore };
+    }
     if (allDataLost) {
       const why =
         'no member has its data any more. Bring their volumes back, or restore its backup under the same name:';
-      return {
-        id: 'AllDisksLost',
-        title: 'All disks are lost',
-        message: why,
-        command: pluginCommand('restore', named, 'last moment'),
-      };
+      return { id: 'AllDisksLost', title: 'All disks are lost', message: why, command: restore };
     }
     if (lack) {
       const title = `Members ran out of ${lack === 'Memory' ? 'memory' : 'disk space'}`;

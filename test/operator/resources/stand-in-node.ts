@@ -350,7 +350,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       const exitCode = await exit;
       if (state.stopped) return;
       restartCount += 1;
-      const message = state.output.slice(-500);
+      const message = state.output.slice(-2048);
       await report(pod, {
         phase: 'Running',
         conditions: [{ type: 'Ready', status: 'False' }],

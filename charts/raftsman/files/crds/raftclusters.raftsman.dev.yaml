@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "768"
+    raftsman.dev/extent: "769"
 spec:
   group: raftsman.dev
   names:
@@ -3390,7 +3390,10 @@ spec:
                         - Memory
                         - DiskSpace
                     allDataLost:
-                      description: Whether every member has started without its data. Only a restore helps then.
+                      description: Whether every member has started without data that it can use. Only a restore helps then.
+                      type: boolean
+                    damaged:
+                      description: Whether the only member still has its files, but they are damaged. A restore puts them aside.
                       type: boolean
                     message:
                       description: Which members are missing, and what to do.

@@ -1,6 +1,6 @@
 /** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. Pure. */
 
-import { hasLostAllData, isExternal, quotaOf } from '../../../api/cluster.ts';
+import { hasDamagedData, hasLostAllData, isExternal, quotaOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -134,7 +134,7 @@ function freeBytesOf(
   member: string,
   capacity: number | undefined,
 ): number | undefined {
-  if (hasLostAllData(target)) return capacity;
+  if (hasLostAllData(target) && !hasDamagedData(target)) return capacity;
   const { keptAside = [], sizeBytes = 0 } = target.status ?? {};
   const sum = (all: readonly number[]) => all.reduce((total, one) => total + one, 0);
   const report = volumes?.reports.get(member);

@@ -3,7 +3,7 @@
  * tool may have created it once more. Pure.
  */
 
-import { hasLostAllData } from '../../../api/cluster.ts';
+import { hasDamagedData, hasLostAllData } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
@@ -80,6 +80,8 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
 
 function doubtOfDisks({ restore, target }: WithCluster): string | undefined {
   const cluster = `RaftCluster "${target.metadata.name}"`;
+  if (hasDamagedData(target))
+    return `the data of the only member of ${cluster} are damaged. This restore starts it with a backup, so later writes are lost. The damaged files stay on its volume for spec.target.cluster.undoHours`;
   if (hasLostAllData(target))
     return `no member of ${cluster} has its data any more. This restore starts them with a backup, so later writes are lost, also if a volume comes back`;
   return restore.spec.acknowledge?.startsWith(REBUILD)

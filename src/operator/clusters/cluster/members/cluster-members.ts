@@ -59,6 +59,8 @@ export interface MemberObserved {
   readonly ready: boolean;
   /** It is `Lost` because its disk is empty, and not because its data cannot be used. */
   readonly isEmpty?: boolean;
+  /** It is `Lost` because its files are damaged. */
+  readonly isDamaged?: boolean;
   /** Its last start has found no data. Without the others, it takes several more starts to count as `Lost`. */
   readonly lacksData?: boolean;
   /** It has ended several times, the last time because its volume is read-only. */
@@ -121,6 +123,7 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       state: found.state,
       late: found.late,
       isEmpty: found.isEmpty,
+      isDamaged: found.isDamaged,
       isReadOnly: found.isReadOnly,
       lacksData: (pod && !heard && lacksData(input, pod, view)) || undefined,
       status: heard ? view.status : undefined,
@@ -188,7 +191,7 @@ const adviseOnSpread = (obstacle: string): string =>
     ? '. Add nodes, or remove spec.podTemplate.topologySpreadConstraints to let members share one'
     : '';
 
-type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'isReadOnly' | 'message'>;
+type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'isDamaged' | 'isReadOnly' | 'message'>;
 
 function stateOf(
   input: MembersInput,
@@ -214,7 +217,7 @@ function stateOf(
     // A learner's first start may have come too early, and it has no data to lose yet.
     const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
     const lost = neverStarted(input, name) ? verdict !== undefined && often : isGone || (verdict && often);
-    if (lost) return { state: 'Lost', isEmpty: isGone, message: words };
+    if (lost) return { state: 'Lost', isEmpty: isGone, isDamaged: verdict === 'corrupt' || undefined, message: words };
     if (end.waits && isReadOnly && end.restarts >= TRIES_UNTIL_REMOUNT)
       return { state: away, isReadOnly, message: `${words}${READ_ONLY}` };
     if (end.waits) return { state: away, message: words };

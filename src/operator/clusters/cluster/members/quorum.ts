@@ -11,7 +11,7 @@ import type { Live } from '../../../../kube/objects.ts';
 import { endsOf, findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import { defined } from '../shared-status.ts';
 import type { LastHeard } from './ask-members.ts';
-import { findLack, type Lack, lackWords, type MemberObserved, STEADY_MS } from './cluster-members.ts';
+import { findLack, isPrepared, type Lack, lackWords, type MemberObserved, STEADY_MS } from './cluster-members.ts';
 
 export interface Fitness {
   readonly cluster: Live<RaftCluster>;
@@ -150,7 +150,9 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
     operation?.type === 'Update' && operation.member === name && !(pod && isStuck(pod, now));
   // No update brings lost data back, but a recovery can go on with those of another voter.
   const needsRecovery = voters.length > 1 && silent.some(({ state }) => state === 'Lost');
-  if (silent.every(isUpdated) && !needsRecovery) return undefined;
+  // An init container has found the damage before the member ran, so the update is not the cause.
+  const needsRestore = isOnlyMemberDamaged(members) && !isPrepared(members[0]!.pod!);
+  if (silent.every(isUpdated) && !needsRecovery && !needsRestore) return undefined;
   const known = heard();
   const hasServed =
     before !== undefined ||
@@ -192,9 +194,14 @@ function lossOf(
   const what = `no majority since ${since ?? 'before the operator started'}: ${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
   const lack = findCurableLack(voters, before?.lack, now);
   const next = lack ? `. Members ${lackWords[lack]}: they then return with their data` : waysOut(input, voters);
-  const allDataLost = input.members.every(({ lacksData }) => lacksData) || undefined;
-  return defined<QuorumLoss>({ since, lack, allDataLost, message: what + next, members });
+  const damaged = isOnlyMemberDamaged(input.members) || undefined;
+  const allDataLost = damaged || input.members.every(({ lacksData }) => lacksData) || undefined;
+  return defined<QuorumLoss>({ since, lack, allDataLost, damaged, message: what + next, members });
 }
+
+/** With several members, a user may still find a good copy on another disk. */
+const isOnlyMemberDamaged = (members: readonly MemberObserved[]): boolean =>
+  members.length === 1 && members[0]!.isDamaged === true;
 
 /** How long a member may take to read its log after a start. */
 const RETURNS_MS = 300_000;
