@@ -68,6 +68,7 @@ export function idleWorkload(kind: string, name: string): object {
 }
 
 export class Velero {
+  #restores = 0;
   readonly #kubectl = anywhere().in(NAMESPACE);
   readonly #server: Part;
   readonly #bucket: S3Client;
@@ -225,7 +226,8 @@ export class Velero {
       // A strategic merge puts a new container before the others.
       strategicPatches: [{ patchData: JSON.stringify({ spec: { initContainers: [wait] } }) }],
     };
-    return this.#restore(`${backup.name}-back`, backup, backup.namespace, [rule]);
+    // Velero runs a Restore only once.
+    return this.#restore(`${backup.name}-back-${++this.#restores}`, backup, backup.namespace, [rule]);
   }
 
   /** Waits until the pod that Velero has created waits for its data. Throws if the pod is gone, since Velero can fill no other. */
