@@ -195,8 +195,9 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
       { everyMs: 2_000, withinMs: 400_000 },
     ).finally(() => copy.close());
     expect(await forecast()).toEqual({
-      result: 'Good',
+      result: 'Note',
       message: expect.stringMatching(/^it would restore .* from store backups$/),
+      advice: expect.stringContaining('whenEmpty: Wait'),
     });
     expect(await forecast(asNode20()['NODE_OPTIONS'])).toEqual({
       result: 'Unknown',

@@ -33,7 +33,7 @@ export type Cause =
   | `${'title' | 'command' | 'message'}/${string}`;
 
 /** A command that follows a finding's first, after these words. */
-interface Step {
+export interface Step {
   readonly words?: string;
   readonly command: string;
 }

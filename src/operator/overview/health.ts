@@ -1,8 +1,9 @@
 /** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. Pure. */
 
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import { upTo } from '../../api/conditions.ts';
+import { isTrue, upTo } from '../../api/conditions.ts';
 import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
+import { KEYS_DROPPED } from '../resources/holds.ts';
 import { judgeArchive } from '../resources/restorable.ts';
 import type { Finding } from './finding.ts';
 import { findBadArchive } from './findings/backup-findings.ts';
@@ -19,7 +20,7 @@ import { isOutage, isTrouble, weigh } from './weights.ts';
 
 export interface Health {
   readonly state: State;
-  /** Why it is not healthy, in a few words. */
+  /** Why it is not healthy, or what a person should know although it is, in a few words. */
   readonly summary?: string | undefined;
   /** The other object that decides the answer, as Kind/name. */
   readonly about?: string | undefined;
@@ -36,10 +37,11 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const findings = listFindings(cluster, related, now, patience);
   const findWith = (health: string) => findings.find((one) => weigh(one).health === health);
   const troubles = findings.filter((one) => isTrouble(one) && !one.isRepeat).map(showTrouble);
-  const summary = (troubles[0] ?? findWith('Changing'))?.title;
+  const cause = troubles[0] ?? findWith('Changing');
+  const summary = (cause ?? findings.find((one) => weigh(one).isInWhy))?.title;
   // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
   const about = (troubles[0] ?? findings.find(({ id }) => id === 'TakingBackup'))?.about;
-  const calm = findWith('Hibernated') ? 'Hibernated' : summary === undefined ? 'Healthy' : 'Changing';
+  const calm = findWith('Hibernated') ? 'Hibernated' : cause === undefined ? 'Healthy' : 'Changing';
   const state = troubles[0] === undefined ? calm : troubles.some((one) => one.isOutage) ? 'Down' : 'Warning';
   return { state, summary, about, troubles, findings, changesAt: patience.endsAt };
 }
@@ -92,6 +94,7 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
 export const changesProblem = (before: Policy, after: Policy): boolean =>
   before.spec.suspend !== after.spec.suspend ||
   before.metadata.generation !== after.metadata.generation ||
+  isTrue(before.status?.conditions, KEYS_DROPPED) !== isTrue(after.status?.conditions, KEYS_DROPPED) ||
   [findPolicyProblem, findChangesProblem, findFailedHeartbeat, findSharedPrefix].some(
     (find) => find(before)?.reason !== find(after)?.reason,
   );

@@ -11,6 +11,7 @@ export interface Related {
   readonly runs: readonly Run[];
   /** Those that select many clusters are among them. */
   readonly policies: readonly Policy[];
+  /** If the list is empty, the caller has found none in the namespace. */
   readonly stores?: readonly RaftSnapshotStore[];
   /** Since when no operator has worked for the cluster. Only the plugin can know that. */
   readonly unattendedSince?: string | undefined;

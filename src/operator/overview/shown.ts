@@ -338,6 +338,8 @@ export interface ClusterDetails extends ClusterRow {
     readonly message: string;
     readonly diffCommand: string;
     readonly acceptCommand: string;
+    /** All commands, each with the words that introduce it. */
+    readonly steps: readonly { readonly words?: string; readonly command: string }[];
   }[];
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;

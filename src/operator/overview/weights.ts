@@ -26,6 +26,8 @@ export interface Weight {
     | 'none';
   /** Runs and backups wait for a cluster that is down, and would only repeat its trouble. */
   readonly followsOutage: boolean;
+  /** The column WHY has its title even while the cluster is healthy. */
+  readonly isInWhy?: boolean;
   /** For the manual. It may have Markdown, with links from docs/run. */
   readonly meaning: string;
 }
@@ -62,7 +64,9 @@ export const weights = {
   NamespaceCopy: needsYou('It is [a copy from another namespace](../recover/velero.md#into-a-second-namespace).'),
   RestoreStuck: down('A restore keeps clients out for too long.'),
   MajorityLost: down('[A majority of the members](../recover/lost-majority.md) does not answer.'),
-  AllDisksLost: down('[No member has its data](../recover/lost-majority.md#all-disks-are-lost).'),
+  AllDisksLost: down(
+    '[No member has its data](../recover/lost-majority.md#all-disks-are-lost), or those of the only member are damaged.',
+  ),
   OutOfResources: down('Members have run out of memory or disk space.'),
   OnlyMemberDown: down('Its only member does not answer.'),
   Full: down('The alarm `NoSpace` refuses writes.'),
@@ -91,7 +95,10 @@ export const weights = {
   SettingIgnored: needsYou('A field of the cluster or of a policy has no effect.'),
   RunNeedsYou: needsYou('A restore, recovery or compaction waits for you, or is stuck.'),
   BackupLost: needsYou('The newest backup cannot be restored.', ofBackups),
-  StoreReadOnly: needsYou("Its policy's store has `readOnly`.", ofBackups),
+  StoreReadOnly: needsYou(
+    "Its policy's store has `readOnly`. With a suspended policy, this counts only if the cluster has backed up there, and was written to since.",
+    ofBackups,
+  ),
   BackupsFail: needsYou('The snapshots of a policy fail.', ofBackups),
   BackupOverdue: needsYou(
     'It has no snapshot, or one is an hour overdue. Without a policy, one is due every 24 hours. If a cluster needs none, annotate it with `raftsman.dev/skip-snapshots=true`.',
@@ -125,7 +132,7 @@ export const weights = {
   TakingBackup: changing('It is taking a missing snapshot.'),
   Hibernated: changing('`spec.replicas` is 0.', { health: 'Hibernated', place: 'none' }),
   NotBackedUpYet: note('No policy has a good snapshot of it yet.', { stopsHeartbeat: true, place: 'none' }),
-  KeysDropped: note('[Many keys are gone](../back-up/key-drops.md).', { check: 'keys' }),
+  KeysDropped: note('[Many keys are gone](../back-up/key-drops.md).', { check: 'keys', isInWhy: true }),
   HeartbeatNotSent: note('[Its heartbeat](heartbeat.md) is withheld, or has just failed.', {
     place: 'backups',
     check: 'heartbeat',
@@ -147,6 +154,7 @@ export const weights = {
   Progress: note('The operator changes the members, or waits to.', { place: 'goingOn' }),
   LeaderAsked: note('An annotation names the leader.', { place: 'goingOn' }),
   PolicyRemark: note('A policy has a problem that may end by itself.', { place: 'backups', followsOutage: true }),
+  BurstSchedule: note('A schedule such as `* 3 * * *` runs every minute of some hours.'),
   StoreRemark: note('A store is not ready.', { place: 'backups' }),
   SnapshotRemark: note('One of the newest snapshots has failed, or has a remark.', { place: 'backups' }),
 } as const satisfies Record<string, Weight>;

@@ -15,6 +15,7 @@ export function findRelated(views: Views, cluster: Key) {
   const policies = views.policies.cache.byIndex('cluster', cluster);
   const specs = [...snapshots, ...policies].map(({ spec }) => spec);
   const stores = new Set([...specs, ...policies.flatMap(({ spec }) => spec.copies ?? [])].map((one) => one.storeName));
+  const found = [...stores].flatMap((name) => views.stores.get(keyOf({ namespace, name })) ?? []);
   const fleets = new Set(policies.flatMap(({ metadata }) => metadata.labels?.[FLEET] ?? []));
   return {
     runs: [
@@ -28,7 +29,8 @@ export function findRelated(views: Views, cluster: Key) {
       ...views.compactionPolicies.cache.byIndex('cluster', cluster),
       ...[...fleets].flatMap((name) => views.fleets.get(keyOf({ namespace, name })) ?? []),
     ],
-    stores: [...stores].flatMap((name) => views.stores.get(keyOf({ namespace, name })) ?? []),
+    // The namespace may have others.
+    ...(found.length > 0 && { stores: found }),
   };
 }
 

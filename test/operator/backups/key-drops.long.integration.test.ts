@@ -4,8 +4,11 @@
  */
 
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { keyOfFacts } from '../../../src/archives/stores/archive-facts.ts';
@@ -18,6 +21,7 @@ import { installKinds, without } from '../../api/install-kinds.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
+import { forwardingTo, launchWith } from '../../tools/plugin/launch.ts';
 import { createCluster } from '../changes/archiving.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
@@ -94,17 +98,36 @@ async function runWithStore(disk: string, command: string): Promise<string> {
   return (await promisify(execFile)(process.execPath, [mainFile, ...args, '--mount', disk], { cwd, env })).stdout;
 }
 
+test('the commands that status prints list the lost keys, and put them back', () =>
+  server.on('back', async (on) => {
+    const { data } = await loseKeys(on);
+    await on.until(kinds.cluster, 'c', (one) => one?.status?.health?.summary === 'Many keys are gone');
+    const shown = await readStatus(on);
+    // A forwarded port is on 127.0.0.1, and the member has an address of its own.
+    const { hostname, port } = new URL(on.node.endpoint('c-0'));
+    const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => {}));
+    await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
+    const PATH = forwardingTo(`http://127.0.0.1:${(relay.address() as AddressInfo).port}`);
+    const type = async (verb: string, ...more: string[]) => {
+      const words = new RegExp(`kubectl raftsman (${verb} .*)`).exec(shown)![1]!.split(' ');
+      const { code, stdout, stderr } = await launchWith(server.kubeconfig, [...words, ...more], { PATH }).ended;
+      expect(code === 0 ? '' : stderr).toBe('');
+      return stdout;
+    };
+    expect((await type('changes')).match(/\/shop\/\d+/g)).toHaveLength(120);
+    await type('restore', '--yes');
+    relay.close();
+    expect(Object.keys(await everythingOf(on, 'c-0'))).toEqual(Object.keys(data));
+  }));
+
 test('status shows the drop, and the hold returns after all objects were lost', () =>
   server.on('lost', async (on) => {
     const { client, namespace } = on;
     const { disk, data, key, accept } = await loseKeys(on, 'Retain');
     const shown = await readStatus(on);
     expect(shown).toMatch(/Healthy.*has 120 keys, and the next had 0.*accept-key-drop=/s);
-    for (const command of [
-      /archive diff .*/.exec(shown)![0],
-      `archive get --store store.yaml --key ${key} --prefix ''`,
-    ])
-      expect((await runWithStore(disk, command)).match(/\/shop\/\d+/g)).toHaveLength(120);
+    const held = await runWithStore(disk, `archive get --store store.yaml --key ${key} --prefix ''`);
+    expect(held.match(/\/shop\/\d+/g)).toHaveLength(120);
     await take(on, later, 'Retain');
     await on.until(kinds.snapshot, empty, (one) => one === undefined);
 

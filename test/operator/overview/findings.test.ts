@@ -4,7 +4,7 @@ import type { Condition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesProblem } from '../../../src/operator/overview/health.ts';
 import { type FindingId, weights } from '../../../src/operator/overview/weights.ts';
-import { FLEET, LEADER } from '../../../src/operator/resources/labels.ts';
+import { ACCEPT_KEY_DROP, FLEET, LEADER, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
 import { differing } from '../clusters/comparison/verdicts.ts';
 import { backup, marked, refuted } from '../resources/backups.ts';
 import { clusterOf, condition, now, policyOf, restoreOf, snapshotOf, storeOf } from '../resources/objects.ts';
@@ -147,6 +147,7 @@ const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
   RunOpen: ['Healthy sent status web -', { runs: [run('Running', 1)] }],
   Progress: ['Healthy sent status web -', { said: [is('Progressing False OutsideWindow')] }],
   LeaderAsked: ['Healthy sent status web -', { metadata: { annotations: { [LEADER]: 'c-1' } } }],
+  BurstSchedule: ['Healthy sent status web -', { policies: [policy([], { schedule: '* 3 * * *' })] }],
   PolicyRemark: ['Healthy sent status web -', { policies: [policy([is('Ready False ClusterNotReady')])] }],
   StoreRemark: ['Healthy sent status web -', { stores: [storeOf('s', false)] }],
   SnapshotRemark: ['Healthy sent status web -', { runs: [snapshotOf('n', {}, failed)] }],
@@ -194,6 +195,48 @@ test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
 test('a cluster in good order has no finding, and its heartbeat is sent', () => {
   const { details, silence, check } = readScreens(...setUp({}));
   expect([details.findings, silence, check.lines.health]).toEqual([[], undefined, undefined]);
+});
+
+test('lost keys are in the column WHY, and in the list of clusters', () => {
+  const { health, listed } = readScreens(...setUp(cases.KeysDropped[1]));
+  const expected = { state: 'Healthy', summary: 'Many keys are gone' };
+  expect([health, listed]).toEqual([expected, expect.objectContaining(expected)]);
+  expect(changesProblem(policy(), policy([is('KeysDropped True SnapshotHeld')]))).toBe(true);
+});
+
+test('an acceptance of lost keys that is no time is named', () => {
+  const { status } = cases.KeysDropped[1].policies![0] as { status: object };
+  const policies = [policy([], {}, status, { annotations: { [ACCEPT_KEY_DROP]: 'true' } })];
+  expect(readScreens(...setUp({ policies })).status).toContain('has no effect, because its value is not a time');
+});
+
+test.each(['0 3 * * *', '* * * * *', '*/5 3 * * *', '@daily'])('the schedule %s gets no note', (schedule) => {
+  expect(readScreens(...setUp({ policies: [policy([], { schedule })] })).details.findings).toEqual([]);
+});
+
+test.each([
+  [[], 'kubectl explain raftsnapshotstore.spec'],
+  [[storeOf()], 'kubectl raftsman snapshot c -n default'],
+])('the advice for a first backup runs with the stores that exist (%#)', (stores, command) => {
+  const { details } = readScreens(...setUp({ status: { lastSnapshot: undefined }, policies: [], stores }));
+  expect(details.command).toBe(command);
+});
+
+test.each([
+  ['NeedsYou', 'production, and clients write', {}],
+  ['Healthy', 'a cluster at rest', { revision: 7 }],
+  ['Healthy', 'a rehearsal, and clients write', { clusterId: 'beef' }],
+])('HEALTH is %s if the overlay for a rehearsal is on %s', (state, _, more) => {
+  const lastSnapshot = { name: 'last', time: ago(30) };
+  const scene = setUp({
+    status: { conditions: [is('Ready True MembersReady')], lastSnapshot, revision: 8, ...more },
+    runs: [backup('last', 0.5, { status: { clusterId: 'cafe', revision: 7 } })],
+    metadata: { annotations: { [SKIP_SNAPSHOTS]: 'true' } },
+    policies: [policy([], { suspend: true })],
+    stores: [storeOf('s', true, { s3: { bucket: 'b' }, readOnly: true })],
+  });
+  expect(readScreens(...scene).health.state).toBe(state);
+  expect(findContradiction(...scene)).toBeUndefined();
 });
 
 test('no two screens contradict each other, whichever two findings a cluster has', () => {

@@ -9,7 +9,16 @@ import { clusterDetails, clusterLine } from '../../../src/operator/overview/clus
 import { changesHealth, recordHealth } from '../../../src/operator/overview/health.ts';
 import type { Policy, Run } from '../../../src/operator/overview/rows.ts';
 import { PROOF, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
-import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
+import {
+  clusterOf,
+  condition,
+  formedStatus,
+  now,
+  policyOf,
+  restoreOf,
+  snapshotOf,
+  storeOf,
+} from '../resources/objects.ts';
 
 const ago = (minutes: number) => timestamp(new Date(now.getTime() - minutes * 60_000));
 const since = (minutes: number, ...conditions: Condition[]) =>
@@ -116,7 +125,11 @@ const scenes: [state: string, summary: string | undefined, command: string | und
 
 function setUp({ runs = [], policies = [], metadata, spec, ...more }: Scene) {
   const status = { ...formedStatus, lastSnapshot: { name: 'good', time: ago(90) }, ...more };
-  return { cluster: clusterOf('c', spec, status, metadata), status, related: { runs, policies, stores: [] } };
+  return {
+    cluster: clusterOf('c', spec, status, metadata),
+    status,
+    related: { runs, policies, stores: [storeOf('other')] },
+  };
 }
 
 test.each(scenes)('%s: %s, %s', (state, summary, start, scene) => {

@@ -250,7 +250,7 @@ groups:
             It had {{ $value | printf "%.0f" }} keys, and then
             {{ with printf "raftsman_snapshot_policy_keys_after_drop{namespace=%q,exported_namespace=%q,policy=%q}" $labels.namespace $labels.exported_namespace $labels.policy | query }}{{ . | first | value | printf "%.0f" }}{{ end }}.
             {{ with printf "raftsman_snapshot_policy_revision_before_drop{namespace=%q,exported_namespace=%q,policy=%q}" $labels.namespace $labels.exported_namespace $labels.policy | query }}To see what is gone:
-            raftsman archive diff --store store.yaml --cluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} --since {{ . | first | value | printf "%.0f" }} .{{ end }}
+            kubectl raftsman changes {{ $labels.raftcluster }} -n {{ or $labels.exported_namespace $labels.namespace }} --what delete --since {{ . | first | value | printf "%.0f" }} .{{ end }}
             To accept it: kubectl annotate raftsnapshotpolicy {{ $labels.policy }} -n {{ or $labels.exported_namespace $labels.namespace }}
             raftsman.dev/accept-key-drop=$(date -u +%FT%TZ) --overwrite
           runbook_url: docs/operations/alerts.md#raftkeysdropped

@@ -4,9 +4,9 @@ import type { KeyDrop } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { describeKeyDrops } from '../../overview/key-drop-words.ts';
 import {
   buildHoldPatch,
-  describeKeyDrops,
   endOfHold,
   HOLD_OVERRIDDEN,
   isBeforeDrop,
@@ -69,7 +69,7 @@ function reportDrops(
   const before = policy.status?.conditions;
   const words = describeKeyDrops(policy, snapshots);
   if (words === undefined) return { conditions: before?.filter(({ type }) => type !== KEYS_DROPPED) };
-  const message = `${words.message}. To see what is gone: ${words.diffCommand} . To accept it: ${words.acceptCommand}`;
+  const message = `${words.message}. ${words.steps.map((step) => `${step.words} ${step.command}`).join(' . ')}`;
   const reason = words.isOverridden ? HOLD_OVERRIDDEN : 'SnapshotHeld';
   const condition = { type: KEYS_DROPPED, status: 'True', reason, message } as const;
   return {

@@ -9,7 +9,7 @@ import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Cause, Finding, Trouble } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
-import { nameWithKind, type Related } from '../related.ts';
+import { nameWithKind, type Own, type Related } from '../related.ts';
 import { findPolicyProblem } from '../rows.ts';
 import type { Run } from '../run-state.ts';
 import { blameStoresOf } from '../store-troubles.ts';
@@ -18,7 +18,7 @@ import { byKindAndName, findRunTrouble } from './run-findings.ts';
 /** `runs`: those that have not ended. `recorded`: what the operator has concluded from an object that the caller does not see. */
 export function findBackupLack(
   cluster: AnyCluster,
-  { runs, policies }: Related,
+  { runs, policies, stores }: Related,
   patience: Patience,
   recorded: Finding | undefined,
 ): Finding | undefined {
@@ -42,9 +42,40 @@ export function findBackupLack(
   if (stuck) return { ...stuck, id: 'BackupOverdue', title: `${lack}. ${stuck.title}`, follows: [] };
   const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
   const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
+  if (stores?.length === 0)
+    return {
+      id: 'BackupOverdue',
+      title: lack,
+      message: `${last}, and no store for one. Create a RaftSnapshotStore and a RaftSnapshotPolicy. This lists the fields of a store:`,
+      command: 'kubectl explain raftsnapshotstore.spec',
+    };
   const command = pluginCommand('snapshot', namedAs(cluster));
   return { id: 'BackupOverdue', title: lack, message: `${last}. Take one now${schedule}`, command };
 }
+
+/**
+ * The overlay for a rehearsal also turns off all other findings about backups. A rehearsal has never written to its store, so this one is about
+ * a cluster that has got the overlay by mistake.
+ */
+export function findWritesWithoutBackup(cluster: AnyCluster, { runs, policies, stores }: Own): Trouble | undefined {
+  const { lastSnapshot, revision = 0, clusterId } = cluster.status ?? {};
+  if (policies.some(({ kind, spec }) => kind === 'RaftSnapshotPolicy' && !spec.suspend)) return undefined;
+  const last = runs
+    .filter((run) => run.kind === 'RaftSnapshot')
+    .find((one) => one.metadata.name === lastSnapshot?.name);
+  const store = stores.find(({ metadata, spec }) => spec.readOnly && metadata.name === last?.spec.storeName);
+  if (!store || last?.status?.clusterId !== clusterId || revision <= (last?.status?.revision ?? revision))
+    return undefined;
+  return {
+    id: 'StoreReadOnly',
+    title: READ_ONLY_TITLE,
+    message: `store ${store.metadata.name} has its backups, and spec.readOnly. Clients have written since the last snapshot. If the overlay for a rehearsal has reached this cluster by mistake, apply its own manifests again`,
+    command: kubectlCommand('edit', store.kind, namedAs(store)),
+    about: nameWithKind(store),
+  };
+}
+
+const READ_ONLY_TITLE = 'No new backups: the store is read-only';
 
 function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['policies']): Trouble | undefined {
   const { status, reason, message } = backedUp;
@@ -67,7 +98,7 @@ function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['pol
   if (reason === STORE_READ_ONLY)
     return {
       id: 'StoreReadOnly',
-      title: 'No new backups: the store is read-only',
+      title: READ_ONLY_TITLE,
       message: `${message}. Unless this is a rehearsal, remove that field, or name another store`,
       command: `kubectl get raftsnapshotstores -n ${named.namespace}`,
       tells,

@@ -9,7 +9,7 @@ import { Patience } from '../patience.ts';
 import { findPodMistakes } from '../pod-mistakes.ts';
 import { nameWithKind, type Related, selectOwn } from '../related.ts';
 import { outcomeOf } from '../rows.ts';
-import { findBackupLack, listBackupFindings } from './backup-findings.ts';
+import { findBackupLack, findWritesWithoutBackup, listBackupFindings } from './backup-findings.ts';
 import { listHeartbeatFindings } from './heartbeat-findings.ts';
 import { listNotes } from './note-findings.ts';
 import { listOtherWriters } from './other-writers.ts';
@@ -45,7 +45,9 @@ export function listFindings(
   const ofMembers = explainFull(cluster, runs, findMemberTrouble(cluster, patience), { ofSpace, recorded });
   const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byKindAndName);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
-  const lack = findBackupLack(cluster, { runs: open, policies }, patience, recorded);
+  const lack =
+    findWritesWithoutBackup(cluster, own) ??
+    findBackupLack(cluster, { ...related, runs: open, policies }, patience, recorded);
   const isUnderway = lack?.id === 'TakingBackup';
   const found = [
     ...away,
@@ -68,6 +70,7 @@ export function listFindings(
     ...listHeartbeatFindings(policies, related.policies, patience),
     findChange(cluster),
     isUnderway ? lack : undefined,
+    recorded?.id === 'KeysDropped' ? recorded : undefined,
     ...listNotes(cluster, own, now),
   ];
   return markRepeats(found.filter((one) => one !== undefined));
@@ -76,6 +79,9 @@ export function listFindings(
 /** What the operator has concluded from an object that the caller does not see. */
 function readRecorded({ status }: AnyCluster, { runs, policies, stores = [] }: Related): Finding | undefined {
   const { state, summary: title = '', about, command = '' } = status?.health ?? {};
+  // Older plugins take each summary with `about` for a trouble, so this one has none.
+  if (state === 'Healthy' && title !== '' && policies.length === 0)
+    return { id: 'KeysDropped', title, message: 'the condition KeysDropped of its policy says more' };
   if (about === undefined || [...runs, ...policies, ...stores].some((one) => nameWithKind(one) === about))
     return undefined;
   if (state === 'Changing') return { id: 'TakingBackup', title, message: '', about };

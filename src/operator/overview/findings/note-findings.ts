@@ -3,15 +3,15 @@ import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { readAdvice } from '../../resources/advice.ts';
-import { describeKeyDrops } from '../../resources/holds.ts';
-import { LEADER, POLICY } from '../../resources/labels.ts';
+import { declaredNameOf, LEADER, POLICY } from '../../resources/labels.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
 import { chooseChanges } from '../changes-row.ts';
 import type { Cause, Finding } from '../finding.ts';
+import { describeKeyDrops } from '../key-drop-words.ts';
 import { listLostHistories } from '../lost-histories.ts';
 import { findCrowdedNode } from '../majority.ts';
 import { nameWithKind, type Own, type Related } from '../related.ts';
-import { findPolicyProblem, outcomeOf, policyRow, runRow, snapshotRows, storeRow } from '../rows.ts';
+import { findPolicyProblem, outcomeOf, type Policy, policyRow, runRow, snapshotRows, storeRow } from '../rows.ts';
 import { waitsForStore } from '../store-troubles.ts';
 
 /** `status` lists this many snapshots. */
@@ -43,18 +43,30 @@ export function listNotes(cluster: AnyCluster, own: Own, now: number) {
     ...listOfRuns(own, now),
     ...listOfProgress(cluster),
     ...listOfBackups(own),
+    ...own.policies.map(findBurst),
   ];
   return notes.map((one) => one || undefined);
 }
 
-const findKeyDrop = (drop: ReturnType<typeof describeKeyDrops>): Finding | undefined =>
-  drop && {
-    id: 'KeysDropped',
-    title: 'Many keys are gone',
-    message: `${drop.message}. To see what is gone:`,
-    command: drop.diffCommand,
-    steps: [{ words: 'To accept it:', command: drop.acceptCommand }],
-  };
+function findKeyDrop(drop: ReturnType<typeof describeKeyDrops>): Finding | undefined {
+  const [first, ...steps] = drop?.steps ?? [];
+  if (drop === undefined || first === undefined) return undefined;
+  const message = `${drop.message}. ${first.words}`;
+  return { id: 'KeysDropped', title: 'Many keys are gone', message, command: first.command, steps };
+}
+
+/** `* 3 * * *` is easily taken for once a night. Retention by count then keeps only minutes of the last night. */
+function findBurst(policy: Policy): Finding | false {
+  const [minute, ...rest] = policy.spec.schedule.trim().split(/\s+/);
+  const isBurst = minute === '*' && rest.some((field) => field !== '*' && field !== '?');
+  return (
+    isBurst && {
+      id: 'BurstSchedule',
+      title: `Policy ${declaredNameOf(policy)} runs every minute`,
+      message: `spec.schedule has * for the minute, so it runs 60 times in each of its hours. For one run, write "0 ${rest.join(' ')}"`,
+    }
+  );
+}
 
 /** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
 export function readRootAdvice(cluster: AnyCluster) {

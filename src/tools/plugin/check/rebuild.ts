@@ -145,9 +145,12 @@ function describeRestore(
       command: pluginCommand('snapshots', details),
     };
   const [silent] = passedOver;
-  return silent
-    ? { result: 'Note', message: `${message}, without an answer from ${describeSilence(facts, silent)}` }
-    : { result: 'Good', message };
+  if (silent)
+    return { result: 'Note', message: `${message}, without an answer from ${describeSilence(facts, silent)}` };
+  if (spec.autoRestore?.whenEmpty === 'Wait') return { result: 'Good', message };
+  const advice =
+    'with a wrong bucket or prefix, it would start empty. Set spec.autoRestore.whenEmpty: Wait in your manifest';
+  return { result: 'Note', message, advice };
 }
 
 /** The line about the stores has only the worst one, and only of those that take backups. */

@@ -104,7 +104,7 @@ export function checkDisks(facts: CheckFacts): CheckFinding {
         result: 'Unknown',
         message: `too few writes: ${idle.name} synced ${countSamples(idle.syncs)} times ${formatPeriod(idle, facts.now)}`,
         advice: `check again after ${counted(MIN_SYNCS - countSamples(idle.syncs), 'more write')}. Without clients, repeat etcdctl put with a test key in this shell:`,
-        command: pluginCommand('connect', facts.details),
+        command: pluginCommand('connect', facts.details, facts.details.usersState === 'on' ? '--root' : undefined),
       }
     : { result: 'Good', message: `the slowest took ${formatMs(worst!.ms)} for ${worst!.what}` };
 }

@@ -97,12 +97,20 @@ test.each([
   expect(story.warnings).toEqual(names.includes('n1') ? ['KeysDropped'] : []);
 });
 
-test('the condition has both counts and both commands, and the policy is not degraded', () => {
+test('the condition has both counts and the commands, and the policy is not degraded', () => {
   const { alarm, policy, records } = new Story({ retention: { last: 2 } }).take(500, 3, 3);
-  expect(alarm?.message).toMatch(/"n1" has 500 keys, and the next had 3\..*archive diff .* --since 1 --until 2/);
+  expect(alarm?.message).toMatch(
+    /"n1" has 500 keys, and the next had 3\..*raftsman changes c -n default --what delete --since 2 --until 2 /,
+  );
+  expect(alarm?.message).toContain('kubectl raftsman restore c -n default snapshot n1 --prefix /');
   expect(alarm?.message).toContain(`raftsnapshotpolicy p -n default raftsman.dev/accept-key-drop=${hoursAgo(-2)}`);
   expect(policy.status?.conditions?.map(({ type }) => type).sort()).toEqual(['KeysDropped', 'Ready']);
   expect(records.get('n1')).toMatchObject({ spec: { held: true }, status: { keptFor: 'held' } });
+});
+
+test('the condition says that the number of keys has returned', () => {
+  expect(new Story({}).take(500, 0, 499).alarm?.message).not.toContain('again');
+  expect(new Story({}).take(500, 0, 502).alarm?.message).toContain('The newest snapshot has 502 keys again');
 });
 
 test('a snapshot and its copy stay for 30 days, by a clock that is not in doubt', () => {

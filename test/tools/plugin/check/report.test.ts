@@ -785,6 +785,13 @@ test.each<[string, Change, object, string, RegExp]>([
     'Good',
     /^it would restore the data of 5 seconds ago, from store s$/,
   ],
+  [
+    'a backup, but without whenEmpty: Wait',
+    { spec: { autoRestore: { storeName: 's' } } },
+    { s: backupOf('a', 5), far: none },
+    'Note',
+    /from store s$/,
+  ],
   ['only the copy', {}, { s: none, far: backupOf('a', 600) }, 'Good', /10 minutes ago, from store far$/],
   [
     'a rival',
@@ -794,7 +801,13 @@ test.each<[string, Change, object, string, RegExp]>([
     /wait for your choice.*a .* does not continue b/,
   ],
   ['another cluster’s data', {}, { s: backupOf('b', 5), far: none }, 'Problem', /of history b, and this cluster has a/],
-  ['empty stores, whatever the records say', {}, { s: none, far: none }, 'Problem', /start empty/],
+  [
+    'empty stores, whatever the records say',
+    { spec: { autoRestore: { storeName: 's' } } },
+    { s: none, far: none },
+    'Problem',
+    /start empty/,
+  ],
   ['a store that is gone', { stores: [store('far')] }, {}, 'Problem', /wait for store s/],
   [
     'a copy that is gone',
@@ -823,7 +836,8 @@ test.each<[string, Change, object, string, RegExp]>([
     /^the operator's records do not say whether .* stores s and far were not read from here$/,
   ],
 ])('a rebuild with %s', (_, change, answers, result, words) => {
-  const facts = factsOf({ spec: { autoRestore: { storeName: 's' } }, status: { clusterId: 'a' }, ...change });
+  const autoRestore = { storeName: 's', whenEmpty: 'Wait' };
+  const facts = factsOf({ spec: { autoRestore }, status: { clusterId: 'a' }, ...change });
   const { rebuild } = checkCluster({ ...facts, backups: new Map(Object.entries(answers)) }).lines;
   expect(rebuild).toMatchObject({ result, message: expect.stringMatching(words) });
 });

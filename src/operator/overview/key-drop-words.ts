@@ -1,0 +1,85 @@
+/** What people are told of a drop in the number of keys, and what they can type. Pure. */
+import type { KeyDrop } from '../../api/key-drop.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { endOfHold, isBeforeDrop, listReportedDrops } from '../resources/holds.ts';
+import { ACCEPT_KEY_DROP, CLUSTER } from '../resources/labels.ts';
+import { pluginCommand } from './cluster-state.ts';
+import type { Step } from './finding.ts';
+import type { Named } from './shown.ts';
+
+/** Undefined if the policy reports no drop. `snapshots`: those of its cluster, with their copies. */
+export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly RaftSnapshot[]) {
+  const drops = listReportedDrops(policy);
+  const newest = drops.at(-1);
+  if (newest === undefined) return undefined;
+  const { name, namespace = 'default' } = policy.metadata;
+  const { snapshotName, keysBefore, keysAfter, time } = newest;
+  const isOverridden = snapshots.length > 0 && !snapshots.some((one) => isBeforeDrop(one, newest));
+  const fate = isOverridden
+    ? 'It was deleted by maxAgeDays, by maxTotalSize or by hand'
+    : `It is held until ${timestamp(endOfHold(newest))}${describeLimits(policy)}`;
+  const earlier = drops.slice(0, -1).map((one) => `${one.snapshotName} (${one.keysBefore} to ${one.keysAfter})`);
+  const more = earlier.length === 0 ? '' : `. Held for earlier drops: ${earlier.join(', ')}`;
+  const taken = snapshots.filter((one) => one.spec.storeName === policy.spec.storeName);
+  const ways = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken, !isOverridden);
+  const acceptCommand = `kubectl annotate raftsnapshotpolicy ${name} -n ${namespace} ${ACCEPT_KEY_DROP}=${time} --overwrite`;
+  return {
+    isOverridden,
+    message: `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${fate}${more}${describeReturn(newest, taken)}${describeBadAcceptance(policy)}`,
+    diffCommand: ways[0]!.command,
+    acceptCommand,
+    steps: [...ways, { words: 'To accept it:', command: acceptCommand }],
+  };
+}
+
+function describeLimits({ spec }: RaftSnapshotPolicy): string {
+  const limits = (['maxAgeDays', 'maxTotalSize'] as const).filter((limit) =>
+    [spec, ...(spec.copies ?? [])].some(({ retention }) => retention?.[limit] !== undefined),
+  );
+  return limits.length === 0 ? '' : `, unless ${limits.join(' or ')} deletes it earlier`;
+}
+
+/** A snapshot cannot tell whether the same keys have returned, so the hold stays. */
+function describeReturn({ keysBefore, time }: KeyDrop, snapshots: readonly RaftSnapshot[]): string {
+  const { keys = 0 } = listLater(time, snapshots).at(-1) ?? {};
+  return keys < keysBefore ? '' : `. The newest snapshot has ${keys} keys again`;
+}
+
+function describeBadAcceptance({ metadata }: RaftSnapshotPolicy): string {
+  const value = metadata.annotations?.[ACCEPT_KEY_DROP];
+  const isTime = value === undefined || !Number.isNaN(Date.parse(value));
+  return isTime ? '' : `. The annotation ${ACCEPT_KEY_DROP} has no effect, because its value is not a time`;
+}
+
+/** The oldest first. */
+const listLater = (time: string, snapshots: readonly RaftSnapshot[]) =>
+  snapshots
+    .flatMap(({ status }) => (status?.revision && (status.completionTime ?? '') >= time ? status : []))
+    .sort((a, b) => a.completionTime!.localeCompare(b.completionTime!));
+
+/** The commands that show the lost keys, and that bring them back. `snapshots`: those in the policy's store. */
+function listWaysBack(cluster: Named, drop: KeyDrop, snapshots: readonly RaftSnapshot[], isHeld: boolean): Step[] {
+  const look = (command: string) => ({ words: 'To see what is gone:', command });
+  // Vault, Nomad and Consul have no revisions, but their snapshots count the entries of each kind.
+  if (drop.revision === undefined)
+    return [
+      look(
+        `kubectl get raftsnapshots -n ${cluster.namespace} -l ${CLUSTER}=${cluster.name} -o custom-columns=NAME:.metadata.name,KINDS:.status.kinds`,
+      ),
+    ];
+  const before = snapshots.find((one) => isBeforeDrop(one, drop))?.status;
+  const [next] = listLater(drop.time, snapshots);
+  const span = `--since ${drop.revision + 1}${next ? ` --until ${next.revision}` : ''}`;
+  const source = isHeld ? `snapshot ${drop.snapshotName}` : `revision ${drop.revision}`;
+  const putBack = before?.kubernetes
+    ? { words: 'To choose objects to bring back:', command: pluginCommand('undelete', cluster) }
+    : {
+        words: 'To put back those that begin with /, after a preview:',
+        command: pluginCommand('restore', cluster, `${source} --prefix /`),
+      };
+  // Revisions of two histories cannot be compared. The preview counts the keys that the cluster lacks.
+  if (before && next && next.clusterId !== before.clusterId) return [putBack];
+  return [look(pluginCommand('changes', cluster, `--what delete ${span}`)), putBack];
+}
