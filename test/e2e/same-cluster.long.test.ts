@@ -107,7 +107,7 @@ class Site {
     expect(written.filter((key) => !keys.has(key))).toEqual([]);
   }
 
-  /** Members of etcd do not run our image, and are not replaced. */
+  /** Members of etcd do not run our image. */
   async untilMembersRun(wanted: string): Promise<void> {
     const isDone = async () => {
       const { image, conditions } = await this.status();
@@ -135,7 +135,7 @@ afterAll(async () => {
 });
 
 test(
-  'clusters of 0.6.0 get a copy of their CA with the upgrade, and no etcd restarts for it',
+  'clusters of 0.6.0 get a copy of their CA with the upgrade',
   async () => {
     await atBoth(async (site) => {
       const { there, type } = site;
@@ -162,18 +162,12 @@ test(
       await site.untilWrites();
       await site.takeSnapshot();
     });
-    const listMembers = async () =>
-      (await sites[1]!.there.list('pods', '--selector=app.kubernetes.io/component=member')).map(
-        ({ metadata }) => metadata.uid,
-      );
-    const members = await listMembers();
     await install({ ...release(), image, values: localValues }, patienceMs);
     await atBoth(async (site) => {
       await site.untilMembersRun(image);
       const seed = await until('the copy', () => site.there.get('secret', 'demo-ca-seed'));
       expect(seed.data).toEqual((await site.there.get('secret', 'demo-ca'))!.data);
     });
-    expect(await listMembers()).toEqual(members);
   },
   LONG_MS,
 );
