@@ -23,7 +23,7 @@ const corrupt =
 const stack = /^\t\S+\.go:\d+|^created by |^goroutine \d+ /;
 /** Reasons why the same calls fail although the data are good. */
 const passing =
-  /no space left on device|already locked|locked by other process|permission denied|too many open files|cannot allocate memory|read-only file system|input\/output error/;
+  /no space left on device|already locked|locked by other process|permission denied|too many open files|cannot allocate memory|read-only file system|input\/output error|stale (NFS )?file handle|no locks available|disk quota exceeded|transport endpoint is not connected|operation not permitted|connection timed out|host is down|device or resource busy|resource temporarily unavailable|no such device/;
 
 export const crash = (message: string | undefined): Crash => blameMount(readCrash(message));
 

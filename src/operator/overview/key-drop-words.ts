@@ -74,7 +74,7 @@ function listWaysBack(cluster: Named, drop: KeyDrop, snapshots: readonly RaftSna
   const span = `--since ${drop.revision + 1}${next ? ` --until ${next.revision}` : ''}`;
   const source = isHeld ? `snapshot ${drop.snapshotName}` : `revision ${drop.revision}`;
   const putBack = before?.kubernetes
-    ? { words: 'To choose objects to bring back:', command: pluginCommand('undelete', cluster) }
+    ? { words: 'To bring back the objects, after a preview:', command: pluginCommand('undelete', cluster, span) }
     : {
         words: 'To put back those that begin with /, after a preview:',
         command: pluginCommand('restore', cluster, `${source} --prefix /`),

@@ -116,7 +116,7 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore orders undo --into copy', 'undo is for the existing cluster', UsageError],
   ['restore carts undo', 'there is nothing to undo'],
   ['restore settled undo', 'no longer keep the data that settled had before RaftRestore deleted'],
-  ['restore rebuilt undo', 'no member of rebuilt had data before RaftRestore deleted, so there is no undo'],
+  ['restore rebuilt undo', 'no member of rebuilt had usable data before RaftRestore deleted, so there is no undo'],
   ['restore orders snapshot broken', 'has no archive: the disk is full'],
   ['restore orders snapshot goof', '(did you mean "good"?)'],
   ['restore theirs snapshot good', 'cannot replace their data'],

@@ -46,7 +46,7 @@ export function findBackupLack(
     return {
       id: 'BackupOverdue',
       title: lack,
-      message: `${last}, and no store for one. Create a RaftSnapshotStore and a RaftSnapshotPolicy. This lists the fields of a store:`,
+      message: `${last}, and you can list no store for one. Create a RaftSnapshotStore and a RaftSnapshotPolicy. This lists the fields of a store:`,
       command: 'kubectl explain raftsnapshotstore.spec',
     };
   const command = pluginCommand('snapshot', namedAs(cluster));

@@ -283,7 +283,9 @@ async function undoOf(
     );
   const kept = remembered && status?.keptAside?.find(({ uid }) => uid === remembered.uid);
   if (kept && !holdsData(kept))
-    throw new Failure(`no member of ${metadata.name} had data before RaftRestore ${last.name}, so there is no undo`);
+    throw new Failure(
+      `no member of ${metadata.name} had usable data before RaftRestore ${last.name}, so there is no undo`,
+    );
   if (remembered && !kept)
     throw new Failure(
       `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,

@@ -125,6 +125,11 @@ function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], vo
       reason: 'QuorumLost',
       message: `members keep the data of a failed restore, because a client has ended its alarm and may have written. To go on with those data, create a RaftRecovery with spec: {clusterName: ${metadata.name}}`,
     };
+  if (voters === 1 && lost[0]?.isDamaged)
+    return {
+      reason: 'DataLost',
+      message: `The data of the only member are damaged. Restore a backup into this cluster. What was found: ${lostWords(lost)}`,
+    };
   const what =
     voters === 1 ? 'The only member has lost its disk' : `${lost.length} of ${voters} members have lost their disks`;
   const others = `To continue with the data of the others, create a RaftRecovery with spec: {clusterName: ${metadata.name}}. Or restore`;

@@ -487,6 +487,11 @@ describe('a lost member', () => {
       );
     }
   });
+  test('that is the only one, and is damaged, gets a restore in place', () => {
+    const input = look({ size: 1, wanted: 1, list: undefined, states: ['Lost'] });
+    const { waiting } = planMembership({ ...input, members: [{ ...input.members[0]!, isDamaged: true }] });
+    expect(waiting?.message).toMatch(/^The data of the only member are damaged. Restore a backup into this cluster/);
+  });
   test('of three, without a leader, is reported, and waits', () =>
     expect(plan({ list: undefined, states: ['Slow', 'Lost', 'Dead'] }).waiting?.reason).toBe('MemberLost'));
 });
