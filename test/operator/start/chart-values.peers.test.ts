@@ -118,7 +118,7 @@ const arrivals: readonly (readonly [value: string, set: unknown, where: string, 
   ['extraVolumeMounts', [mount], `${container}.volumeMounts`],
   ['crds.install', true, 'CustomResourceDefinition spec.group', 'raftsman.dev'],
   ['rbac.create', true, 'RoleBinding roleRef.name', 'whole'],
-  ['rbac.leaseReaders', true, 'ClusterRoleBinding subjects.0.name', 'system:authenticated'],
+  ['rbac.leaseReaders', true, 'RoleBinding/whole-lease subjects.0.name', 'system:authenticated'],
   ['rbac.aggregate', true, 'ClusterRole rules.0.apiGroups', ['raftsman.dev']],
   ['admissionPolicy', true, 'ValidatingAdmissionPolicy metadata.name', 'whole-operator'],
   ['allowedImages', ['mirror/'], 'ValidatingAdmissionPolicyBinding metadata.name', 'whole-operator'],
@@ -195,8 +195,9 @@ describe('values that a platform team sets', () => {
   });
 
   test.each(arrivals)('%s', (_value, set, where, ...as) => {
-    const [kind, path = ''] = where.split(' ');
-    const found = rendered.find((object) => object.kind === kind);
+    const [object = '', path = ''] = where.split(' ');
+    const [kind, name] = object.split('/');
+    const found = rendered.find((one) => one.kind === kind && one.metadata.name === (name ?? one.metadata.name));
     expect(at(found, path)).toEqual(as.length === 0 ? set : as[0]);
   });
 

@@ -7,7 +7,7 @@ import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/
 import { type ClusterAction, planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { clusterObjects } from '../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { SERVED_WITH, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
+import { GUARDED, SERVED_WITH, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, meta, now, settings, viewsOf } from '../../resources/objects.ts';
 
 export const token = 'default-c-uid-of-c';
@@ -61,7 +61,12 @@ export function running({ formed = true, spec = {}, status = formedStatus, ...re
   const cluster = clusterOf('c', spec, formed ? status : undefined);
   const input = { cluster, owner: ownedBy(cluster), settings, token, formed, size: cluster.spec.replicas, isMet: true };
   const objects = clusterObjects(input);
-  const template = memberTemplate(input).metadata.annotations[TEMPLATE]!;
+  const { [TEMPLATE]: template, [GUARDED]: guarded } = memberTemplate(input).metadata.annotations;
+  const podOf = (ordinal: number) => {
+    const { metadata, ...pod } = memberPod('c', ordinal, { template: template! });
+    const annotations = { ...metadata.annotations, ...(guarded && { [GUARDED]: guarded }) };
+    return { ...pod, metadata: { ...metadata, annotations } };
+  };
   const children = {
     config: applied<ConfigMap>(objects.config),
     peers: applied(objects.peers),
@@ -78,7 +83,7 @@ export function running({ formed = true, spec = {}, status = formedStatus, ...re
   return {
     ...look({ spec, ...(formed ? { status } : {}) }),
     children,
-    pods: [0, 1, 2].map((ordinal) => memberPod('c', ordinal, { template })),
+    pods: [0, 1, 2].map(podOf),
     disks: [0, 1, 2].map((ordinal) => diskOf('c', ordinal, token, formed)).map(formed ? noted : (disk) => disk),
     views: viewsOf('c'),
     ...rest,
