@@ -142,7 +142,7 @@ describe('users of a cluster of etcd', () => {
     expect(await etcd.ctl('anybody', '--user=root:secret', 'role', 'list')).toBe('root\n');
   });
 
-  test('users are not turned on if that would lock out the operator, nor while the cluster is paused or incomplete', async () => {
+  test('users are not turned on if that would lock out the operator, nor while the cluster is paused, but before it is complete', async () => {
     const world = new UsersWorld(etcd, secured(true));
     // Its own certificate does not exist yet.
     world.name = 'c-client';
@@ -150,10 +150,11 @@ describe('users of a cluster of etcd', () => {
     world.name = OPERATOR_USER;
     world.order(secured(true, { paused: true }));
     expect(await world.look()).toBeUndefined();
+    expect(await etcd.engine.users.areOn(etcd.as('anybody'))).toBe(false);
+    // Clients of a new cluster wait for its users, and one member may never start.
     world.order(secured(true));
     world.cluster = { ...world.cluster, status: { ...formedStatus, formed: false } };
-    expect(await world.look()).toBeUndefined();
-    expect(await etcd.engine.users.areOn(etcd.as('anybody'))).toBe(false);
+    expect(await world.look()).toBe('Enabled');
   });
 
   test('a certificate without a common name counts as keeping users off only while they are off', async () => {
