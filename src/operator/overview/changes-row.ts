@@ -87,7 +87,7 @@ function estimateRisk(
 /** The times of a status are rounded, and those of two statuses in different directions. */
 const ROUNDING_SECONDS = 2;
 
-/** Nobody writes to a cluster without a majority, so the time since then adds no risk. In doubt, the figure stays. */
+/** A cluster without a majority takes no writes, so the time since then adds no risk. In doubt, the figure stays. */
 function stopWithMajority(row: ChangesRow, { status }: AnyCluster, now: number): ChangesRow {
   const { atRiskSeconds, reportedAt, isStale } = row;
   const stoppedAt = status?.quorumLoss?.since;

@@ -148,7 +148,7 @@ export const weights = {
     check: 'history',
   }),
   CertificatesEnd: note("A client's certificate ends within a week.", { place: 'clients' }),
-  Crowded: note('So many members share a node that its loss stops writes.', { place: 'members', followsOutage: true }),
+  Crowded: note('Members share a node, and writes stop if that node fails.', { place: 'members', followsOutage: true }),
   MemberRemark: note('A member says why it is not ready.', { place: 'members' }),
   RunOpen: note('A snapshot, restore, recovery or compaction has not ended.', { place: 'run' }),
   Progress: note('The operator changes the members, or waits to.', { place: 'goingOn' }),
