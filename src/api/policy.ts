@@ -145,6 +145,10 @@ type FleetPolicySpec = Common & Pick<Written, 'maxConcurrent'> & { readonly clus
 export type FleetPolicy = Resource<'RaftSnapshotPolicy', FleetPolicySpec, RaftSnapshotPolicyStatus>;
 export type AnySnapshotPolicy = RaftSnapshotPolicy | FleetPolicy;
 
+/** The policy's own store, and those for its copies. */
+export const listStoreNames = ({ spec }: AnySnapshotPolicy): string[] =>
+  [spec, ...(spec.copies ?? [])].map(({ storeName }) => storeName);
+
 export function isFleet(policy: AnySnapshotPolicy): policy is FleetPolicy {
   return (policy.spec as Written).clusterSelector !== undefined;
 }

@@ -80,6 +80,10 @@ export function controllerOf(object: KubeObject): OwnerReference | undefined {
   return object.metadata.ownerReferences?.find((reference) => reference.controller === true);
 }
 
+/** Unlike `controllerOf`, it counts every owner. */
+export const isOwnedBy = (object: KubeObject, owner: KubeObject): boolean =>
+  object.metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) ?? false;
+
 /** The reference that makes `owner` the controller of another object of its namespace. */
 export function ownedBy(owner: Live): OwnerReference {
   const { apiVersion, kind, metadata } = owner;

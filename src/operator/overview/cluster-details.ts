@@ -4,7 +4,7 @@ import { type AnyCluster, engineOf, isExternal, productOf, quotaOf, type RaftClu
 import { findCondition } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
 import { apiVersion } from '../../api/meta.ts';
-import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
@@ -86,14 +86,11 @@ function clusterRow(cluster: AnyCluster, { state, summary, troubles }: Health): 
 export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: number): ClusterDetails {
   const { metadata, status } = cluster;
   const { answers = new Map<string, MemberStatus>() } = around;
-  const { runs, stores } = selectOwn(cluster, around);
+  const { runs, policies: own, stores } = selectOwn(cluster, around);
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
   const snapshots = markLost(cluster, taken, snapshotRows(taken));
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
-  const archiving = around.policies.filter(
-    (one): one is RaftSnapshotPolicy =>
-      one.kind === 'RaftSnapshotPolicy' && !isFleet(one) && one.spec.clusterName === metadata.name,
-  );
+  const archiving = own.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
   const health = judgeCluster(cluster, around, now);
   const changes = chooseChanges(archiving, now, {
     cluster,

@@ -1,5 +1,6 @@
 /** The objects beside a cluster that its findings depend on. Pure. */
 import type { AnyCluster } from '../../api/cluster.ts';
+import { listStoreNames } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { isLasting } from '../resources/labels.ts';
 import type { Policy } from './rows.ts';
@@ -28,9 +29,7 @@ export function selectOwn({ metadata: { name } }: AnyCluster, related: Related):
   const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
   const used = new Set([
     ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
-    ...policies.flatMap((one) =>
-      one.kind === 'RaftSnapshotPolicy' ? [one.spec, ...(one.spec.copies ?? [])].map(({ storeName }) => storeName) : [],
-    ),
+    ...policies.flatMap((one) => (one.kind === 'RaftSnapshotPolicy' ? listStoreNames(one) : [])),
   ]);
   return { runs, policies, stores: (related.stores ?? []).filter(({ metadata }) => used.has(metadata.name)) };
 }

@@ -4,7 +4,7 @@
 
 import type { ClientList } from '../../api/client.ts';
 import type { ArchiveState } from '../resources/restorable.ts';
-import type { Finding } from './finding.ts';
+import type { Finding, Step } from './finding.ts';
 import { fromNow } from './time-words.ts';
 import type { Place, Weight } from './weights.ts';
 
@@ -339,7 +339,7 @@ export interface ClusterDetails extends ClusterRow {
     readonly diffCommand: string;
     readonly acceptCommand: string;
     /** All commands, each with the words that introduce it. */
-    readonly steps: readonly { readonly words?: string; readonly command: string }[];
+    readonly steps: readonly Step[];
   }[];
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;

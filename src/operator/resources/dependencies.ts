@@ -26,7 +26,13 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../api/kinds.ts';
-import { type AnySnapshotPolicy, type FleetPolicy, isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
+import {
+  type AnySnapshotPolicy,
+  type FleetPolicy,
+  isFleet,
+  listStoreNames,
+  type RaftSnapshotPolicy,
+} from '../../api/policy.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import { type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -221,7 +227,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       cluster: byName((one) => (isFleet(one) ? undefined : one.spec.clusterName)),
       store: byName(({ spec }) => spec.storeName),
       /** Also those for copies. */
-      anyStore: (one) => [one.spec, ...(one.spec.copies ?? [])].map(({ storeName }) => keyBeside(one, storeName)),
+      anyStore: (one) => listStoreNames(one).map((name) => keyBeside(one, name)),
       fleet: byLabel(FLEET),
     },
     transform: markUnknownFields(raftSnapshotPolicy),

@@ -2,7 +2,7 @@
 
 import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
-import { HEARTBEAT } from '../../api/policy.ts';
+import { HEARTBEAT, listStoreNames } from '../../api/policy.ts';
 import { type Key, keyBeside, keyOf, refOf } from '../../kube/objects.ts';
 import { same } from '../runtime/manifests.ts';
 import { type Watch, watch } from '../runtime/runtime-types.ts';
@@ -13,8 +13,7 @@ export function findRelated(views: Views, cluster: Key) {
   const { namespace } = refOf(cluster);
   const snapshots = views.snapshots.cache.byIndex('cluster', cluster);
   const policies = views.policies.cache.byIndex('cluster', cluster);
-  const specs = [...snapshots, ...policies].map(({ spec }) => spec);
-  const stores = new Set([...specs, ...policies.flatMap(({ spec }) => spec.copies ?? [])].map((one) => one.storeName));
+  const stores = new Set([...snapshots.map(({ spec }) => spec.storeName), ...policies.flatMap(listStoreNames)]);
   const found = [...stores].flatMap((name) => views.stores.get(keyOf({ namespace, name })) ?? []);
   const fleets = new Set(policies.flatMap(({ metadata }) => metadata.labels?.[FLEET] ?? []));
   return {

@@ -4,7 +4,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import { raftClient } from '../../api/kinds.ts';
 import { textOf } from '../../engines/connection-credentials.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
-import { keyOf } from '../../kube/objects.ts';
+import { isOwnedBy, keyOf } from '../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
 import type { Named } from '../../operator/overview/shown.ts';
 import { rootSecretName, secretsOf } from '../../operator/resources/certificates.ts';
@@ -47,7 +47,7 @@ async function readClient(session: Session, cluster: string, word: string): Prom
   if (clusterKeyOf(found) !== keyOf(session.ref(cluster)))
     throw new Failure(`RaftClient ${name} is a client of ${clusterKeyOf(found)}, and not of ${cluster}`);
   const secret = await session.client.find(secrets, ref);
-  if (!secret?.metadata.ownerReferences?.some(({ uid }) => uid === found.metadata.uid))
+  if (!secret || !isOwnedBy(secret, found))
     throw new Failure(
       `RaftClient ${name} has no Secret yet. To see why:`,
       kubectlCommand('describe', 'RaftClient', ref),

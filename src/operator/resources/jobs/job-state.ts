@@ -10,7 +10,7 @@ import {
   parseOutcome,
 } from '../../../archives/contract/job-result.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
-import { controllerOf, type Live, type Manifest } from '../../../kube/objects.ts';
+import { controllerOf, isOwnedBy, type Live, type Manifest } from '../../../kube/objects.ts';
 import { inShort } from '../../runtime/event-words.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
@@ -81,7 +81,7 @@ export function readJob(
   refusedPods: RefusedPods = {},
 ): JobState {
   const own = pods
-    .filter((pod) => pod.metadata.ownerReferences?.some((owner) => owner.uid === job.metadata.uid))
+    .filter((pod) => isOwnedBy(pod, job))
     .sort((a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? -1 : 1));
   const stages = own.map((pod) => stageOf(pod, now));
   const last = own.at(-1);

@@ -2,6 +2,7 @@
  * How a pod gets access to a RaftSnapshotStore: its description and credentials as environment variables, a volume and the
  * certificates of a private CA as mounts.
  */
+
 import { byPlace, type RaftSnapshotStore, type RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { readingsOf } from '../../../archives/stores/archive-key.ts';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../../../archives/stores/authorities.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../../archives/stores/store-spec.ts';
+import { EXPANDED_DOLLAR } from '../../../engines/member-containers.ts';
 import type { EnvVar, SecretKeySelector, Volume, VolumeMount } from '../../../kube/shapes.ts';
 
 /** Where a `volume` store is mounted. */
@@ -52,7 +54,7 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
  * The kubelet would replace `$(NAME)` by a variable, which may hold a Secret that the store's author may not read. With JSON's own escape, the
  * text means the same before and after the kubelet has read it.
  */
-const literalJson = (value: object): string => JSON.stringify(value).replaceAll(/\$(?=[$(])/g, '\\u0024');
+const literalJson = (value: object): string => JSON.stringify(value).replaceAll(EXPANDED_DOLLAR, '\\u0024');
 
 /**
  * The environment from which `raftsman job` reads its store. With `optionalSecret`, a pod also starts without the Secret: a

@@ -2,6 +2,7 @@
 import { hibernates, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
+import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { findLastMoment, isOverLimit } from '../../../operator/overview/changes-words.ts';
 import {
@@ -219,8 +220,6 @@ export const checkBucketLoss = (facts: CheckFacts): CheckFinding =>
         message: `${message}, but newer backups are in doubt`,
         command: pluginCommand('status', facts.details),
       };
-    const suspended = listPolicies(facts).find(({ spec }) =>
-      [spec, ...(spec.copies ?? [])].some(({ storeName }) => storeName === name),
-    );
+    const suspended = listPolicies(facts).find((one) => listStoreNames(one).includes(name));
     return { result: 'Note', message, ...(suspended ? adviseResuming(suspended) : { advice }) };
   });

@@ -2,6 +2,7 @@
 import { type AnyCluster, isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
+import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
@@ -23,7 +24,7 @@ export function listNeededSecrets(cluster: AnyCluster, around: Surroundings, ca:
     .filter((one) => one.kind === 'RaftSnapshotPolicy')
     .filter(({ metadata }) => names.has(metadata.name));
   const storeNames = new Set([
-    ...own.flatMap(({ spec }) => [spec, ...(spec.copies ?? [])]).map(({ storeName }) => storeName),
+    ...own.flatMap(listStoreNames),
     ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
     ...(isExternal(cluster) ? [] : [cluster.spec.autoRestore?.storeName, cluster.spec.bootstrap?.restore.storeName]),
   ]);

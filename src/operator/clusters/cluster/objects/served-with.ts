@@ -4,7 +4,7 @@
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
-import type { KubeObject, Live } from '../../../../kube/objects.ts';
+import { isOwnedBy, type KubeObject, type Live } from '../../../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../../overview/cluster-state.ts';
 import { advise } from '../../../resources/advice.ts';
 import { lineageOn, SERVED_WITH } from '../../../resources/labels.ts';
@@ -38,7 +38,7 @@ export function findUnfitSpec(
   // Version 0.7 may have started these members, and does not update the notes.
   if (statefulSet && isMadeFor(cluster, statefulSet)) return undefined;
   // The cure would delete such a disk together with the cluster.
-  if (kept.some((disk) => isOwnedBy(cluster, disk))) return undefined;
+  if (kept.some((disk) => isOwnedBy(disk, cluster))) return undefined;
   const { engine, tls } = cluster.spec;
   const disks = listMembersDisks(kept);
   const notes = disks.flatMap(readNote);
@@ -61,9 +61,6 @@ export function findUnfitSpec(
   const removal = kubectlCommand('delete', cluster.kind, namedAs(cluster));
   return { reason: oldEngine ? 'EngineChanged' : 'TlsModeChanged', ...advise(sentences.join('. '), removal) };
 }
-
-const isOwnedBy = ({ metadata: { uid } }: Live<RaftCluster>, { metadata }: Disk): boolean =>
-  metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
 
 /** Without the disks that removed members have left, or members that a recovery has left out. */
 function listMembersDisks(kept: readonly Disk[]): Disk[] {
