@@ -6,7 +6,7 @@ import { removeCgroups } from './cgroups.ts';
 import { controllersReady, type StartStorage, startControlPlaneParts } from './control-plane-parts.ts';
 import { readAccess, writeCredentials } from './credentials.ts';
 import { Failure } from './failure.ts';
-import { removeFurtherNodes } from './further-nodes.ts';
+import { removeFurtherMachines } from './further-machines.ts';
 import { checkDisk } from './go-settings.ts';
 import { HELD, ifUnlocked, withLock } from './lock.ts';
 import { connect } from './network.ts';
@@ -83,20 +83,58 @@ export async function startCluster(name: string, options: StartOptions): Promise
       progress.note(`cluster ${name} is up already`);
       return running;
     }
-    await remove(name);
-    starting.add(name);
-    try {
-      return await start(name, programs, options, progress);
-    } catch (error) {
-      await remove(name).catch(() => {});
-      throw error;
-    } finally {
-      starting.delete(name);
-    }
+    return replace(name, () => start(name, programs, options, progress));
+  });
+}
+
+/**
+ * Starts only the first sandbox of a cluster for kubeadm, with its addresses and its link to the host, and lets `fill` start programs
+ * there. It refuses a name that is in use.
+ */
+export async function startSiteSandbox<T>(
+  name: string,
+  options: Required<Pick<StartOptions, 'ephemeral' | 'progress'>>,
+  fill: () => Promise<T>,
+): Promise<T> {
+  checkName(name);
+  checkMachine();
+  checkDisk(stateRoot(), DISK_TO_RUN);
+  await sweep(name, options.progress);
+  return withLock(lockOf(name), () => {
+    if (findCluster(name))
+      throw new Failure('BAD_ARGUMENT', `cluster ${name} is up: take it down, or choose another name`);
+    return replace(name, async () => {
+      const sandbox = await startSandbox(cacheRoot(), clusterFolder(name), options.ephemeral);
+      const record: ClusterRecord = { name, depth: 'kubeadm', sandbox, cache: cacheRoot(), complete: false };
+      writeRecord(record);
+      await takeAddresses(record);
+      const filled = await fill();
+      markComplete(name);
+      return filled;
+    });
   });
 }
 
 const starting = new Set<string>();
+
+/** Removes what has this name, and runs `start`. If that fails, nothing stays. */
+async function replace<T>(name: string, start: () => Promise<T>): Promise<T> {
+  await remove(name);
+  starting.add(name);
+  try {
+    return await start();
+  } catch (error) {
+    await remove(name).catch(() => {});
+    throw error;
+  } finally {
+    starting.delete(name);
+  }
+}
+
+function markComplete(name: string): void {
+  const record = readRecord(name);
+  if (record) writeRecord({ ...record, complete: true });
+}
 
 /** Removes what an interrupted process has started, before it exits. It does not wait for the lock, which the process itself holds. */
 export async function abandonStart(name: string): Promise<void> {
@@ -129,8 +167,7 @@ async function start(name: string, programs: Programs, options: StartOptions, pr
   } finally {
     api.close();
   }
-  const record = readRecord(name);
-  if (record) writeRecord({ ...record, complete: true });
+  markComplete(name);
   return handle(name, addresses, programs);
 }
 
@@ -166,6 +203,8 @@ async function runningCluster(name: string, depth: Depth): Promise<Cluster | und
       `cluster ${name} is up, with the programs of another cache (${record.cache}): take it down first (make down), or choose another name (CLUSTER=name)`,
     );
   }
+  if (record.depth === 'kubeadm')
+    throw new Failure('BAD_ARGUMENT', `cluster ${name} is up, with kubeadm: take it down, or choose another name`);
   if (depthRank[record.depth] < depthRank[depth]) return undefined;
   const addresses = addressesOf(record.slot, record.isIPv4);
   const api = new Api(readAccess(clusterFolder(name), addresses));
@@ -203,7 +242,7 @@ async function remove(name: string): Promise<void> {
   const folder = clusterFolder(name);
   if (!existsSync(folder)) return;
   const record = readRecord(name);
-  await removeFurtherNodes(name);
+  await removeFurtherMachines(name);
   if (record && isAlive(record.sandbox)) {
     await stopSandbox(record.sandbox, record.slot === undefined ? undefined : addressesOf(record.slot, record.isIPv4));
   }

@@ -79,8 +79,8 @@ export class PackageIndex {
   addLibraries(names: readonly string[]): string[] {
     const all = new Set(names);
     for (const name of all)
-      for (const [library] of readField(this.describe(name), 'Depends').matchAll(/(?<=^|, )lib(?!c6\b|js-)[\w.+-]+/g))
-        all.add(library);
+      for (const needed of ['Pre-Depends', 'Depends'].map((field) => readField(this.describe(name), field)))
+        for (const [library] of needed.matchAll(/(?<=^|, )lib(?!c6\b|js-)[\w.+-]+/g)) all.add(library);
     return [...all];
   }
 

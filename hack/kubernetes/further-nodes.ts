@@ -3,23 +3,22 @@
  * cgroup and volumes. Its only link leads to the first node, so further nodes reach each other through that one. They end with the process
  * that has started them, and are removed with their cluster.
  */
-import { chmodSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, linkSync, mkdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { until } from '../../test/setup/until.ts';
 import { addressesOf, type FurtherAddresses, furtherAddressesOf, hasIPv4, type NodeNumber } from './addresses.ts';
 import { Api } from './api.ts';
-import { removeCgroups } from './cgroups.ts';
-import { run } from './command.ts';
 import { NODE_NAME, readAccess, writeNodeCredentials } from './credentials.ts';
 import { unpackDebian } from './debian.ts';
 import { Failure } from './failure.ts';
+import { cgroupName, folderOf, ip, openLink, removeMachine, switchOff, switchOn } from './further-machines.ts';
 import { containerd, importArchive, pauseArchive } from './images.ts';
 import { type Machine, nodeIsReady, startAgents, startRuntime } from './node.ts';
 import { cachedInside, cacheRoot, clusterFolder, inside } from './places.ts';
 import { programsIn } from './programs.ts';
 import { silent } from './progress.ts';
 import { type ClusterRecord, readRecord } from './record.ts';
-import { checkAll, isAlive, runInside, type Sandbox, startSandbox, stopSandbox } from './sandbox.ts';
+import { checkAll, isAlive } from './sandbox.ts';
 
 /** Keeps all pods away from further nodes, except those that tolerate it. */
 export const furtherTaint = { key: 'local.raftsman.dev/further', effect: 'NoSchedule' } as const;
@@ -29,16 +28,6 @@ export const PLACED = 'placed';
 
 /** A busy machine needs time. Only a failure takes this long, in milliseconds. */
 const READY_MS = 300_000;
-
-const nodesFolder = (cluster: string): string => join(clusterFolder(cluster), 'nodes');
-const folderOf = (cluster: string, node: string): string =>
-  node === NODE_NAME ? clusterFolder(cluster) : join(nodesFolder(cluster), node);
-/** No cluster has a dot in its name, so this is never the cgroup of another cluster. */
-const cgroupName = (cluster: string, node: string): string => `${cluster}.${node}`;
-const sandboxFile = (cluster: string, node: string): string => join(folderOf(cluster, node), 'sandbox.json');
-
-const ip = (sandbox: Sandbox, ...lines: readonly string[]): Promise<string> =>
-  runInside(sandbox, ['ip', '-batch', '-'], { input: `${lines.join('\n')}\n` });
 
 type Running = ClusterRecord & { readonly slot: number };
 
@@ -90,8 +79,7 @@ export class FurtherNode {
 
   /** Undoes `cutOff`. */
   async reconnect(): Promise<void> {
-    const { pods, node } = this.#addresses;
-    await ip(this.#cluster.sandbox, `link set ${this.name} up`, `route replace ${pods} via ${node}`);
+    await openLink(this.#cluster.sandbox, this.name, this.#addresses);
   }
 
   /** Drops all packets between the node's pods and one pod of the first node. Resolves to a function that undoes it. */
@@ -124,10 +112,7 @@ export class FurtherNode {
   async #boot(archives: readonly string[]): Promise<void> {
     const { name: cluster, slot, ready } = this.#cluster;
     const debian = cachedInside(await unpackDebian('node', silent));
-    rmSync(join(this.#folder, 'sandbox.ready'), { force: true });
-    const sandbox = await startSandbox(cacheRoot(), this.#folder, true);
-    writeFileSync(sandboxFile(cluster, this.name), JSON.stringify(sandbox));
-    await this.#link(sandbox);
+    const sandbox = await switchOn(this.#cluster, this.name, this.#addresses, { ephemeral: true });
     const machine: Machine = {
       name: this.name,
       cgroup: cgroupName(cluster, this.name),
@@ -160,37 +145,6 @@ export class FurtherNode {
     linkSync(archive, join(this.#folder, basename(archive)));
     return `${inside.state}/${basename(archive)}`;
   }
-
-  async #link(sandbox: Sandbox): Promise<void> {
-    const { sandbox: first } = this.#cluster;
-    const { all, gateway, node } = this.#addresses;
-    // The kernel takes a while to remove the link of a node that was switched off.
-    await ip(first, `link delete ${this.name}`).catch(() => {});
-    // Only the host knows both sandboxes by their processes.
-    const ends = [this.name, 'netns', String(first.pid), 'type', 'veth', 'peer', 'eth0', 'netns', String(sandbox.pid)];
-    await run('ip', ['link', 'add', ...ends]);
-    // Without the black hole, packets for a node that is cut off would take the default route to the host.
-    await ip(first, `route replace blackhole ${all}`, `addr add ${gateway}/30 dev ${this.name}`);
-    await ip(sandbox, `addr add ${node}/30 dev eth0`, 'link set eth0 up', `route replace default via ${gateway}`);
-    await this.reconnect();
-  }
-}
-
-async function switchOff(cluster: string, node: string): Promise<void> {
-  const file = sandboxFile(cluster, node);
-  if (existsSync(file)) await stopSandbox(JSON.parse(readFileSync(file, 'utf8')) as Sandbox, undefined);
-  await removeCgroups(cgroupName(cluster, node));
-}
-
-async function removeMachine(cluster: string, node: string): Promise<void> {
-  await switchOff(cluster, node);
-  rmSync(folderOf(cluster, node), { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
-}
-
-/** Ends the further nodes of a cluster in any state, and removes their cgroups and folders. */
-export async function removeFurtherNodes(cluster: string): Promise<void> {
-  const nodes = existsSync(nodesFolder(cluster)) ? readdirSync(nodesFolder(cluster)) : [];
-  for (const node of nodes) await removeMachine(cluster, node);
 }
 
 /**

@@ -6,6 +6,7 @@ import { Failure } from './failure.ts';
 import { buildParts, tool } from './go-build.ts';
 import { toolPath } from './go-settings.ts';
 import { buildImage } from './image-build.ts';
+import { kubeadmCommand, kubeadmUsage } from './kubeadm/by-hand.ts';
 import { prepareNode } from './node.ts';
 import {
   type Depth,
@@ -40,6 +41,8 @@ const USAGE = `A local Kubernetes, from package registries alone.
   build [PART…]                                    only fill the cache: with what a node needs, or with these parts:
                                                    ${Object.keys(goParts).join(' ')}
 
+${kubeadmUsage}
+
 RAFTSMAN_KUBERNETES is \`newest\`, which Go compiles in minutes (the default), or \`ready\`, an older one that conda-forge
 has ready built (the default of \`up\` and \`tool\`). A minor version, such as 1.30, chooses among those of conda-forge.
 `;
@@ -52,6 +55,8 @@ interface Options {
   readonly tag?: string;
   readonly context?: string;
   readonly output?: string;
+  readonly machine?: string;
+  readonly machines?: string;
   readonly help?: boolean;
 }
 
@@ -68,6 +73,8 @@ function parse(argv: readonly string[]): { command: string | undefined; rest: st
         tag: { type: 'string' },
         context: { type: 'string' },
         output: { type: 'string' },
+        machine: { type: 'string' },
+        machines: { type: 'string' },
         help: { type: 'boolean', short: 'h' },
       },
     });
@@ -169,7 +176,7 @@ async function main(argv: readonly string[]): Promise<void> {
     if (command === undefined && !options.help) process.exitCode = 2;
     return;
   }
-  if (rest.length > 0 && !['build', 'tool', 'etcd-images'].includes(command))
+  if (rest.length > 0 && !['build', 'tool', 'etcd-images', 'kubeadm'].includes(command))
     throw new Failure('BAD_ARGUMENT', `what is "${rest.join(' ')}"? See --help`);
   const progress = toStderr();
   // A user waits for these commands.
@@ -190,6 +197,8 @@ async function main(argv: readonly string[]): Promise<void> {
       return build(rest, progress);
     case 'etcd-images':
       return etcdImages(rest, options, progress);
+    case 'kubeadm':
+      return kubeadmCommand(rest, { ...options, name: needed(options, 'name') }, progress);
     case 'tool': {
       const [name, ...more] = rest;
       if (name === undefined || partOf(name) === undefined || more.length > 0)

@@ -78,7 +78,7 @@ export function environmentOf(debian: string): Record<string, string> {
 }
 
 /** Configures a node, and starts its containerd. `debian`: the unpacked packages, as seen from the node. */
-export function startRuntime(machine: Machine, debian: string): Part {
+export function startRuntime(machine: Omit<Machine, 'dns'>, debian: string): Part {
   makeCgroups(machine.cgroup);
   writeConfigs(machine, debian);
   const argv = [`${debian}/usr/bin/containerd`, `--config=${configFile('containerd.toml')}`];
@@ -175,7 +175,7 @@ export async function nodeIsReady(api: Api, { name, taints = [] }: Pick<Machine,
   return ready && (node.spec?.taints ?? []).length === taints.length;
 }
 
-async function answers(url: string): Promise<boolean> {
+export async function answers(url: string): Promise<boolean> {
   try {
     return (await fetch(url, { signal: AbortSignal.timeout(2000) })).ok;
   } catch {
@@ -183,7 +183,7 @@ async function answers(url: string): Promise<boolean> {
   }
 }
 
-function writeConfigs(machine: Machine, debian: string): void {
+function writeConfigs(machine: Omit<Machine, 'dns'>, debian: string): void {
   const { folder } = machine;
   const write = (file: string, text: string) => writeFileSync(join(folder, 'config', file), text);
   const snapshotter = isOverlay(folder) ? 'native' : 'overlayfs';
@@ -220,7 +220,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
 `;
 
 /** Every pod has its own link to the node, and its packets are routed. So neither a bridge nor the module br_netfilter is needed. */
-const podNetwork = ({ address, pods }: Machine) => ({
+const podNetwork = ({ address, pods }: Pick<Machine, 'address' | 'pods'>) => ({
   cniVersion: '0.4.0',
   name: 'pods',
   plugins: [
@@ -250,26 +250,17 @@ const corefile = (addresses: Addresses): string => `.:53 {
 }
 `;
 
-const kubeletConfig = ({ cgroup, dns, taints }: Machine, minor: number) => ({
+/** What a kubelet needs to run beside other programs and other kubelets on one kernel. */
+export const guestKubelet = (cgroup: string, minor: number) => ({
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
-  containerRuntimeEndpoint: `unix://${CONTAINERD_SOCKET}`,
   cgroupDriver: 'cgroupfs',
   cgroupRoot: `/${cgroupOf(cgroup)}`,
-  ...(taints && { registerWithTaints: taints }),
   ...(isVersion2() || minor < 31 ? {} : { failCgroupV1: false }),
   enforceNodeAllocatable: [],
   failSwapOn: false,
   makeIPTablesUtilChains: false,
   oomScoreAdj: 0,
-  address: '0.0.0.0',
-  tlsCertFile: pki.certificate('kubelet'),
-  tlsPrivateKeyFile: pki.key('kubelet'),
-  authentication: { anonymous: { enabled: false }, webhook: { enabled: false }, x509: { clientCAFile: pki.authority } },
-  authorization: { mode: 'AlwaysAllow' },
-  clusterDNS: [dns],
-  clusterDomain: 'cluster.local',
-  resolvConf: configFile('resolv.conf'),
   // Pods are only evicted if the disk is really full, since other programs of the machine use it too.
   evictionHard: {
     'memory.available': '50Mi',
@@ -280,6 +271,20 @@ const kubeletConfig = ({ cgroup, dns, taints }: Machine, minor: number) => ({
   },
   imageGCHighThresholdPercent: 100,
   imageGCLowThresholdPercent: 99,
+});
+
+const kubeletConfig = ({ cgroup, dns, taints }: Machine, minor: number) => ({
+  ...guestKubelet(cgroup, minor),
+  containerRuntimeEndpoint: `unix://${CONTAINERD_SOCKET}`,
+  ...(taints && { registerWithTaints: taints }),
+  address: '0.0.0.0',
+  tlsCertFile: pki.certificate('kubelet'),
+  tlsPrivateKeyFile: pki.key('kubelet'),
+  authentication: { anonymous: { enabled: false }, webhook: { enabled: false }, x509: { clientCAFile: pki.authority } },
+  authorization: { mode: 'AlwaysAllow' },
+  clusterDNS: [dns],
+  clusterDomain: 'cluster.local',
+  resolvConf: configFile('resolv.conf'),
   // If a container ends repeatedly, it is always restarted after ten seconds, not after 20, 40 and 80.
   ...(minor >= 32 && {
     featureGates: { KubeletCrashLoopBackOffMax: true },
@@ -295,15 +300,20 @@ const kubeletConfig = ({ cgroup, dns, taints }: Machine, minor: number) => ({
   maxPods: 200,
 });
 
-const proxyConfig = ({ name, pods }: Machine, minor: number) => ({
+/** What a kube-proxy needs for the same. */
+export const guestProxy = {
   apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
   kind: 'KubeProxyConfiguration',
   mode: 'nftables',
+  // Zero keeps the machine's own settings for connection tracking.
+  conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
+} as const;
+
+const proxyConfig = ({ name, pods }: Machine, minor: number) => ({
+  ...guestProxy,
   ...(minor < 31 && { featureGates: { NFTablesProxyMode: true } }),
   hostnameOverride: name,
   clusterCIDR: pods,
   clientConnection: { kubeconfig: pki.kubeconfig('proxy'), qps: 200, burst: 400 },
   nftables: { minSyncPeriod: '0s' },
-  // Zero keeps the machine's own settings for connection tracking.
-  conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
 });

@@ -239,8 +239,17 @@ export const debianSuite = 'bookworm';
 /** The oldest C library on which they run. */
 export const oldestGlibc = '2.34';
 
+const runtime = ['containerd', 'runc', 'containernetworking-plugins', 'nftables', 'busybox-static'] as const;
+
 export const debianPackages = {
-  node: ['containerd', 'runc', 'containernetworking-plugins', 'nftables', 'busybox-static'],
+  node: runtime,
+  // The whole disk of a small server. It has no Node.js, and no libatomic.
+  machine: [
+    ...runtime,
+    ...['base-files', 'libc6', 'libstdc++6', 'zlib1g', 'bash', 'dash', 'coreutils', 'diffutils', 'findutils'],
+    ...['grep', 'gzip', 'hostname', 'iproute2', 'mount', 'procps', 'sed', 'tar', 'util-linux'],
+  ],
+  balancer: ['haproxy'],
   image: ['buildah'],
   enforcer: ['iptables', 'ipset'],
   prometheus: ['prometheus'],

@@ -7,7 +7,8 @@ import { isAlive, type Sandbox } from './sandbox.ts';
 /** The facts about a cluster that are stored in `cluster.json` in its folder. */
 export interface ClusterRecord {
   readonly name: string;
-  readonly depth: Depth;
+  /** A `kubeadm` cluster has no Kubernetes in its own sandbox, only in those of its machines. */
+  readonly depth: Depth | 'kubeadm';
   readonly sandbox: Sandbox;
   /** The cache with the programs that it runs. Without it, the cluster cannot start another pod. */
   readonly cache: string;

@@ -34,14 +34,14 @@ interface S3Server {
   readonly health: string;
 }
 
-/** The S3 server that belongs to these programs. */
-export function s3Server({ ready }: Programs): S3Server {
+/** The S3 server that belongs to these programs. `disk`: the folder of `prepareObjectStore`, as the server sees it. */
+export function s3Server({ ready }: Programs, disk = '/s3'): S3Server {
   if (ready === undefined)
     return {
       image: `local.raftsman.dev/versitygw:${versions.versitygw}`,
       program: toolPath('versitygw'),
       madeOf: partFolder('versitygw'),
-      args: [`-listen=:${s3.port}`, '-data=/s3/data', '-metadata=/s3/metadata'],
+      args: [`-listen=:${s3.port}`, `-data=${disk}/data`, `-metadata=${disk}/metadata`],
       user: ['ROOT_ACCESS_KEY', 'ROOT_SECRET_KEY'],
       health: '/health',
     };
@@ -49,7 +49,7 @@ export function s3Server({ ready }: Programs): S3Server {
     image: `local.raftsman.dev/minio:${readyPackages['minio-server'].version}`,
     program: join(ready, 'minio'),
     madeOf: ready,
-    args: ['server', '/s3/data', `--address=:${s3.port}`, '--quiet'],
+    args: ['server', `${disk}/data`, `--address=:${s3.port}`, '--quiet'],
     user: ['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD'],
     health: '/minio/health/ready',
   };

@@ -8,7 +8,7 @@ import { Failure } from './failure.ts';
 import { inside } from './places.ts';
 
 /**
- * Each cluster runs in mount, network, IPC and process namespaces of its own. Their first process only keeps them alive. When it ends, the
+ * Each cluster runs in mount, network, IPC, UTS and process namespaces of its own. Their first process only keeps them alive. When it ends, the
  * kernel ends all processes of the cluster, and removes its mounts, its network and the link to the host. So a dead cluster leaves only its
  * folder and empty cgroups.
  */
@@ -41,22 +41,42 @@ const KERNEL_SETTINGS = {
   'kernel/keys/root_maxbytes': 25_000_000,
 };
 
-/**
- * The script of the first process. It covers the folders of the host that Kubernetes' programs write to. It ignores SIGCHLD, so that the
- * kernel removes orphans that have ended. At its end, it becomes a sleep, or a reader of stdin, with whose end the cluster ends.
- */
-const initScript = (cache: string, state: string, ownerHolds: boolean): string => `
-set -e
-mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p ${inside.cache} ${inside.state} /run/raftsman/sysctl
-mount --bind '${cache}' ${inside.cache}
-mount --bind '${state}' ${inside.state}
+const mountRun = (cache: string, state: string, root: string): string => `
+mount -t tmpfs -o mode=755 tmpfs '${root}/run'
+mkdir -p '${root}${inside.cache}' '${root}${inside.state}' '${root}/run/raftsman/sysctl'
+mount --bind '${cache}' '${root}${inside.cache}'
+mount --bind '${state}' '${root}${inside.state}'`;
+
+/** Keeps the host's files, and covers the folders that Kubernetes' programs write to. */
+const coverHost = (cache: string, state: string): string => `${mountRun(cache, state, '')}
 mount -t tmpfs -o mode=755 tmpfs /var/lib
 mkdir -p /var/lib/kubelet /var/lib/containerd /var/lib/cni
 mount --bind ${inside.state}/kubelet /var/lib/kubelet
 mount --bind ${inside.state}/containerd /var/lib/containerd
 mount --bind ${inside.state}/log /var/log
-mount --bind ${inside.state}/tmp /tmp
+mount --bind ${inside.state}/tmp /tmp`;
+
+/** Leaves the host's files for those in `root`, and takes the name in its /etc/hostname. */
+const enterRoot = (cache: string, state: string, root: string): string => `
+mount --bind '${root}' '${root}'${mountRun(cache, state, root)}
+cd '${root}'
+mount --rbind /dev dev
+mount --rbind /sys sys
+mount -t proc proc proc
+pivot_root . mnt
+export PATH=${systemPath}
+umount --lazy /mnt
+cat /etc/hostname > /proc/sys/kernel/hostname`;
+
+/** The PATH of a sandbox with its own root. */
+export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+/**
+ * The script of the first process. It ignores SIGCHLD, so that the kernel removes orphans that have ended. At its end, it becomes a sleep,
+ * or a reader of stdin, with whose end the cluster ends.
+ */
+const initScript = (mounts: string, ownerHolds: boolean): string => `
+set -e${mounts}
 mount --make-rshared /
 ${Object.entries(KERNEL_SETTINGS)
   .map(([setting, value]) => {
@@ -111,8 +131,8 @@ export async function probeMachine(): Promise<Failure | undefined> {
   );
 }
 
-/** `ownerHolds`: the cluster ends with this process, however that ends. */
-export async function startSandbox(cache: string, state: string, ownerHolds: boolean): Promise<Sandbox> {
+/** `ownerHolds`: the cluster ends with this process, however that ends. `root`: a folder that replaces all files of the host. */
+export async function startSandbox(cache: string, state: string, ownerHolds: boolean, root?: string): Promise<Sandbox> {
   for (const folder of ['kubelet', 'containerd', 'log', 'tmp', 'etcd', 'pki', 'config']) {
     mkdirSync(join(state, folder), { recursive: true, mode: folder === 'tmp' ? 0o777 : 0o755 });
   }
@@ -124,12 +144,14 @@ export async function startSandbox(cache: string, state: string, ownerHolds: boo
     'private',
     '--net',
     '--ipc',
+    '--uts',
     '--pid',
     '--fork',
     '--kill-child',
     '--mount-proc',
   ];
-  const child = spawn('unshare', [...flags, 'sh', '-c', initScript(cache, state, ownerHolds)], {
+  const mounts = root === undefined ? coverHost(cache, state) : enterRoot(cache, state, root);
+  const child = spawn('unshare', [...flags, 'sh', '-c', initScript(mounts, ownerHolds)], {
     cwd: '/',
     detached: true,
     stdio: [ownerHolds ? 'pipe' : 'ignore', fd, fd],
@@ -154,11 +176,13 @@ export async function startSandbox(cache: string, state: string, ownerHolds: boo
   return { pid, startTime };
 }
 
-const entering = (sandbox: Sandbox): string[] => [
+/** The arguments of `nsenter` before a command. */
+export const entering = (sandbox: Sandbox): string[] => [
   `--target=${sandbox.pid}`,
   '--mount',
   '--net',
   '--ipc',
+  '--uts',
   '--pid',
   '--',
 ];
