@@ -40,6 +40,8 @@ CHART_REPOSITORY ?=
 AUDIT ?=
 # Where the files of `krew` and `release` will be for download
 URL ?=
+# The only architecture that `standalone` packs
+ARCH =
 # The test files of `test-stalled`: parts of their paths
 FILE ?=
 # The first seed with which `test-all` searches for faults
@@ -55,7 +57,7 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if [ "$$(id -u)" = 0 ] && command -v go >/dev/null && ! { [ -n "$(filter release release-key demo cluster-up lint test test-processes test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if [ "$$(id -u)" = 0 ] && [ "$(MAKECMDGOALS)" != standalone ] && command -v go >/dev/null && ! { [ -n "$(filter release release-key demo cluster-up lint test test-processes test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@[ ! -e /etc/ld.so.cache ] || grep -q libatomic /etc/ld.so.cache || { echo "make: Node.js 26, which the project brings, needs libatomic: apt-get install libatomic1, or dnf install libatomic" >&2; exit 1; }
 	@npm ci --loglevel=error --no-fund --no-audit >/dev/null
 	@# npm 9, as in Debian and Ubuntu, deletes this link together with the Node.js packages of the other platforms.
@@ -223,10 +225,13 @@ audit: $(INSTALLED) ## Scan the bundled packages for known vulnerabilities. Fail
 krew: dist ## Pack the kubectl plugin and its manifest for Krew into dist/krew (URL= where the archive will be)
 	@$(RUN) hack/generate/krew.ts dist '$(URL)'
 
+standalone: $(INSTALLED) ## Pack Raftsman with a Node.js for Linux into dist/standalone, for machines that have none (ARCH=amd64 or arm64 for only one)
+	@$(RUN) hack/release/standalone.ts '$(ARCH)'
+
 release-key: $(INSTALLED) ## Write a key for `release` to cosign.key and cosign.pub, with the password in COSIGN_PASSWORD
 	@$(RUN) hack/release/key.ts
 
 release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
 	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --chart='$(CHART_REPOSITORY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)' --audit='$(AUDIT)'
 
-.PHONY: help debug coverage demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew audit release-key release image etcd-image cluster-up cluster-down run
+.PHONY: help debug coverage demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run

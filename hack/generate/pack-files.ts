@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-type Entry = readonly [name: string, path: string | URL, mode: number];
+export type Entry = readonly [name: string, path: string | URL, mode: number];
 
 /** A .tar.gz without times, so that the same files give the same checksum. */
 export async function packFiles(files: readonly Entry[]): Promise<Buffer> {

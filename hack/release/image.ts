@@ -18,8 +18,11 @@ export interface ImageSources {
   readonly source: string;
 }
 
+/** Where `stageImage` leaves the files of the image that it builds on. */
+export const debianFolder = (work: string, architecture: Architecture): string => join(work, `debian-${architecture}`);
+
 async function unpackImage({ tools, work }: Release, image: string, architecture: Architecture): Promise<string> {
-  const folder = join(work, `debian-${architecture}`);
+  const folder = debianFolder(work, architecture);
   mkdirSync(folder);
   await tools
     .crane('export', `--platform=linux/${architecture}`, image, `${folder}.tar`)

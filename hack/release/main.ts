@@ -9,13 +9,15 @@ import { packForKrew } from '../generate/krew.ts';
 import { packFiles } from '../generate/pack-files.ts';
 import { lastLines, run } from '../kubernetes/command.ts';
 import { bundle } from '../kubernetes/own-programs.ts';
+import { architectures } from '../kubernetes/parts.ts';
 import { toStderr } from '../kubernetes/progress.ts';
 import { stageChart } from './chart.ts';
-import { stageImage } from './image.ts';
+import { debianFolder, stageImage } from './image.ts';
 import { publish, refuseReleased, signFiles } from './publish.ts';
 import { type Commit, explain, type Release } from './release.ts';
 import { chooseRepositories } from './repositories.ts';
 import { startStaging } from './staging.ts';
+import { packStandalone } from './standalone.ts';
 import { fetchTools } from './tools.ts';
 
 const OUTPUT = 'dist/release';
@@ -54,6 +56,10 @@ async function packDownloads({ files, commit }: Release, app: string, url: strin
   await packForKrew(app, url, files);
   await run('npm', ['pack', '--ignore-scripts=false', `--pack-destination=${files}`]);
   await run('git', ['archive', `--output=${files}/examples.tar.gz`, commit.id, 'examples']);
+}
+
+async function packWithNode({ work, files }: Release, app: string): Promise<void> {
+  for (const one of architectures) await packStandalone(one, { app, debian: debianFolder(work, one), work }, files);
 }
 
 async function bundleWithMaps({ work, files }: Release, app: string): Promise<void> {
@@ -95,6 +101,7 @@ async function main(): Promise<void> {
   const image = await progress.step('image and SBOMs', () => stageImage(release, { app, debian, source }));
   const chart = await progress.step('chart and manifests', () => stageChart(release, image, source));
   await progress.step('plugin, npm package and examples', () => packDownloads(release, app, url));
+  await progress.step('archives with Node.js', () => packWithNode(release, app));
   await signFiles(release);
   if ((await readCleanCommit()).id !== commit.id) throw new Error('the commit has changed meanwhile: run this again');
   // Before the tags: once they exist, no later run makes these files.

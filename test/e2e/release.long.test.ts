@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { debianArchive } from '../../hack/kubernetes/debian-image.ts';
 import { findCluster } from '../../hack/kubernetes/index.ts';
-import { architectures } from '../../hack/kubernetes/parts.ts';
+import { architectures, ownArchitecture } from '../../hack/kubernetes/parts.ts';
 import { cachedInside, clusterFolder } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { readRecord } from '../../hack/kubernetes/record.ts';
@@ -129,6 +129,18 @@ test('the source maps are those of the chunks in the npm package', async () => {
     const mapped = await chunksIn('source-maps.tar.gz');
     expect(mapped).toContain('main.mjs');
     expect(await chunksIn(`raftsman-${version}.tgz`)).toEqual(mapped);
+  } finally {
+    reader.leave();
+  }
+});
+
+test('the release has an archive with Node.js for each architecture, and that of this machine runs', async () => {
+  const nameOf = (architecture: string) => `raftsman-${version}-linux-${architecture}`;
+  for (const one of architectures) expect(textOf('checksums.txt')).toContain(`  ${nameOf(one)}.tar.gz\n`);
+  const reader = await newReader();
+  try {
+    const own = nameOf(ownArchitecture);
+    expect(await reader.type(`tar -xf ${own}.tar.gz && ${own}/raftsman version`)).toBe(`${version}\n`);
   } finally {
     reader.leave();
   }
