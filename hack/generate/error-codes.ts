@@ -56,6 +56,7 @@ export const families: Vocabulary['families'] = [
       ARCHIVE_OBJECT_AMBIGUOUS: 'Several objects have this name. Add the kind with its group, or the namespace.',
       ARCHIVE_OBJECT_NOT_CLEANABLE:
         '`--clean` would lose a part of the object, or no API server would accept the result. Use a newer release, or get the object without `--clean`.',
+      ARCHIVE_REVISION_TOO_HIGH: 'A raised revision would have more than 15 digits. Check the clock of the machine.',
       ARCHIVE_ENCRYPTION_CONFIG_INVALID:
         "The file of `--encryption-config` is not a valid EncryptionConfiguration. Use the file that kube-apiserver's `--encryption-provider-config` names.",
       ARCHIVE_FOREIGN:
@@ -118,6 +119,21 @@ export const families: Vocabulary['families'] = [
       VAULT_STAYS_SEALED: 'The [unseal keys](../external/vault.md) do not open the archive in a restore test.',
       SERVER_CANNOT_DECRYPT:
         'The server of a restore test lacks a setting, or cannot reach its KMS. This says nothing about the archive.',
+    },
+  },
+  {
+    heading: 'Restoring a kubeadm cluster',
+    appears: 'These appear in the output of [`raftsman archive restore-kubeadm`](../recover/control-plane.md).',
+    codes: {
+      KUBEADM_UNSUITED:
+        'The backup, the machine or a flag does not fit a kubeadm cluster with its own etcd. The message says which.',
+      KUBEADM_FILES_DIFFER: "The encryption configuration or the CA is not the backup's. Use your copy of that time.",
+      KUBEADM_OTHER_MEMBERS: 'Another member of the old etcd runs, or may return. Stop it, and move its data away.',
+      KUBEADM_EARLIER_RESTORE:
+        'The data folder has the record of an earlier run. To begin a new restore, add `--again`.',
+      KUBEADM_NOT_STOPPED: "The control plane still runs, so etcd's data were not replaced. Check the kubelet.",
+      KUBEADM_NOT_STARTED:
+        'The data are restored, and Kubernetes does not answer. Check the kubelet, and the logs in `/var/log/pods`.',
     },
   },
   {

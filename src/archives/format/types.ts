@@ -208,6 +208,8 @@ export type ArchiveErrorCode =
   | 'ARCHIVE_SUMS_INVALID'
   /** A hash in `SHA256SUMS` is missing, differs, or belongs to no file (NS-19). */
   | 'ARCHIVE_HASH_MISMATCH'
+  /** A raised revision would have more than 15 digits. */
+  | 'ARCHIVE_REVISION_TOO_HIGH'
   /** The size of `state.bin` is not the one in `meta.json` (NS-15, D19). */
   | 'ARCHIVE_SIZE_MISMATCH'
   /** The checksums of an object of changes are right, but its content is not what Raftsman writes. */

@@ -1,6 +1,7 @@
 /** Reads the keys of an EncryptionConfiguration. No message quotes the file: it holds secrets. */
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
+import { findPasteFault } from '../../base/paste-faults.ts';
 import { ArchiveError } from '../format/types.ts';
 import type { Decryption, EncryptionKey, LocalProvider } from './decryption.ts';
 import { fieldAt, isJsonObject, type Json } from './object-json.ts';
@@ -16,44 +17,80 @@ const advice = "Use the file that kube-apiserver's --encryption-provider-config 
 const invalid = (file: string, what: string) =>
   new ArchiveError('ARCHIVE_ENCRYPTION_CONFIG_INVALID', `${file} ${what}. ${advice}`);
 
-export async function readEncryptionConfig(file: string): Promise<Decryption> {
-  const bytes = await readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
-    throw invalid(file, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
-  });
-  return parseEncryptionConfig(bytes, file);
+/** What kube-apiserver can read of Secrets. */
+export interface SecretsRule extends Decryption {
+  readonly readsPlain: boolean;
 }
 
+/** An entry of `resources`. */
+interface Rule extends SecretsRule {
+  readonly resources: readonly Json[];
+}
+
+const readBytes = (file: string): Promise<Buffer> =>
+  readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
+    throw invalid(file, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
+  });
+
+export const readEncryptionConfig = async (file: string): Promise<Decryption> =>
+  parseEncryptionConfig(await readBytes(file), file);
+
 /** Takes YAML or JSON, several documents, and the Secret in which a hosted control plane keeps the file. */
-export function parseEncryptionConfig(bytes: Buffer, file: string): Decryption {
+export const parseEncryptionConfig = (bytes: Buffer, file: string): Decryption => joinKeys(parseRules(bytes, file));
+
+const joinKeys = (rules: readonly Rule[]): Decryption => ({ keys: rules.flatMap(({ keys }) => keys) });
+
+/** For Secrets, kube-apiserver uses only the rules that name them, or else the first whose wildcard covers them. */
+export async function readEncryptionRules(file: string): Promise<{ all: Decryption; secrets: SecretsRule }> {
+  const rules = parseRules(await readBytes(file), file);
+  const covering = (...names: string[]) =>
+    rules.filter(({ resources }) => names.some((one) => resources.includes(one)));
+  const named = covering('secrets', 'secrets.');
+  const used = named.length > 0 ? named : covering('*.', '*.*').slice(0, 1);
+  const readsPlain = used.length === 0 || used.some((rule) => rule.readsPlain);
+  return { all: joinKeys(rules), secrets: { ...joinKeys(used), readsPlain } };
+}
+
+function parseRules(bytes: Buffer, file: string): Rule[] {
   const documents = parseDocuments(bytes, file);
   const configurations = documents.flatMap((one) =>
     fieldAt(one, 'kind') === 'Secret' ? readSecret(one, file) : [one],
   );
   const found = configurations.filter(isConfiguration);
   if (found.length === 0) throw invalid(file, 'has no EncryptionConfiguration');
-  const listAt = (value: Json, name: string, path: string) => {
-    const list = fieldAt(value, name);
-    if (!Array.isArray(list)) throw invalid(file, `has no list at ${path}${name}`);
-    return list.map((one, index) => [one, `${path}${name}[${index}]`] as const);
-  };
-  const keys = found
-    .flatMap((one) => listAt(one, 'resources', ''))
-    .flatMap(([resource, path]) => listAt(resource, 'providers', `${path}.`))
-    .flatMap(([entry, path]) => {
-      if (!isJsonObject(entry)) throw invalid(file, `has no provider at ${path}`);
-      // Programs that write the file leave unused providers as null.
-      const names = Object.keys(entry).filter((name) => !withoutKeys.includes(name) && !isNull(entry[name]));
-      return names.flatMap((name) => {
-        if (!Object.hasOwn(secretBytes, name))
-          throw invalid(
-            file,
-            `has a provider at ${path} that is none of ${[...Object.keys(secretBytes), ...withoutKeys].join(', ')}`,
-          );
-        const listed = listAt(entry[name]!, 'keys', `${path}.${name}.`);
-        return listed.map(([key, path]) => readKey(name as LocalProvider, key, path, file));
-      });
+  return found
+    .flatMap((one) => listAt(file, one, 'resources', ''))
+    .map(([rule, path]) => {
+      const providers = listAt(file, rule, 'providers', `${path}.`);
+      const isIdentity = (entry: Json) => !isNull(fieldAt(entry, 'identity') ?? null);
+      return {
+        resources: [fieldAt(rule, 'resources') ?? []].flat(),
+        keys: providers.flatMap(([entry, path]) => readProvider(entry, path, file)),
+        readsPlain: providers.some(([entry]) => isIdentity(entry)),
+      };
     });
-  return { keys };
+}
+
+/** The entries, each with its path. */
+function listAt(file: string, value: Json, name: string, path: string) {
+  const list = fieldAt(value, name);
+  if (!Array.isArray(list)) throw invalid(file, `has no list at ${path}${name}`);
+  return list.map((one, index) => [one, `${path}${name}[${index}]`] as const);
+}
+
+function readProvider(entry: Json, path: string, file: string): EncryptionKey[] {
+  if (!isJsonObject(entry)) throw invalid(file, `has no provider at ${path}`);
+  // Programs that write the file leave unused providers as null.
+  const names = Object.keys(entry).filter((name) => !withoutKeys.includes(name) && !isNull(entry[name]));
+  return names.flatMap((name) => {
+    if (!Object.hasOwn(secretBytes, name))
+      throw invalid(
+        file,
+        `has a provider at ${path} that is none of ${[...Object.keys(secretBytes), ...withoutKeys].join(', ')}`,
+      );
+    const listed = listAt(file, entry[name]!, 'keys', `${path}.${name}.`);
+    return listed.map(([key, path]) => readKey(name as LocalProvider, key, path, file));
+  });
 }
 
 const isNull = (value: Json | undefined) => ['', '~', 'null', null].some((one) => one === value);
@@ -65,6 +102,8 @@ const isConfiguration = (document: Json) =>
 function parseDocuments(bytes: Buffer, file: string): Json[] {
   // PowerShell's `>` writes UTF-16.
   const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
+  const pasted = findPasteFault(text);
+  if (pasted !== undefined) throw new ArchiveError('ARCHIVE_ENCRYPTION_CONFIG_INVALID', `${file}: ${pasted}`);
   // Every scalar stays text: a key may be called 1, or 0123.
   return parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false, merge: true, logLevel: 'silent' }).map(
     (document) => {

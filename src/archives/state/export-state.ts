@@ -12,6 +12,7 @@ import { cutDatabase } from './etcd/cut-database.ts';
 import { openEtcdHistory } from './etcd/etcd-history.ts';
 import { shrinkDatabase } from './etcd/shrink-database.ts';
 import { sealDatabase } from './rebuild/etcd-end.ts';
+import { raiseDatabase } from './rebuild/raise-database.ts';
 import type { StateHistory } from './state-history.ts';
 
 interface ExportedState {
@@ -19,6 +20,8 @@ interface ExportedState {
   readonly meta: ArchiveMeta;
   readonly history: StateHistory;
   readonly revision: number;
+  /** The revision at which an etcd begins with the file. Default: that of the data. */
+  readonly raisedTo?: number | undefined;
 }
 
 /** `target`: an empty file. Its keys are read again, and compared with those of the state. */
@@ -31,6 +34,7 @@ export async function exportState(
   await writeDatabase(state, target, options.signal);
   await cutDatabase(target, revision);
   await dropAlarms(target);
+  if (state.raisedTo !== undefined) await raiseDatabase(target, state.raisedTo, options);
   const expected = await history.fingerprint(revision, options);
   const exported = await openEtcdHistory(target);
   if ((await exported.fingerprint(exported.newest, options)).hash !== expected.hash)

@@ -17,6 +17,7 @@ import {
   parseUsage,
   type UsageCommand,
 } from './history-flags.ts';
+import { type KubeadmCommand, parseKubeadm } from './kubeadm-flags.ts';
 import type { ListCommand } from './list.ts';
 import {
   type HistorySource,
@@ -25,6 +26,7 @@ import {
   parseMembers,
   parsePlace,
   parseSource,
+  parseStoreFile,
   type TypedPlace,
 } from './source-flags.ts';
 
@@ -65,6 +67,7 @@ export type ArchiveCommand =
   | DiffCommand
   | PutBackCommand
   | ExportCommand
+  | KubeadmCommand
   | UsageCommand
   | {
       readonly verb: 'convert';
@@ -112,6 +115,8 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
       return parseUsage(values, rest, Date.now());
     case 'export':
       return parseExport(values, rest, Date.now());
+    case 'restore-kubeadm':
+      return parseKubeadm(values, rest, Date.now());
     case 'put-back':
       return parsePutBack(values, rest, Date.now());
   }
@@ -145,15 +150,14 @@ function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
 }
 
 function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
-  const { store, key, mount, namespace, cluster, output, last = String(lastByDefault) } = values;
+  const { store, key, namespace, cluster, output, last = String(lastByDefault) } = values;
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"`);
   if (!store) throw new UsageError('list needs --store, the manifest of a RaftSnapshotStore');
   if (key !== undefined) throw new UsageError('list does not take --key: use --namespace and --cluster to filter');
   if (!/^[1-9]\d{0,6}$/.test(last)) throw new UsageError(`--last is "${last}": use the number of archives to show`);
   return {
     verb: 'list',
-    manifest: store,
-    mount,
+    ...parseStoreFile(store, values),
     namespace,
     cluster,
     clusterId: parseClusterId(values['cluster-id']),

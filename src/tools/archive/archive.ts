@@ -20,6 +20,7 @@ import { PutBackError } from '../put-back/put-back-way.ts';
 import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { UsageError } from './flag-table.ts';
+import { KubeadmError } from './kubeadm/kubeadm-error.ts';
 import { openNamedKeys } from './named-keys.ts';
 import type { TypedPlace } from './source-flags.ts';
 import { nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
@@ -60,6 +61,7 @@ export async function runArchive(
     const message = stop.signal.aborted ? 'interrupted' : escapeControls(describeError(error));
     io.stderr(`raftsman archive ${command.verb}: ${message}\n`);
     if (error instanceof PutBackError && error.hint !== undefined) io.stderr(`${escapeControls(error.hint)}\n`);
+    if (error instanceof KubeadmError) for (const line of error.details) io.stderr(`${escapeControls(line)}\n`);
     return 1;
   } finally {
     process.off('SIGINT', onSignal);
@@ -81,6 +83,7 @@ async function load(command: ArchiveCommand): Promise<void> {
   if (command.verb === 'put-back') await import('./history/put-back.ts');
   if (command.verb === 'usage') await import('./usage/print-usage.ts');
   if (command.verb === 'export') await import('./history/export.ts');
+  if (command.verb === 'restore-kubeadm') await import('./kubeadm/restore-kubeadm.ts');
   if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
 }
 
@@ -123,6 +126,8 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return (await import('./usage/print-usage.ts')).printUsage(command, io, signal);
     case 'export':
       return (await import('./history/export.ts')).exportMoment(command, io, signal);
+    case 'restore-kubeadm':
+      return (await import('./kubeadm/restore-kubeadm.ts')).restoreKubeadm(command, io, signal);
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
       io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
@@ -265,7 +270,7 @@ function describeError(error: unknown): string {
   if (plain !== undefined && path !== undefined) return `${path} ${plain} (${code})`;
   if (code === 'STORE_FOLDER_MISSING') return `${message}, or name its folder with --mount [${code}]`;
   // Codes of Raftsman are worth searching for. Those of the system are already in the message.
-  return typeof code === 'string' && /^(ARCHIVE|STORE|ENGINE|CLI|PUT_BACK)_/.test(code)
+  return typeof code === 'string' && /^(ARCHIVE|STORE|ENGINE|CLI|PUT_BACK|KUBEADM)_/.test(code)
     ? `${message} [${code}]`
     : message;
 }

@@ -13,17 +13,18 @@ export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...
        raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
        raftsman archive usage   FILE [--prefix KEY] [--at WHEN] [-o json]
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
-       raftsman archive export  FILE [--at WHEN] --to FILE
+       raftsman archive export  FILE [--at WHEN] [--raise-revision] --to FILE
+       raftsman archive restore-kubeadm FILE [--at WHEN] [--yes]
        raftsman archive delete-changes --store store.yaml --cluster NAMESPACE/NAME [--force] [--yes]
 
 To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff, usage and put-back also read
 --store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
---endpoints URL[,URL...] (a running cluster). export reads --store and --cluster too.
+--endpoints URL[,URL...] (a running cluster). export and restore-kubeadm read --store and --cluster too.
 
 WHAT is KEY..., or --prefix KEY. For objects of Kubernetes, it is KIND[,KIND] or KIND/NAME..., or --in NAMESPACE, or both.
 WHEN is a revision, a time such as 2026-12-21T18:00:00Z or "14:03 Europe/Berlin", or 30m, 2h or 1d for a time ago. get, diff
-and put-back also take before-deletion: the moment before the last deletion of the one KEY, KIND/NAME or NAMESPACE. They and
-export take last: the newest moment, without writes that a restore has given up.
+and put-back also take before-deletion: the moment before the last deletion of the one KEY, KIND/NAME or NAMESPACE. They,
+export and restore-kubeadm take last: the newest moment, without writes that a restore has given up.
 
   save      take a snapshot of a cluster, and write it to a new archive
   inspect   verify an archive, and describe it as JSON
@@ -39,6 +40,8 @@ export take last: the newest moment, without writes that a restore has given up.
   usage     show what fills the database: bytes, keys and writes by prefix, or by kind and namespace. No value is shown
   put-back  write keys or deleted objects of a moment into a running cluster. Without --yes, it only shows what it would write
   export    write a moment as a snapshot file of etcd, for etcdutl snapshot restore, k3s or Talos
+  restore-kubeadm  as root on a control plane node, replace the data of its etcd with a moment, and start Kubernetes again. Without
+            --yes, it only checks that the moment builds, that every Secret decrypts and that the CA is the backup's
   delete-changes   verify the last moment of each history, and delete the archived changes that it does not need. Snapshots
             stay. Without --yes, it only shows what it would delete
   convert   make an archive of a snapshot that another program took. SOURCE is one of:
@@ -52,8 +55,8 @@ export take last: the newest moment, without writes that a restore has given up.
             Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
             stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
 
-inspect, verify, log, get, diff, usage, put-back and export also accept snapshots of etcd that were not converted. inspect and verify
-also accept an object of archived changes.
+inspect, verify, log, get, diff, usage, put-back, export and restore-kubeadm also accept snapshots of etcd that were not converted.
+inspect and verify also accept an object of archived changes.
 
   --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
@@ -78,10 +81,14 @@ also accept an object of archived changes.
   --force                    save, export: replace an existing archive or file. delete-changes: delete all changes
   --to FILE                  export: the file to write. It is not encrypted
   --with-history             export: also the values that archived changes have replaced. The file may then exceed etcd's quota
+  --raise-revision           export: an etcd begins with the file above every revision that its clients have seen. Use it to restore
+                             a Kubernetes, whose nodes otherwise miss all changes
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
-  --store FILE               the manifest of a RaftSnapshotStore. Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
+  --store FILE               the manifest of a RaftSnapshotStore, or the file of kubectl raftsman save-secrets.
+                             Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
                              and AWS_SESSION_TOKEN, or else from the store's Secret, if FILE has it too. For Google and Azure,
                              the login of gcloud or az works too, and so does the identity of this machine
+  --store-name NAME          one of several stores in that file (default: the first)
   --key KEY                  the name of the archive in the store, with or without the store's prefix
   --mount FOLDER             the folder where the volume of the store is mounted (default /store)
   --namespace NAME           list: only archives of this namespace
@@ -90,17 +97,25 @@ also accept an object of archived changes.
   --prefix KEY               only keys that begin with this
   --since WHEN, --until WHEN   log: only these changes. diff: the two moments (default of --until: the newest revision).
                              put-back: --until selects the objects deleted between --at and then, each as it was before its deletion
-  --at WHEN                  get, usage, put-back: the moment (default: the newest revision). export: the same (default: last)
+  --at WHEN                  get, usage, put-back: the moment (default: the newest revision). export, restore-kubeadm: the same
+                             (default: last)
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
-  --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects
+  --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects.
+                             restore-kubeadm: a copy of it (default: the file that kube-apiserver names)
   --clean                    get: leave out what a cluster has added to an object, for kubectl create or replace
   --into URL[,URL...]        put-back: the members to write to
   --into-tls-dir FOLDER, --into-user NAME[:PASSWORD]   put-back: for those members (default: --tls-dir and --user)
   --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.
                              Exact also deletes keys that were created since
   --undo REVISION            put-back, for keys: undo an earlier run, which has printed this command
-  -y, --yes                  put-back: write. delete-changes: delete
+  --kubernetes-dir FOLDER    restore-kubeadm: the folder with pki and manifests, or a copy of it (default /etc/kubernetes)
+  --data-dir FOLDER, --address IP   restore-kubeadm, on a new machine: etcd's folder and address (default: those of the backup)
+  --allow-unreadable         restore-kubeadm: continue although kube-apiserver could not decrypt some objects
+  --allow-other-ca           restore-kubeadm: continue although the CA is not the backup's
+  --others-moved-away        restore-kubeadm: no other member of the old etcd can return with its data
+  --again                    restore-kubeadm: restore once more what the same command has restored before
+  -y, --yes                  put-back: write. delete-changes: delete. restore-kubeadm: restore
   --what KIND[,KIND]         log: put or delete (default: both)
 
 exit status: 0 the archive is good, or the command succeeded; 1 it failed; 2 wrong usage

@@ -75,6 +75,7 @@ export interface ExportCommand extends HistoryCommand {
   readonly to: string;
   readonly force: boolean;
   readonly withHistory: boolean;
+  readonly raisesRevision: boolean;
 }
 
 export interface UsageCommand extends HistoryCommand {
@@ -92,16 +93,28 @@ export function parseUsage(values: FlagValues, words: readonly string[], now: nu
 }
 
 export function parseExport(values: FlagValues, words: readonly string[], now: number): ExportCommand {
-  const { keys, to, force = false, 'with-history': withHistory = false } = values;
+  const { to, force = false, 'with-history': withHistory = false, 'raise-revision': raisesRevision = false } = values;
   if (!to || to === '-') throw new UsageError('export needs --to, the file to write, such as --to snapshot.db');
+  if (withHistory && raisesRevision)
+    throw new UsageError('--raise-revision removes the earlier revisions that --with-history keeps: use one of them');
+  return { verb: 'export', ...parseWholeMoment('export', values, words, now), to, force, withHistory, raisesRevision };
+}
+
+/** For verbs that take all keys of one moment from a backup. */
+export function parseWholeMoment(
+  verb: string,
+  values: FlagValues,
+  words: readonly string[],
+  now: number,
+): Pick<ExportCommand, 'source' | 'keys' | 'at'> {
   if (words.length === 0 && values.store === undefined)
-    throw new UsageError('export needs a FILE, or --store and --key, or --store and --cluster');
+    throw new UsageError(`${verb} needs a FILE, or --store and --key, or --store and --cluster`);
   const at = parseWhen('at', values, now) ?? 'last';
   if (at === 'before-deletion')
     throw new UsageError(
-      'export takes a revision, a time or last. To find a deletion: raftsman archive log --what delete',
+      `${verb} takes a revision, a time or last. To find a deletion: raftsman archive log --what delete`,
     );
-  return { verb: 'export', source: parseSource('export', values, words), keys, at, to, force, withHistory };
+  return { source: parseSource(verb, values, words), keys: values.keys, at };
 }
 
 export function parseLog(values: FlagValues, words: readonly string[], now: number): LogCommand {

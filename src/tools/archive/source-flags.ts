@@ -1,10 +1,24 @@
 /** The flags and words that name an archive, or members. */
 import { type FlagValues, UsageError } from './flag-table.ts';
 
+/** The file that describes a store. */
+export interface StoreFile {
+  readonly manifest: string;
+  /** Which of the file's stores. Default: the first. */
+  readonly storeName?: string | undefined;
+  readonly mount: string | undefined;
+}
+
+export const parseStoreFile = (manifest: string, { mount, 'store-name': storeName }: FlagValues): StoreFile => ({
+  manifest,
+  mount,
+  ...(storeName !== undefined && { storeName }),
+});
+
 /** Where an archive is. */
 export type TypedPlace =
   | { readonly kind: 'file'; readonly path: string }
-  | { readonly kind: 'store'; readonly manifest: string; readonly key: string; readonly mount: string | undefined };
+  | ({ readonly kind: 'store'; readonly key: string } & StoreFile);
 
 /** Members of a cluster, and how to reach them. */
 export interface MembersNamed {
@@ -21,28 +35,28 @@ export interface MembersNamed {
 export type HistorySource =
   | TypedPlace
   /** The archives of a cluster, which is named NAMESPACE/NAME. */
-  | {
+  | (StoreFile & {
       readonly kind: 'cluster';
-      readonly manifest: string;
-      readonly mount: string | undefined;
       readonly cluster: string;
       /** One of several histories under that name. */
       readonly clusterId: string | undefined;
-    }
+    })
   | ({ readonly kind: 'members' } & MembersNamed);
 
-export function parsePlace(verb: string, { store, key, mount }: FlagValues, rest: readonly string[]): TypedPlace {
+export function parsePlace(verb: string, values: FlagValues, rest: readonly string[]): TypedPlace {
+  const { store, key } = values;
   const [path, more] = rest;
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"`);
   if (store === undefined) {
     if (key !== undefined) throw new UsageError('--key needs --store. For the keys of encrypted archives, use --keys');
-    if (mount !== undefined) throw new UsageError('--mount needs --store');
+    for (const flag of ['mount', 'store-name'] as const)
+      if (values[flag] !== undefined) throw new UsageError(`--${flag} needs --store`);
     if (!path) throw new UsageError(`${verb} needs a FILE, or --store and --key`);
     return { kind: 'file', path };
   }
   if (path !== undefined) throw new UsageError(`use either a file ("${path}") or --store and --key, not both`);
   if (!key) throw new UsageError('--store needs --key');
-  return { kind: 'store', manifest: store, key, mount };
+  return { kind: 'store', key, ...parseStoreFile(store, values) };
 }
 
 export const parseMembers = ({ endpoints = '', engine, user, 'tls-dir': tlsFolder }: FlagValues): MembersNamed => ({
@@ -60,7 +74,7 @@ export function parseClusterId(text: string | undefined): string | undefined {
 
 /** `files`: the words that may name a file. */
 export function parseSource(verb: string, values: FlagValues, files: readonly string[]): HistorySource {
-  const { endpoints, cluster, store, key, mount } = values;
+  const { endpoints, cluster, store, key } = values;
   const clusterId = parseClusterId(values['cluster-id']);
   if (clusterId !== undefined && (cluster === undefined || endpoints !== undefined))
     throw new UsageError('--cluster-id names a history in a store: use it with --store and --cluster');
@@ -79,5 +93,5 @@ export function parseSource(verb: string, values: FlagValues, files: readonly st
   if (key !== undefined || files.length > 0) throw new UsageError(`${verb} reads the archives of --cluster, or --key`);
   if (!/^[^/]+\/[^/]+$/.test(cluster))
     throw new UsageError(`--cluster is "${cluster}": use NAMESPACE/NAME, such as default/${cluster}`);
-  return { kind: 'cluster', manifest: store, mount, cluster, clusterId };
+  return { kind: 'cluster', ...parseStoreFile(store, values), cluster, clusterId };
 }

@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { parseAllDocuments } from 'yaml';
 import { faultIn } from '../../api/check-schema.ts';
 import { fillDefaults } from '../../api/schema.ts';
 import { placeOf, places, type RaftSnapshotStoreSpec, storeSpec } from '../../api/store.ts';
@@ -10,15 +9,15 @@ import { textOf } from '../../archives/stores/parse-answers.ts';
 import { type Environment, type Store, StoreError, type StoreSpec } from '../../archives/stores/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { parseStoreSpec } from '../../archives/stores/store-spec.ts';
-import { isObject } from '../../base/is-object.ts';
+import { fields, type Json, objectsIn, valueIn } from './manifest-objects.ts';
+import { isSavedStores, STORES_KEY } from './saved-stores.ts';
+import type { StoreFile } from './source-flags.ts';
 import type { FindLogin } from './terminal.ts';
 
 const kind = 'RaftSnapshotStore';
 
-type Json = Readonly<Record<string, unknown>>;
-
 /**
- * Opens the store of a manifest: the first RaftSnapshotStore in the file. The credentials come from the environment or, if
+ * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the environment or, if
  * there are none, from the Secret that the store names, if the file has it. System errors pass unchanged.
  */
 export async function openStoreFile(...given: Parameters<typeof openStorePlace>): Promise<Store> {
@@ -35,22 +34,14 @@ export interface StorePlace {
 
 /** As `openStoreFile`, with the manifest's settings for new archives. */
 export async function openStorePlace(
-  place: { readonly manifest: string; readonly mount: string | undefined },
+  place: StoreFile,
   env: Environment,
   note: (text: string) => void = () => {},
   findLogin?: FindLogin,
 ): Promise<StorePlace> {
   const { manifest, mount } = place;
-  const objects = objectsIn(manifest, textOf(await read(manifest)));
-  const found = objects.find((object) => object['kind'] === kind);
-  if (found === undefined) {
-    const kinds = objects.map((object) => String(object['kind'] ?? 'something without a kind')).join(', ');
-    const problem =
-      kinds === ''
-        ? `holds no object: it takes a ${kind}, as kubectl get -o yaml prints it`
-        : `has no ${kind}, but ${kinds}`;
-    throw new StoreError('STORE_SPEC_INVALID', `${manifest} ${problem}`);
-  }
+  const objects = withSavedStores(manifest, objectsIn(manifest, textOf(await read(manifest))));
+  const found = chooseStore(place, objects, note);
   const spec = specIn(manifest, found);
   const environment = environmentOf(manifest, objects, found, env, note);
   const authorities = authoritiesIn(manifest, objects, found);
@@ -63,6 +54,35 @@ export async function openStorePlace(
       ? { keys: keysIn(manifest, objects, found, spec.encryption.secretName), keyId: spec.encryption.keyId }
       : {}),
   };
+}
+
+/** Adds the objects that `save-secrets` has put into one of the Secrets. */
+const withSavedStores = (manifest: string, objects: readonly Json[]): Json[] => [
+  ...objects,
+  ...objects
+    .filter(isSavedStores)
+    .flatMap((secret) =>
+      objectsIn(`${STORES_KEY} in ${manifest}`, String(valueIn(manifest, secret, STORES_KEY) ?? '')),
+    ),
+];
+
+function chooseStore({ manifest, storeName }: StoreFile, objects: readonly Json[], note: (text: string) => void): Json {
+  const stores = objects.filter((object) => object['kind'] === kind);
+  const names = stores.map((store) => String(fields(store['metadata'])['name']));
+  const refuse = (problem: string) => new StoreError('STORE_SPEC_INVALID', `${manifest} ${problem}`);
+  if (stores.length === 0) throw refuse(describeStoreless(objects));
+  const found = stores[storeName === undefined ? 0 : names.indexOf(storeName)];
+  if (found === undefined) throw refuse(`has no store "${storeName}". For --store-name, it has: ${names.join(', ')}`);
+  if (storeName === undefined && stores.length > 1)
+    note(`using store ${names[0]} of ${manifest}. --store-name chooses another one: ${names.slice(1).join(', ')}`);
+  return found;
+}
+
+function describeStoreless(objects: readonly Json[]): string {
+  if (objects.length === 0) return `holds no object: it takes a ${kind}, as kubectl get -o yaml prints it`;
+  const kinds = objects.map((object) => String(object['kind'] ?? 'something without a kind'));
+  const cure = kinds.every((one) => one === 'Secret') ? ". Add the store's manifest to it, after a line with ---" : '';
+  return `has no ${kind}, but ${kinds.join(', ')}${cure}`;
 }
 
 async function read(manifest: string): Promise<Uint8Array> {
@@ -87,30 +107,6 @@ function specIn(manifest: string, store: Json): StoreSpec {
     if (!(error instanceof StoreError)) throw error;
     throw new StoreError(error.code, `${manifest}: ${error.message}`);
   }
-}
-
-/** The objects of the file, including those in a List, which is how kubectl prints several. */
-function objectsIn(manifest: string, text: string): Json[] {
-  const documents = parseAllDocuments(text, { logLevel: 'error' });
-  if (!Array.isArray(documents)) throw new StoreError('STORE_SPEC_INVALID', `${manifest} holds no object`);
-  for (const { errors } of documents) {
-    const [problem] = errors;
-    // The first line says what and where, and those after it show the place.
-    if (problem !== undefined)
-      throw new StoreError('STORE_SPEC_INVALID', `${manifest}: ${problem.message.split(/:?\n/)[0]}`);
-  }
-  const plain = (document: (typeof documents)[number]): unknown => {
-    try {
-      return document.toJS();
-    } catch (error) {
-      throw new StoreError('STORE_SPEC_INVALID', `${manifest}: ${(error as Error).message}`);
-    }
-  };
-  return documents
-    .map(plain)
-    .flatMap((value) => (fields(value)['kind'] === 'List' ? [fields(value)['items'] ?? []].flat() : [value]))
-    .map(fields)
-    .filter((object) => Object.keys(object).length > 0);
 }
 
 /** The credentials of the environment if there are any, else those of the Secret in the file. */
@@ -190,27 +186,4 @@ function besideStore(
     const isBeside = own === undefined || namespace === undefined || own === namespace;
     return object['kind'] === wanted.kind && name === wanted.name && isBeside;
   });
-}
-
-/** The value of a key in a Secret or ConfigMap. Values that Kubernetes would refuse are refused here too. */
-function valueIn(manifest: string, object: Json, key: string): Buffer | undefined {
-  const [plain, encoded] = object['kind'] === 'Secret' ? ['stringData', 'data'] : ['data', 'binaryData'];
-  const field = [plain, encoded].find((one) => (fields(object[one])[key] ?? undefined) !== undefined);
-  if (field === undefined) return undefined;
-  const value = fields(object[field])[key];
-  const refuse = (why: string) =>
-    new StoreError(
-      'STORE_SPEC_INVALID',
-      `${manifest}: ${object['kind']} ${fields(object['metadata'])['name']}: ${field}.${key} ${why}`,
-    );
-  if (typeof value !== 'string') throw refuse('is not text: put it into quotes');
-  if (field === plain) return Buffer.from(value);
-  const text = value.replace(/\s/g, '');
-  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text))
-    throw refuse(`is not Base64: put text as it is into ${plain}`);
-  return Buffer.from(text, 'base64');
-}
-
-function fields(value: unknown): Json {
-  return isObject(value) ? value : {};
 }

@@ -7,7 +7,7 @@ import type { Store } from '../../archives/stores/store.ts';
 import type { ArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { openNamedKeys } from './named-keys.ts';
-import type { TypedPlace } from './source-flags.ts';
+import type { StoreFile, TypedPlace } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
@@ -64,10 +64,7 @@ export function storeKeyOf(place: TypedPlace): string {
   return place.kind === 'store' ? place.key : '';
 }
 
-export async function openStoreAt(
-  place: Pick<Extract<TypedPlace, { kind: 'store' }>, 'manifest' | 'mount'>,
-  io: Terminal,
-) {
+export async function openStoreAt(place: StoreFile, io: Terminal) {
   const { openStorePlace } = await import('./store-file.ts');
   return openStorePlace(place, io.env, noteTo(io), io.findLogin);
 }

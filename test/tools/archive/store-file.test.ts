@@ -40,7 +40,21 @@ const withSecret = (data: string) =>
   `${typed}    credentialsSecret: {name: s3}\n---\nkind: Secret\nmetadata: {name: s3}\n${data}\n`;
 const marked = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le');
 
+test.each([
+  [typed.replaceAll(/^ +/gm, (spaces) => '\u00a0'.repeat(spaces.length)), 'line 5 has a no-break space'],
+  [typed.replace('bucket: ', 'bucket:\u00a0'), 'line 8 has a no-break space'],
+  [`\`\`\`yaml\n${typed}\`\`\`\n`, 'line 1 is a code fence'],
+  [`${typed}\`\`\`\n`.replaceAll('\n', '\r\n'), 'line 9 is a code fence'],
+  ['kind: Secret\n---\nkind: Secret\n', "Add the store's manifest"],
+])('a file that was pasted or saved as %j gets a message that names the cause', async (contents, words) => {
+  const manifest = join(folder, 'pasted.yaml');
+  await writeFile(manifest, contents);
+  await expect(openStoreFile({ manifest, mount: undefined }, {})).rejects.toThrow(words);
+});
+
 test.each<[string, string | Buffer]>([
+  ['with a no-break space in a comment', `# our\u00a0archives\n${typed}`],
+  ['with both faults of pasting in a block of text', `${typed}---\nnote: |\n  \`\`\`\n  \u00a0a\n`],
   ['with the line ends of Windows', typed.replaceAll('\n', '\r\n')],
   ['with a byte order mark', `\ufeff${typed}`],
   ['in UTF-16', marked(typed)],

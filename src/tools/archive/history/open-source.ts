@@ -10,6 +10,7 @@ import { describeSpan, expectPast, findRevision } from '../../../archives/moment
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { locateMoment } from '../../../archives/moments/open-moment.ts';
 import { extendPlan, planSpan, type Span } from '../../../archives/moments/plan-span.ts';
+import { readKnownRevisions } from '../../../archives/moments/raised-revision.ts';
 import { tryPlans } from '../../../archives/moments/try-plans.ts';
 import {
   type HistoryOptions,
@@ -20,7 +21,7 @@ import {
 } from '../../../archives/state/open-history.ts';
 import type { Keeping } from '../../../archives/state/rebuild/kept-records.ts';
 import type { ChangeHistory, StateHistory } from '../../../archives/state/state-history.ts';
-import type { Store } from '../../../archives/stores/store.ts';
+import { type Store, StoreError } from '../../../archives/stores/store.ts';
 import { type RevisionTimes, resolveTime } from '../../../base/revision-times.ts';
 import type { HistoryCommand, When } from '../history-flags.ts';
 import { openNamedKeys } from '../named-keys.ts';
@@ -139,6 +140,24 @@ export class OpenedSource {
       return this.#openPlan(plan);
     });
     return { ...opened, revision };
+  }
+
+  /** Points of all histories that the source knows of the moment's cluster. */
+  async listRevisions({ history, times }: HistoryAtMoment): Promise<RevisionTimes> {
+    const source = this.#source;
+    const own = [{ revision: history.newest, time: times.at(-1)?.time ?? 0 }];
+    const name = source.kind === 'store' ? /([^/]+\/[^/]+)\/[^/]+$/.exec(source.key)?.[1] : undefined;
+    const cluster = source.kind === 'cluster' ? source.cluster : name;
+    if (cluster === undefined) return own;
+    try {
+      const options = { keys: this.#keys, signal: this.#signal };
+      return [...own, ...(await readKnownRevisions(this.#store!, `${cluster}/`, options))];
+    } catch (error) {
+      // One archive is read without the right to list.
+      if (!(error instanceof StoreError && error.lacksRight)) throw error;
+      noteTo(this.#io)(`the credentials may not list ${cluster}/, so the new revision rests on this machine's clock`);
+      return own;
+    }
   }
 
   async #closePlan(plan: MomentPlan): Promise<void> {

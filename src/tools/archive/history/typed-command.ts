@@ -3,7 +3,7 @@ import type { HistoryCommand } from '../history-flags.ts';
 import type { MembersNamed } from '../source-flags.ts';
 
 /** A word with characters that a terminal would act on is written as bash and zsh take them. */
-function quoteWord(word: string): string {
+export function quoteWord(word: string): string {
   if (/^[\w@%+=:,./-]+$/.test(word)) return word;
   if (!/\p{C}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
   const toHex = (one: string) => Buffer.from(one).toString('hex').replace(/../g, '\\x$&');
@@ -32,7 +32,7 @@ export function toSourceWords({ source, keys }: HistoryCommand, key: string | un
     default: {
       const isByName = key === undefined && source.kind === 'cluster';
       const named = isByName ? { cluster: source.cluster, 'cluster-id': source.clusterId } : { key };
-      return toFlags({ store: source.manifest, mount: source.mount, ...named, keys });
+      return toFlags({ store: source.manifest, 'store-name': source.storeName, mount: source.mount, ...named, keys });
     }
   }
 }

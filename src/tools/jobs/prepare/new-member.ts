@@ -12,6 +12,7 @@ import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
 import { readBackendFacts } from '../../../archives/state/etcd/backend-file.ts';
 import { cutDatabase } from '../../../archives/state/etcd/cut-database.ts';
+import { writeRaised } from '../../../archives/state/rebuild/raise-database.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { shutId } from '../../../base/lineage.ts';
 import { AlarmType } from '../../../etcd/gen/rpc.ts';
@@ -112,22 +113,16 @@ async function changeMembers(
   // The last record may be of an older revision than the data.
   const revision = raised ?? restoredRevision(until ?? (await readBackendFacts(read)).revision);
   const writer = new BoltWriter(database, bolt);
-  // An empty record: only its revision matters, from which the new cluster goes on.
-  const bumped = revisionKey(revision);
-  (await writer.extend('key')).add(bumped, new Uint8Array(0));
+  await writeRaised(writer, bolt, revision, {
+    consistent_index: encodeUint64(BigInt(firstIndex(cluster))),
+    term: encodeUint64(BigInt(firstTerm)),
+  });
   const members = cluster.members.map((member) => [member.id.toString(16), formatMember(member)] as const);
   for (const [id, text] of members.sort(([a], [b]) => (a < b ? -1 : 1)))
     writer.bucket('members').add(Buffer.from(id), Buffer.from(text));
   writer.bucket('members_removed');
   if (isShut === true) writer.bucket('alarm').add(shutAlarm, new Uint8Array(0));
   if (rootHash !== undefined) await setRootPassword(bolt, writer, rootHash);
-  const meta = new Map<string, Uint8Array>();
-  for await (const [key, value] of (await bolt.bucket('meta'))!.entries()) meta.set(Buffer.from(key).toString(), value);
-  meta.set('consistent_index', encodeUint64(BigInt(firstIndex(cluster))));
-  meta.set('term', encodeUint64(BigInt(firstTerm)));
-  // The member compacts to there when it starts.
-  meta.set('scheduledCompactRev', bumped);
-  for (const name of [...meta.keys()].sort()) writer.bucket('meta').add(Buffer.from(name), meta.get(name)!);
   await writer.end();
   // Cuts off what followed the old last page, such as the seal, where it reaches beyond the new pages.
   await database.truncate(writer.sizeBytes);
@@ -157,11 +152,6 @@ const shutAlarm = Buffer.from(
     .int32(AlarmType.CORRUPT)
     .finish(),
 );
-
-/** The key of the first change in a transaction. */
-function revisionKey(revision: number): Buffer {
-  return Buffer.concat([encodeUint64(BigInt(revision)), Buffer.from('_'), encodeUint64(0n)]);
-}
 
 function encodeUint64(value: bigint): Buffer {
   const bytes = Buffer.alloc(8);

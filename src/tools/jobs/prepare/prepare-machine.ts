@@ -1,7 +1,6 @@
 /** All that `raftsman job prepare` uses of its machine. A simulation gives it another one. */
-import { open, readdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { syncFolder } from '../../../base/durable-files.ts';
+import { writeFile } from 'node:fs/promises';
+import { syncTree } from '../../../base/durable-files.ts';
 import type { Log } from '../../../base/log.ts';
 import { type Disk, realDisk } from '../../../member/storage/disk.ts';
 import type { FirstUsers } from '../../../member/storage/lineage-folders.ts';
@@ -75,18 +74,4 @@ async function readWhole(folder: string) {
   } catch (error) {
     throw error instanceof DamagedLog ? damagedLog({ ...error.place, why: error.message }) : error;
   }
-}
-
-async function syncTree(folder: string): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) await syncTree(path);
-    else if (entry.isFile()) await syncFile(path);
-  }
-  await syncFolder(folder);
-}
-
-async function syncFile(path: string): Promise<void> {
-  await using file = await open(path, 'r+');
-  await file.sync();
 }

@@ -20,18 +20,24 @@ const ask = async (url: string, ...words: string[]) =>
     stdio: 'pipe',
   });
 
-/** With the flags of the manual's page for kubeadm. etcdutl checks the hash. */
+/** With a fixed step of etcdutl, as 0.7.0 advised, and with the file's own revision, as k3s and Talos restore. etcdutl checks the hash. */
 async function expectServed(source: readonly string[], revision: number, keys: readonly string[]): Promise<void> {
+  await expectRestored(source, ['--bump-revision=1000000000', '--mark-compacted'], () => revision + 1e9, keys);
+  await expectRestored([...source, '--raise-revision'], [], (out) => Number(/(\d{15})\n$/.exec(out)![1]), keys);
+}
+
+async function expectRestored(
+  source: readonly string[],
+  raising: readonly string[],
+  findFirst: (out: string) => number,
+  keys: readonly string[],
+): Promise<void> {
   const [file, data] = [join(newFolder(), 'snapshot.db'), join(newFolder(), 'data')];
-  expect(await archive('export', ...source, '--to', file)).toMatchObject({ status: 0, err: expect.any(String) });
+  const exported = await archive('export', ...source, '--to', file);
+  expect(exported).toMatchObject({ status: 0, err: expect.any(String) });
+  const first = findFirst(exported.out);
   const peer = 'http://127.0.0.1:1';
-  const flags = [
-    '--name=real',
-    `--initial-cluster=real=${peer}`,
-    `--initial-advertise-peer-urls=${peer}`,
-    '--bump-revision=1000000000',
-    '--mark-compacted',
-  ];
+  const flags = ['--name=real', `--initial-cluster=real=${peer}`, `--initial-advertise-peer-urls=${peer}`, ...raising];
   execFileSync(await tool('etcdutl'), ['snapshot', 'restore', file, `--data-dir=${data}`, ...flags], { stdio: 'pipe' });
   const { client, url, stop } = await startEtcd({ 'data-dir': data });
   try {
@@ -42,7 +48,8 @@ async function expectServed(source: readonly string[], revision: number, keys: r
       expect.arrayContaining(named),
     );
     expect(await ask(url, 'user', 'list')).toBe('ann\n');
-    expect((await client.put({ key: Buffer.from('next') })).header?.revision).toBe(revision + 1e9 + 1);
+    expect((await client.put({ key: Buffer.from('next') })).header?.revision).toBe(first + 1);
+    await expect(readKeys(client, first - 1)).rejects.toThrow('compacted');
   } finally {
     await stop();
   }

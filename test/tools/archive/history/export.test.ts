@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
+import { indexAt } from '../../../../src/base/lineage.ts';
 import { readEtcdState } from '../../../../src/member/state/etcd-state.ts';
 import { ArchivedCluster, Bucket } from '../../../archives/changes/archived-cluster.ts';
 import { keysAt } from '../../../archives/state/random-store.ts';
@@ -65,10 +66,39 @@ test('an existing file is replaced only with --force, and only by a whole one', 
   await expectExport([...source, '--force'], 6, to);
 });
 
+async function exportRaised(...words: string[]): Promise<number> {
+  const { status, out, err } = await archive('export', ...words, '--raise-revision', '--to', join(newFolder(), 'db'));
+  expect([status, err]).toEqual([0, expect.not.stringContaining('--raise-revision')]);
+  return Number(/begins with them at revision (\d+)/.exec(out)![1]);
+}
+
+test('K1: --raise-revision is above the changes of every history, from whichever archive it exports', async () => {
+  const own = new Bucket();
+  const first = new ArchivedCluster(own).write('a=1');
+  const key = await first.snapshot();
+  // Ahead of the clock, so that only the store can tell of it.
+  const high = indexAt(Date.now()) + 50e9;
+  const second = first.restore('c2', 2, high);
+  await second.snapshot();
+  await second.write('a=2', 'a=3').archive();
+  for (const words of [['--cluster=prod/demo', '--cluster-id=c1'], [`--key=${key}`]])
+    expect(await exportRaised(...(await own.flags()), ...words)).toBeGreaterThanOrEqual(high + 2 + 1e9);
+});
+
+test('the data of a Kubernetes get a warning unless the revision is raised, and other data get none', async () => {
+  const own = new Bucket();
+  const file = join(own.path, await new ArchivedCluster(own).write('/registry/namespaces/kube-system=x').snapshot());
+  expect((await archive('export', file, '--to', join(newFolder(), 'db'))).err).toContain('Add --raise-revision');
+  const before = indexAt(Date.now());
+  expect(await exportRaised(file)).toBeGreaterThanOrEqual(before);
+  expect((await archive('export', ...source, '--to', join(newFolder(), 'db'))).err).not.toContain('Kubernetes');
+});
+
 test.each([
   ['file', 'needs --to'],
   ['file -o db', 'use --to'],
   ['--to db', 'needs a FILE'],
+  ['file --to db --raise-revision --with-history', 'use one of them'],
   ['file --to db --at before-deletion', 'archive log'],
 ])('export %s is refused', async (line, words) => {
   expect(await archive('export', ...line.split(' '))).toMatchObject({ status: 2, err: expect.stringContaining(words) });

@@ -1,0 +1,25 @@
+/** The file with which `kubeadm init` makes a new machine the backup's control plane node. Pure. */
+import { stringify } from 'yaml';
+import { hostOf } from './old-members.ts';
+import type { ControlPlaneNode, KubeadmBackup } from './read-backup.ts';
+
+/** The node of the backup that the machine with this peer URL replaces. */
+export const findReplacedNode = ({ nodes }: KubeadmBackup, peerUrl: string): ControlPlaneNode | undefined =>
+  nodes.find(({ host }) => hostOf(`https://${host}`) === hostOf(peerUrl)) ??
+  (nodes.length === 1 ? nodes[0] : undefined);
+
+/** Undefined if the backup's ClusterConfiguration cannot be read. Without the kubelet's, kubeadm would replace that with its defaults. */
+export function formatInitConfiguration(backup: KubeadmBackup, peerUrl: string): string | undefined {
+  const { configuration, kubeletConfiguration } = backup;
+  if (configuration === undefined) return undefined;
+  const node = findReplacedNode(backup, peerUrl);
+  const init = {
+    apiVersion: configuration['apiVersion'],
+    kind: 'InitConfiguration',
+    localAPIEndpoint: { advertiseAddress: hostOf(peerUrl), bindPort: node?.port },
+    nodeRegistration: node && { name: node.name, taints: node.taints },
+  };
+  const documents = [init, configuration, ...(kubeletConfiguration ? [kubeletConfiguration] : [])];
+  // kubeadm reads YAML 1.1, in which a bare `on` is no text.
+  return documents.map((one) => stringify(one, { version: '1.1', lineWidth: 0 })).join('---\n');
+}

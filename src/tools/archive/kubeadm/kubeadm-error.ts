@@ -1,0 +1,23 @@
+export type KubeadmErrorCode =
+  /** The backup or the machine is not of a kubeadm cluster with its own etcd. */
+  | 'KUBEADM_UNSUITED'
+  /** kube-apiserver could not read the backup, or has another CA. */
+  | 'KUBEADM_FILES_DIFFER'
+  /** Another member of the old etcd runs, or may return. */
+  | 'KUBEADM_OTHER_MEMBERS'
+  /** The data folder has the record of an earlier run. */
+  | 'KUBEADM_EARLIER_RESTORE'
+  | 'KUBEADM_NOT_STOPPED'
+  | 'KUBEADM_NOT_STARTED';
+
+/** `details`: lines to print below the message. */
+export class KubeadmError extends Error {
+  override readonly name = 'KubeadmError';
+  readonly code: KubeadmErrorCode;
+  readonly details: readonly string[];
+  constructor(code: KubeadmErrorCode, message: string, details: readonly string[] = []) {
+    super(message);
+    this.code = code;
+    this.details = details;
+  }
+}

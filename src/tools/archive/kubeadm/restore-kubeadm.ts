@@ -1,0 +1,159 @@
+/** `raftsman archive restore-kubeadm`: brings the etcd of a kubeadm cluster back on one of its nodes, without Kubernetes. */
+import { hostname, tmpdir } from 'node:os';
+import { openNameless, withPlace } from '../../../archives/format/file.ts';
+import { chooseRaisedRevision } from '../../../archives/moments/raised-revision.ts';
+import { escapeControls } from '../change-lines.ts';
+import { openExported, writeMoment } from '../history/export.ts';
+import { describePast } from '../history/looking.ts';
+import { type HistoryAtMoment, type OpenedSource, withSource } from '../history/open-source.ts';
+import type { KubeadmCommand } from '../kubeadm-flags.ts';
+import type { Terminal } from '../terminal.ts';
+import { type EarlierRun, findEarlierRun, lockFolder, type RestoreRecord, stageData } from './data-folder.ts';
+import { type Examined, examine, findDataFolder } from './examine.ts';
+import { findReplacedNode, formatInitConfiguration } from './init-configuration.ts';
+import { KubeadmError } from './kubeadm-error.ts';
+import { checkOthers, hostOf } from './old-members.ts';
+import { finishRestore, type NodeRun } from './replace-data.ts';
+import { readStaticPods } from './static-pods.ts';
+import { formatVerdict, type Verdict } from './verdict.ts';
+
+/** A slow disk, or an image that has to be pulled. */
+const LIMIT_MS = 300_000;
+/** Later than this, the same words probably mean a new disaster. */
+const SAME_NIGHT_MS = 3_600_000;
+
+export async function restoreKubeadm(
+  command: KubeadmCommand,
+  io: Terminal,
+  signal: AbortSignal,
+  limitMs = LIMIT_MS,
+): Promise<void> {
+  const say = (...lines: readonly string[]) => io.stdout(lines.map((one) => `${escapeControls(one)}\n`).join(''));
+  const run = { command, pods: await readStaticPods(command.kubernetesFolder), signal, limitMs, say };
+  // The store is not needed to finish a run.
+  if (command.isConfirmed && (await continueEarlier(run, findDataFolder(command, run.pods)))) return;
+  await withSource(command, io, signal, async (source) => {
+    const past = await openExported(source, command, io);
+    say(`the moment: ${describePast(past)}`);
+    const examined = await examine(command, run.pods, past, signal);
+    if (!command.isConfirmed) await rehearse(run, past, examined);
+    // Only the backup may have named the folder of a new machine.
+    else if (!(await continueEarlier(run, examined.dataFolder))) await restore(run, source, past, examined);
+  });
+}
+
+function expectNoRefusal({ say }: NodeRun, verdicts: readonly Verdict[], code: KubeadmError['code']): void {
+  say(...verdicts.map(formatVerdict));
+  if (verdicts.some(({ result }) => result === 'Refused'))
+    throw new KubeadmError(code, "a check has failed: see the lines with ✗. etcd's data are as they were");
+}
+
+async function rehearse(run: NodeRun, past: HistoryAtMoment, { verdicts, dataFolder, peerUrl, others }: Examined) {
+  const { command, pods, signal, say } = run;
+  await using file = await openNameless(tmpdir());
+  const { keys } = await writeMoment(
+    past,
+    file,
+    chooseRaisedRevision([{ revision: past.revision, time: 0 }], Date.now()),
+    signal,
+  ).catch((error: unknown) => Promise.reject(withPlace(error, `the data in ${tmpdir()}`)));
+  const built: Verdict = {
+    label: 'data',
+    result: 'Good',
+    message: `${keys} keys were built, and compared with the backup`,
+  };
+  // During a rehearsal they run, as they should.
+  const members = peerUrl === undefined ? [] : [await checkOthers(others, command.areOthersMoved)];
+  const told = members.map((one): Verdict => (one.result === 'Refused' ? { ...one, result: 'Warning' } : one));
+  expectNoRefusal(run, [built, ...verdicts, ...told], 'KUBEADM_FILES_DIFFER');
+  const replaces = `stops this node's control plane, keeps the old data in ${dataFolder}, and starts it with this moment`;
+  const writes = `writes this moment to ${dataFolder}, and prints the kubeadm init that starts it`;
+  say(
+    peerUrl === undefined
+      ? 'Nothing was changed. To restore, run this command with --yes on a control plane node, or on its replacement'
+      : `Nothing was changed. With --yes, this command ${pods.etcd ? replaces : writes}`,
+  );
+}
+
+async function restore(run: NodeRun, source: OpenedSource, past: HistoryAtMoment, examined: Examined): Promise<void> {
+  const { command, pods, signal } = run;
+  const { backup, dataFolder, peerUrl, others } = examined;
+  expectNoRefusal(run, examined.verdicts, 'KUBEADM_FILES_DIFFER');
+  if (peerUrl === undefined) {
+    const cure = pods.etcd
+      ? 'Run this command on the node itself'
+      : 'Give it the address of an old node, or name its own with --address';
+    const addresses = [...new Set(others.map(hostOf))].join(', ');
+    throw new KubeadmError(
+      'KUBEADM_UNSUITED',
+      `this machine has no address of the old etcd${addresses && ` (${addresses})`}. ${cure}`,
+    );
+  }
+  expectNoRefusal(run, [await checkOthers(others, command.areOthersMoved)], 'KUBEADM_OTHER_MEMBERS');
+  const now = Date.now();
+  const known = [...(await source.listRevisions(past)), { revision: examined.presentRevision, time: now }];
+  const record: RestoreRecord = {
+    format: 1,
+    request: command.request,
+    moment: describePast(past),
+    startedAt: new Date(now).toISOString(),
+    revision: chooseRaisedRevision(known, now) + 1,
+    peerUrl,
+    others,
+    initConfiguration: pods.etcd ? undefined : formatInitConfiguration(backup, peerUrl),
+  };
+  const name = pods.etcd?.flags.get('name') ?? findReplacedNode(backup, peerUrl)?.name ?? hostname().toLowerCase();
+  await whileLocked(dataFolder, async () => {
+    await stageData(dataFolder, record, name, (file) => writeMoment(past, file, record.revision - 1, signal));
+    await finishRestore(run, dataFolder, { record, isInPlace: false });
+  });
+}
+
+/** Resolves to false if the command asks for a new restore. */
+async function continueEarlier(run: NodeRun, data: string): Promise<boolean> {
+  const findContinued = async () => {
+    const earlier = await findEarlierRun(data).catch((error: unknown) => {
+      if (!(run.command.isAgain && error instanceof KubeadmError)) throw error;
+    });
+    return earlier && isContinued(run, earlier, Date.now()) ? earlier : undefined;
+  };
+  if ((await findContinued()) === undefined) return false;
+  return whileLocked(data, async () => {
+    // Another run may have gone on until it gave up the lock.
+    const earlier = await findContinued();
+    if (earlier === undefined) return false;
+    const { record, isInPlace, hasEnded } = earlier;
+    run.say(
+      `continuing the restore of ${record.startedAt}: ${record.moment}`,
+      ...(hasEnded ? ['It is not restored a second time. For that, add --again'] : []),
+    );
+    if (!isInPlace) expectNoRefusal(run, [await checkOthers(record.others, true)], 'KUBEADM_OTHER_MEMBERS');
+    await finishRestore(run, data, earlier);
+    return true;
+  });
+}
+
+/** Throws if only the user can tell. */
+function isContinued({ command, pods }: NodeRun, { record, isInPlace, hasEnded }: EarlierRun, now: number): boolean {
+  const { request, isAgain } = command;
+  const isSame = record.request === request;
+  const isRecent = Math.abs(now - Date.parse(record.startedAt)) < SAME_NIGHT_MS;
+  const isStopped = Object.values(pods).some(({ isParked }) => isParked);
+  if (isSame && (hasEnded ? isRecent && !isAgain : isRecent || isStopped)) return true;
+  if (isAgain || (!isSame && isInPlace)) return false;
+  const earlier = isInPlace ? 'has restored' : 'began to restore';
+  const finish = isSame ? '' : `To finish that, name ${record.request}. `;
+  throw new KubeadmError(
+    'KUBEADM_EARLIER_RESTORE',
+    `at ${record.startedAt}, this command ${earlier} ${record.moment}. ${finish}To begin a new restore, add --again`,
+  );
+}
+
+async function whileLocked<T>(data: string, work: () => Promise<T>): Promise<T> {
+  const lock = await lockFolder(data);
+  try {
+    return await work();
+  } finally {
+    lock.release();
+  }
+}

@@ -1,0 +1,233 @@
+/** `restore-kubeadm --yes` replaces the data of a real etcd. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { parseAllDocuments } from 'yaml';
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../../src/etcd/gen/rpc.ts';
+import { methods } from '../../../../src/etcd/methods.ts';
+import { parseArchiveCommand } from '../../../../src/tools/archive/archive-flags.ts';
+import { restoreKubeadm } from '../../../../src/tools/archive/kubeadm/restore-kubeadm.ts';
+import type { KubeadmCommand } from '../../../../src/tools/archive/kubeadm-flags.ts';
+import { freePort } from '../../../setup/ports.ts';
+import { until } from '../../../setup/until.ts';
+import { archive } from '../run.ts';
+import { startNode } from './node.ts';
+
+type Node = Awaited<ReturnType<typeof startNode>>;
+
+const listKept = ({ data }: Node) => readdirSync(join(data, 'raftsman')).filter((name) => name.startsWith('before-'));
+
+/** A backup, its keys, and a bad change after it. */
+async function withBadChange(node: Node) {
+  const [file, keys] = [await node.save(), await node.keys()];
+  await node.put('configmaps/shop/bad', 'bad');
+  return { file, keys };
+}
+
+test('K1: each rollback is above all that clients have seen, also one further back, and its undo too', async () => {
+  await using node = await startNode();
+  const [early, late] = [
+    await withBadChange(node),
+    await node.put('configmaps/shop/good', 'good').then(() => withBadChange(node)),
+  ];
+  const expectRestored = async (words: string[], keys: unknown) => {
+    const seen = await node.put('configmaps/shop/later', 'later');
+    const before = await node.keys();
+    const { status, out, err } = await archive(...words);
+    expect([status, out, err]).toEqual([0, expect.stringContaining('Kubernetes answers again'), expect.any(String)]);
+    expect(await node.keys()).toEqual(keys);
+    expect(await node.revision()).toBeGreaterThan(seen + 1e8);
+    await expect(node.client.range({ key: Buffer.of(0), revision: seen })).rejects.toThrow('compacted');
+    return { before, undo: /^ {2}raftsman archive (.*)$/m.exec(out)![1]!.split(' ') };
+  };
+  const flags = ['--kubernetes-dir', node.folder, '--yes'];
+  await expectRestored(['restore-kubeadm', late.file, ...flags], late.keys);
+  const { before, undo } = await expectRestored(['restore-kubeadm', early.file, ...flags], early.keys);
+  await expectRestored(undo, before);
+  expect([listKept(node).length, readdirSync(node.folder).includes('manifests-parked')]).toEqual([3, false]);
+});
+
+test('K3: a deleted folder comes back, although etcd has started again empty', async () => {
+  await using node = await startNode();
+  const { file, keys } = await withBadChange(node);
+  rmSync(node.data, { recursive: true });
+  await node.killEtcd();
+  expect(await node.keys()).toEqual([]);
+  expect(await node.restore(file, '--yes')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(keys);
+});
+
+test('the same command does not restore twice, unless it says --again, and later it asks', async () => {
+  await using node = await startNode();
+  const { file, keys } = await withBadChange(node);
+  await node.restore(file, '--yes');
+  await node.put('configmaps/shop/new', 'new');
+  const newer = await node.keys();
+  expect(await node.restore(file, '--yes')).toMatchObject({
+    status: 0,
+    out: expect.stringContaining('not restored a second time'),
+  });
+  const record = join(node.data, 'member/raftsman-restore.json');
+  writeFileSync(record, readFileSync(record, 'utf8').replace(/"startedAt":"\d{4}/, '"startedAt":"2020'));
+  expect(await node.restore(file, '--yes')).toMatchObject({ status: 1, err: expect.stringContaining('add --again') });
+  writeFileSync(record, '{"format":2}');
+  expect(await node.restore(file, '--yes')).toMatchObject({
+    status: 1,
+    err: expect.stringContaining('newer Raftsman'),
+  });
+  expect(await node.keys()).toEqual(newer);
+  expect(await node.restore(file, '--yes', '--again')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(keys);
+});
+
+/** Kills the real program once `isThere`. The kubelet pauses meanwhile, so the program cannot pass a step that waits for it. */
+async function killAt(node: Node, words: string[], isThere: () => boolean): Promise<void> {
+  const all = ['archive', 'restore-kubeadm', ...words, '--kubernetes-dir', node.folder, '--yes'];
+  const child = spawn(resolve(import.meta.dirname, '../../../../bin/raftsman'), all, { stdio: 'ignore' });
+  const ended = once(child, 'exit');
+  await until('the step', isThere, { check: () => expect(child.exitCode).toBeNull() });
+  child.kill('SIGKILL');
+  await ended;
+}
+
+const isParked = (node: Node) => existsSync(join(node.folder, 'manifests-parked/etcd.yaml'));
+
+/** Each leaves what a kill at that step leaves, from a run that was killed while it waited for the kubelet. */
+const laterSteps: Record<string, (node: Node, kept: string) => void> = {
+  'before the manifests were parked': ({ folder }) =>
+    renameSync(join(folder, 'manifests-parked/etcd.yaml'), join(folder, 'manifests/etcd.yaml')),
+  'while the pods stop': () => {},
+  'between the two renames': ({ data }, kept) => {
+    mkdirSync(kept);
+    renameSync(join(data, 'member'), join(kept, 'member'));
+  },
+  'before the manifests were returned': (node, kept) => {
+    laterSteps['between the two renames']!(node, kept);
+    renameSync(join(node.data, 'raftsman/new/member'), join(node.data, 'member'));
+  },
+  'while the pods start': (node, kept) => {
+    laterSteps['before the manifests were returned']!(node, kept);
+    laterSteps['before the manifests were parked']!(node, kept);
+  },
+};
+
+test.each(Object.keys(laterSteps))(
+  'after a kill %s, the same command finishes that restore without its source',
+  async (step) => {
+    await using node = await startNode();
+    const { file, keys } = await withBadChange(node);
+    node.kubelet.isAlive = false;
+    await killAt(node, [file, '--again'], () => isParked(node));
+    const { startedAt, revision } = JSON.parse(
+      readFileSync(join(node.data, 'raftsman/new/member/raftsman-restore.json'), 'utf8'),
+    );
+    await node.killEtcd();
+    laterSteps[step]!(node, join(node.data, 'raftsman', `before-${startedAt.replaceAll(/[-:]/g, '')}`));
+    node.kubelet.isAlive = true;
+    rmSync(file);
+    expect(await node.restore(file, '--again', '--yes')).toMatchObject({
+      status: 0,
+      out: expect.stringContaining('To undo'),
+    });
+    expect([await node.keys(), await node.revision(), listKept(node).length]).toEqual([keys, revision, 1]);
+  },
+);
+
+test('another moment does not take over an unfinished restore without a word', async () => {
+  await using node = await startNode();
+  const [first, second] = [await withBadChange(node), await withBadChange(node)];
+  node.kubelet.isAlive = false;
+  await killAt(node, [first.file], () => isParked(node));
+  node.kubelet.isAlive = true;
+  expect(await node.restore(second.file, '--yes')).toMatchObject({
+    status: 1,
+    err: expect.stringContaining(`To finish that, name ${first.file}`),
+  });
+  expect(await node.restore(second.file, '--yes', '--again')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(second.keys);
+});
+
+test('if the kubelet stops nothing, the manifests return and the data stay', async () => {
+  await using node = await startNode();
+  const { file } = await withBadChange(node);
+  const keys = await node.keys();
+  node.kubelet.isAlive = false;
+  const command = parseArchiveCommand([
+    'restore-kubeadm',
+    file,
+    '--kubernetes-dir',
+    node.folder,
+    '--yes',
+  ]) as KubeadmCommand;
+  const io = { stdout: () => {}, stderr: () => {}, env: {} };
+  await expect(restoreKubeadm(command, io, new AbortController().signal, 0)).rejects.toThrow(
+    'the kubelet has not stopped etcd',
+  );
+  expect([await node.keys(), readdirSync(join(node.folder, 'manifests')), listKept(node)]).toEqual([
+    keys,
+    ['etcd.yaml'],
+    [],
+  ]);
+});
+
+test("on a new machine it writes the folder, and prints a kubeadm init with the backup's configuration", async () => {
+  await using node = await startNode();
+  const { file, keys } = await withBadChange(node);
+  node.kubelet.isAlive = false;
+  rmSync(join(node.folder, 'manifests'), { recursive: true });
+  expect(await node.restore(file, '--yes')).toMatchObject({
+    status: 1,
+    err: expect.stringContaining('KUBEADM_NOT_STOPPED'),
+  });
+  await node.killEtcd();
+  rmSync(node.data, { recursive: true });
+  const { status, out } = await node.restore(file, '--yes');
+  const [, configuration, check] =
+    /kubeadm init --config (\S+) --skip-phases=addon --ignore-preflight-errors=(\S+)/.exec(out)!;
+  expect([status, check, out.includes('To undo')]).toEqual([
+    0,
+    `DirAvailable-${node.data.replaceAll('/', '-')}`,
+    false,
+  ]);
+  expect(parseAllDocuments(readFileSync(configuration!, 'utf8')).map((one) => one.toJS())).toEqual([
+    {
+      apiVersion: 'kubeadm.k8s.io/v1beta4',
+      kind: 'InitConfiguration',
+      localAPIEndpoint: { advertiseAddress: '127.0.0.1', bindPort: 8443 },
+      nodeRegistration: { name: 'one', taints: [] },
+    },
+    node.configuration,
+    { kind: 'KubeletConfiguration', maxPods: 250 },
+  ]);
+  node.writeManifest();
+  node.kubelet.isAlive = true;
+  expect(await node.keys()).toEqual(keys);
+});
+
+test('a survivor without a majority saves its data, and continues alone with them', async () => {
+  await using node = await startNode();
+  const keys = await node.keys();
+  await node.client.call(methods.memberAdd, { isLearner: false, peerURLs: [`http://127.0.0.1:${await freePort()}`] });
+  await until('no leader', async () => (await node.client.call(methods.status, {})).leader === '0');
+  expect(await node.restore(await node.save(), '--yes', '--others-moved-away')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(keys);
+  await node.put('configmaps/shop/new', 'new');
+});
+
+test('a full database takes writes again, without its history', async () => {
+  await using node = await startNode();
+  for (let round = 0; round < 40; round++) await node.put('configmaps/shop/large', Buffer.alloc(200_000, round));
+  const memberID = (await node.client.call(methods.status, {})).header!.memberId;
+  await node.client.call(methods.alarm, {
+    action: AlarmRequest_AlarmAction.ACTIVATE,
+    alarm: AlarmType.NOSPACE,
+    memberID,
+  });
+  const keys = await node.keys();
+  expect(await node.restore(await node.save(), '--yes')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(keys);
+  await node.put('configmaps/shop/new', 'new');
+  expect((await node.client.call(methods.status, {})).dbSize).toBeLessThan(1_000_000);
+});
