@@ -1,11 +1,14 @@
 /** `save-secrets`: writes the Secrets that a rebuild needs, in a form that applies in any namespace, and over Secrets that exist. */
 import { isOwn, type RaftCluster } from '../../api/cluster.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
-import { type Secret, secrets } from '../../kube/kinds.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { type ConfigMap, configMaps, type Secret, secrets } from '../../kube/kinds.ts';
 import { copyOf, isOwnSeed } from '../../operator/resources/ca-seed.ts';
 import { SET_PASSWORD } from '../../operator/resources/labels.ts';
+import { trustOf } from '../../operator/resources/stores/store-access.ts';
+import { buildSavedStores } from '../archive/saved-stores.ts';
 import { joinNames } from './check/finding.ts';
-import { listNeededSecrets } from './check/needed-secrets.ts';
+import { listNeededSecrets, listUsedStores } from './check/needed-secrets.ts';
 import { type CaSecrets, readCaSecrets } from './check/read-ca.ts';
 import { checkUsersSeed } from './check/users-seed.ts';
 import { formatData, formatItem } from './data-formats.ts';
@@ -34,6 +37,35 @@ function buildSeed(cluster: RaftCluster, { authority, copy }: CaSecrets): Secret
   return authority && isReplaced ? copyOf(cluster, authority) : undefined;
 }
 
+/** With the ConfigMaps that hold their CAs. */
+async function saveStores(session: Session, cluster: string, stores: readonly RaftSnapshotStore[]): Promise<Secret[]> {
+  const objects: object[] = stores.map(({ apiVersion, kind, metadata: { name }, spec }) => ({
+    apiVersion,
+    kind,
+    metadata: { name },
+    spec,
+  }));
+  const trusted = stores.map(({ spec }) => trustOf(spec)).filter((one) => one?.kind === 'ConfigMap');
+  for (const name of new Set(trusted.map((one) => one!.name))) {
+    // A user who may read only Secrets still gets these.
+    const found = await session.client
+      .find<ConfigMap>(configMaps, session.ref(name), { signal: session.signal })
+      .catch(() => undefined);
+    if (found === undefined)
+      session.screen.tell(`ConfigMap ${name} with a store's CA cannot be read. Keep that certificate too`);
+    else
+      objects.push({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name },
+        data: found.data,
+        binaryData: found.binaryData,
+      });
+  }
+  const manifests = objects.map((one) => `${formatItem(one, 'yaml')}\n`).join('');
+  return stores.length === 0 ? [] : [buildSavedStores(cluster, manifests)];
+}
+
 /** Exit status 1: the saved Secrets are not enough for a rebuild. */
 export async function saveSecrets(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<number> {
   if (flags.output && flags.file !== undefined) throw new UsageError('save-secrets takes --file or --output, not both');
@@ -46,16 +78,16 @@ export async function saveSecrets(session: Session, { words: [name = ''], flags 
     client.listAll(raftSnapshot, { namespace, signal }),
     readCaSecrets(session, cluster),
   ]);
-  const names = listNeededSecrets(
-    cluster,
-    { policies: policies.items, stores: stores.items, runs: snapshots.items },
-    ca,
-  );
+  const around = { policies: policies.items, stores: stores.items, runs: snapshots.items };
+  const names = listNeededSecrets(cluster, around, ca);
   const built = isOwn(cluster) && ca ? buildSeed(cluster, ca) : undefined;
   const find = (one: string) =>
     one === built?.metadata.name ? built : client.find<Secret>(secrets, session.ref(one), { signal });
   const found = await Promise.all(names.map(find));
-  const saved = found.filter((one) => one !== undefined).map(toSaved);
+  const saved = [
+    ...found.filter((one) => one !== undefined).map(toSaved),
+    ...(await saveStores(session, name, listUsedStores(cluster, around))),
+  ];
   if (flags.output === 'json') screen.print([formatData({ apiVersion: 'v1', kind: 'List', items: saved }, 'json')]);
   else if (flags.output) screen.print(saved.map((one) => formatItem(one, 'yaml')));
   else if (saved.length > 0)

@@ -14,6 +14,7 @@ import { ownedBy } from '../../../src/kube/objects.ts';
 import { copyOf } from '../../../src/operator/resources/ca-seed.ts';
 import { CA_OF, clusterMarks, SET_PASSWORD } from '../../../src/operator/resources/labels.ts';
 import { describeRoot, rootSecretRequired } from '../../../src/operator/users/users-messages.ts';
+import { openStorePlace } from '../../../src/tools/archive/store-file.ts';
 import { Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -41,7 +42,8 @@ const newFile = () => join(newFolder(), 'saved.yaml');
 
 async function secretsIn({ namespace }: Place) {
   const { items } = await server.client.listAll<Secret>(secrets, { namespace });
-  return items.map(({ metadata: { name, labels, annotations = {}, ownerReferences }, type, data }) => {
+  const others = items.filter(({ metadata }) => metadata.name !== 'demo-saved-stores');
+  return others.map(({ metadata: { name, labels, annotations = {}, ownerReferences }, type, data }) => {
     const ours = Object.entries(annotations).filter(([key]) => key.startsWith('raftsman.dev/'));
     return { name, labels, annotations: Object.fromEntries(ours), ownerReferences, type, data };
   });
@@ -94,7 +96,7 @@ test('the file applies in another namespace, and over a Secret that was created 
     }));
   expect(await save(here, '--file', file)).toMatchObject({
     code: 0,
-    stdout: `${file} has beat, demo-ca-seed, demo-root, far, keys and near\n`,
+    stdout: `${file} has beat, demo-ca-seed, demo-root, far, keys, near and demo-saved-stores\n`,
   });
   expect(statSync(file).mode & 0o777).toBe(0o600);
   const text = readFileSync(file, 'utf8');
@@ -147,7 +149,7 @@ test("it saves what exists, and fails for a missing Secret and for a user's seed
   await here.create(secrets, 'saved-ca', { stringData: { 'client-ca.crt': 'former' } });
   await kubectl(here, 'delete secret far');
   const { code, stdout, stderr } = await save(here, '--file', file);
-  expect([code, stdout]).toEqual([1, `${file} has beat, demo-root, keys, near and saved-ca\n`]);
+  expect([code, stdout]).toEqual([1, `${file} has beat, demo-root, keys, near, saved-ca and demo-saved-stores\n`]);
   expect(stderr).toMatch(/also needs far\..*saved-ca is out of date.*copy all keys of Secret demo-ca/s);
 
   const check = async () =>
@@ -172,6 +174,26 @@ test('a cluster without a seed gets one in the file, which names the cluster so 
       data: { 'client-ca.crt': btoa('present') },
     },
   ]);
+});
+
+test("K4: the file holds only Secrets, and also opens each of the cluster's stores", async () => {
+  const [here, file] = [await production('as-store'), newFile()];
+  const stringData = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+  for (const name of ['near', 'far']) await server.client.patch(secrets, here.ref(name), { stringData });
+  await save(here, '--file', file);
+  expect(new Set(readFileSync(file, 'utf8').match(/^kind: .*/gm))).toEqual(new Set(['kind: Secret']));
+  const notes: string[] = [];
+  const open = (storeName?: string) =>
+    openStorePlace({ manifest: file, storeName, mount: undefined }, {}, (note) => notes.push(note));
+  const [near, far] = [await open(), await open('far')];
+  expect([near.store.location, far.store.location]).toEqual([
+    expect.stringContaining('near'),
+    expect.stringContaining('far'),
+  ]);
+  expect(String((await near.keys!.held())!.get('2026'))).toBe('the key');
+  expect(notes).toEqual([`using store near of ${file}. --store-name chooses another one: far`]);
+  await expect(open('of-others')).rejects.toThrow('it has: near, far');
+  for (const { store } of [near, far]) store.close();
 });
 
 test('a user who may not list the stores gets no file', async () => {

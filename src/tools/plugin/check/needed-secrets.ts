@@ -16,25 +16,32 @@ import type { CaSecrets } from './read-ca.ts';
 
 /** `around`: the objects of the cluster's namespace. Those of other clusters do not count. */
 export function listNeededSecrets(cluster: AnyCluster, around: Surroundings, ca: CaSecrets | undefined): string[] {
-  const { runs, policies } = selectOwn(cluster, around);
-  const own = policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const own = selectOwn(cluster, around).policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
   // Only a policy for many clusters has the heartbeat of its parts.
   const names = new Set(own.flatMap(({ metadata }) => [metadata.name, metadata.labels?.[FLEET]]));
   const beating = around.policies
     .filter((one) => one.kind === 'RaftSnapshotPolicy')
     .filter(({ metadata }) => names.has(metadata.name));
-  const storeNames = new Set([
-    ...own.flatMap(listStoreNames),
-    ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
-    ...(isExternal(cluster) ? [] : [cluster.spec.autoRestore?.storeName, cluster.spec.bootstrap?.restore.storeName]),
-  ]);
   const needed = [
-    ...around.stores.filter(({ metadata }) => storeNames.has(metadata.name)).flatMap(listOfStore),
+    ...listUsedStores(cluster, around).flatMap(listOfStore),
     ...beating.map(({ spec }) => spec.heartbeat?.secretName),
     ...listOfPods(cluster.spec.podTemplate),
     ...listOfCluster(cluster, ca),
   ];
   return [...new Set(needed.filter((name) => name !== undefined))].sort();
+}
+
+/** The store with the newest data comes first: that of continuous backup, or else a policy's own. */
+export function listUsedStores(cluster: AnyCluster, around: Surroundings): RaftSnapshotStore[] {
+  const { runs, policies } = selectOwn(cluster, around);
+  const own = policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const names = new Set([
+    ...own.flatMap(({ spec }) => (spec.changes ? spec.storeName : [])),
+    ...own.flatMap(listStoreNames),
+    ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
+    ...(isExternal(cluster) ? [] : [cluster.spec.autoRestore?.storeName, cluster.spec.bootstrap?.restore.storeName]),
+  ]);
+  return [...names].flatMap((name) => around.stores.filter(({ metadata }) => metadata.name === name));
 }
 
 function listOfStore({ spec }: RaftSnapshotStore): readonly (string | undefined)[] {

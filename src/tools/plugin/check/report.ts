@@ -5,6 +5,7 @@ import { counted } from '../../../operator/resources/units.ts';
 import { type Screen, type Tone, wrapped } from '../screen.ts';
 import { checkAgreement } from './agreement.ts';
 import { checkClocks } from './clocks.ts';
+import { checkControlPlaneLoss } from './control-plane.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 import { checkHeartbeat } from './heartbeat.ts';
 import { checkLeftArchives } from './left-archives.ts';
@@ -40,6 +41,7 @@ export const checkLines = [
   { id: 'data', part: LOSS, label: 'all disks', check: checkDiskLoss },
   { id: 'namespace', part: LOSS, label: 'the namespace', check: checkNamespaceLoss },
   { id: 'kubernetes', part: LOSS, label: 'this Kubernetes', check: checkKubernetesLoss },
+  { id: 'controlPlane', part: LOSS, label: 'control plane', check: checkControlPlaneLoss },
   { id: 'bucket', part: LOSS, label: 'the bucket', check: checkBucketLoss },
   { id: 'rebuild', part: REBUILD, label: 'autoRestore', check: ifOwn(checkRebuild) },
   { id: 'ca', part: REBUILD, label: 'your CA seed', check: ifOwn(checkUsersSeed) },

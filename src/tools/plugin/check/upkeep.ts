@@ -19,6 +19,7 @@ import { judgeArchive, newestFirst } from '../../../operator/resources/restorabl
 import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
+import { holdsKubernetes } from './control-plane.ts';
 import {
   adviseResuming,
   type CheckFacts,
@@ -50,6 +51,15 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   const unseen = findMissingRight(facts, raftCompactionPolicy);
   if (unseen) return unseen;
   const [full] = describeTimeLeft(details.fullTime, now);
+  if (holdsKubernetes(facts) && policies.length === 0)
+    return full
+      ? {
+          result: 'Problem',
+          message: `the database would be ${full}, although kube-apiserver compacts it`,
+          advice: "delete objects, or raise etcd's quota. To see what grows:",
+          command: pluginCommand('usage', details),
+        }
+      : { result: 'Note', message: 'kube-apiserver compacts its etcd every five minutes, unless that is turned off' };
   if (full && !policies.some(guardsQuota)) {
     const suspended = all.find(guardsQuota);
     const advice = 'set nearQuota in a RaftCompactionPolicy. To see what grows:';

@@ -178,6 +178,18 @@ test('a cluster in good order gets a tick and one line for each question', () =>
 `);
 });
 
+test('K4: for the etcd of a Kubernetes, it names the files to keep, and advises no compaction', () => {
+  const change = { external: {}, policies: [policy()] };
+  const { controlPlane, compaction } = linesOf({ ...change, runs: [snapshot('n', {}, { kubernetes: true })] });
+  expect(controlPlane).toMatchObject({
+    result: 'Note',
+    advice: expect.stringMatching(/kubernetes\/pki.*encryption.*token.*Talos/),
+  });
+  expect(compaction).toEqual({ result: 'Note', message: expect.stringContaining('kube-apiserver compacts') });
+  expect(linesOf(change)).not.toHaveProperty('controlPlane');
+  expect(linesOf(change).compaction?.advice).toContain('add a RaftCompactionPolicy');
+});
+
 const slow = { syncs: samples(1000, 128) };
 const slowAmongFew = (count: number) => ({ syncs: limits.map((limit) => [limit, limit >= 0.256 ? 20 : 20 - count]) });
 const withoutChanges = policy({ changes: undefined }, { changes: undefined });
