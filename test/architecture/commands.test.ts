@@ -28,6 +28,9 @@ const unchecked: Readonly<Record<string, string>> = {
   diff: 'no program of ours',
   awk: 'no program of ours',
   rm: 'no program of ours',
+  mv: 'no program of ours',
+  pgrep: 'no program of ours',
+  sleep: 'no program of ours',
   mkdir: 'no program of ours',
   chmod: 'no program of ours',
   ln: 'no program of ours',
@@ -190,7 +193,7 @@ function commandsIn(script: string): Command[] {
   };
   const endCommand = () => {
     endWord();
-    while (['do', 'then', '!'].includes(words[0] ?? '')) words.shift();
+    while (['do', 'then', 'while', '!'].includes(words[0] ?? '')) words.shift();
     const first = words.findIndex((each) => !/^\w+=/.test(each));
     const variables = first < 0 ? words : words.slice(0, first);
     const rest = first < 0 ? [] : words.slice(first);

@@ -78,8 +78,8 @@ async function kubeadm(): Promise<void> {
     await reader.follow(page, 'When certificates are renewed');
     const { labels } = (await kubectl.get('secret', 'etcd-access'))!.metadata;
     expect(labels).toEqual({ 'raftsman.dev/cluster-credentials': 'true' });
-    await saveStore(join(reader.folder, 'store.yaml'));
-    await reader.follow(page, 'When this Kubernetes is lost');
+    await saveStore(join(reader.folder, 'secrets.yaml'));
+    await reader.follow('docs/recover/control-plane.md', 'Other distributions');
     const anew = await onData(theirs.places[DATA]!, readData);
     expect(differences(written.expected, anew.items)).toEqual([]);
   });

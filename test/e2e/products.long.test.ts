@@ -44,7 +44,10 @@ test.concurrent.each([...products])(
     for (let n = 0; n < 30; n++) await first.put(`item-${n}`, `value ${n} of ${name}`);
     const written = await first.all();
     expect(Object.keys(written)).toHaveLength(30);
-    const reader = await Reader.of(kubeconfig(), { 'http://nomad.example.com:4646': pod.url });
+    const reader = await Reader.of(kubeconfig(), {
+      'http://nomad.example.com:4646': pod.url,
+      'policy-external.yaml': 'policy-product.yaml',
+    });
     const file = (fileName: string, text: string) => writeFileSync(join(reader.folder, fileName), `${text}\n`);
     const says = (kind: string, of: string, type: string, words: string) =>
       kubectl.until(

@@ -120,6 +120,7 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore orders snapshot broken', 'has no archive: the disk is full'],
   ['restore orders snapshot goof', '(did you mean "good"?)'],
   ['restore theirs snapshot good', 'cannot replace their data'],
+  ['restore theirs last moment', 'docs/recover/control-plane.md'],
   ['restore theirs snapshot good --into copy', 'say how large its volumes are'],
   ['restore order snapshot good', '(did you mean "orders"?)'],
   ['restore old revision 5', 'needs Raftsman 0.3.0'],

@@ -26,7 +26,7 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
   if (isExternal(target))
     return {
       reason: 'ClusterIsExternal',
-      message: `${cluster} runs outside of this operator, which cannot replace its data. Use spec.target.newCluster in another RaftRestore`,
+      message: `${cluster} runs outside of this operator, which cannot replace its data. Use spec.target.newCluster in another RaftRestore. To take a whole Kubernetes back, see docs/recover/control-plane.md`,
       isFinal: true,
     };
   const { metadata, status } = target;

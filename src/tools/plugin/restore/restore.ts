@@ -76,7 +76,7 @@ export async function restore(
     throw new UsageError('--size and --engine are for a new cluster: add --into');
   if (!isNew && isExternal(cluster) && !productOf(cluster))
     throw new Failure(
-      `Raftsman does not run the members of ${name}, so it cannot replace their data. Put a part back with --prefix, --key or undelete, or restore into a new cluster with --into NAME`,
+      `Raftsman does not run the members of ${name}, so it cannot replace their data. Put a part back with --prefix, --key or undelete, or restore into a new cluster with --into NAME. To take a whole Kubernetes back, see docs/recover/control-plane.md`,
     );
   const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
   const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
