@@ -134,6 +134,12 @@ export const snapshotStatus = Type.Object(
     kubernetes: Type.Optional(
       Type.Boolean({ description: 'True if the Job that took the snapshot has found the data of a Kubernetes.' }),
     ),
+    kubernetesId: Type.Optional(
+      text(
+        'Which Kubernetes the data are of: the uid of its namespace kube-system, or a hash if that is encrypted. Empty if it has no Deployment. Snapshots with the same value continue one another.',
+        64,
+      ),
+    ),
     heldFor: Type.Optional(
       keyDrop('The drop in the number of keys for which this snapshot is held, as noted in the store.'),
     ),

@@ -66,6 +66,8 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly createdAt?: string;
   /** For an archive that was just written: its member holds the objects of a Kubernetes. */
   readonly isKubernetes?: boolean;
+  /** As in `ArchiveFacts`. */
+  readonly kubernetesId?: string | undefined;
   /** For an archive that was just written and locked. */
   readonly lockedUntil?: string | undefined;
   /** For a file of etcd's own tools or of other operators: whether it has the checksum that `etcdctl snapshot save` adds. */
@@ -327,6 +329,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
       'createdAt',
       'storageVersion',
       'lockedUntil',
+      'kubernetesId',
     ]),
     ...heldIn(value),
     ...notesIn(value),

@@ -26,8 +26,15 @@ export const crdResource = 'apiextensions.k8s.io/customresourcedefinitions';
 /** Every Kubernetes has this key below its prefix. */
 const landmark = `${namespaceResource}/kube-system`;
 
-/** A Kubernetes has one of these. The last is for other prefixes: kube-apiserver writes it after five minutes, unless it never compacts. */
-export const keysOfKubernetes = [`/registry/${landmark}`, OPENSHIFT_MAIN_PREFIX + landmark, 'compact_rev_key'];
+export const formatLandmark = (prefix: string): string => prefix + landmark;
+
+export const usualPrefixes = ['/registry/', OPENSHIFT_MAIN_PREFIX];
+
+/** kube-apiserver writes it outside of its prefix after five minutes, unless it never compacts. */
+export const COMPACTION_KEY = 'compact_rev_key';
+
+/** A Kubernetes has one of these. The last is for other prefixes. */
+export const keysOfKubernetes = [...usualPrefixes.map(formatLandmark), COMPACTION_KEY];
 
 /** A prefix as kube-apiserver reads its `--etcd-prefix`, with a slash at both ends: `/registry/`. */
 export const normalizeEtcdPrefix = (prefix: string): string => `/${prefix}/`.replace(/\/+/g, '/');

@@ -6,7 +6,8 @@ import { describeNearest } from '../changes/nearest-moments.ts';
 import type { RunningCluster } from '../contract/running-cluster.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
-import { type ClusterHistory, clusterIdIn } from './histories.ts';
+import { type ClusterHistory, clusterIdIn, isBlank, RAISED_BY } from './histories.ts';
+import { describeEmptyStarts, withoutContinued, withoutEmptyStarts } from './kubernetes-histories.ts';
 import { haveOverlapped, withoutOtherClusters } from './other-clusters.ts';
 
 export interface HistoryHints {
@@ -33,14 +34,14 @@ export interface ChosenHistory {
   readonly revision?: number;
   /** The history of another cluster that has written later. */
   readonly passedOver?: string | undefined;
+  /** What the data of a Kubernetes have decided. */
+  readonly notes?: readonly string[];
 }
 
 type Histories = readonly ClusterHistory[];
 
 /** The result of a Job has little room. */
 const MAX_LISTED = 8;
-/** A restore raises the revision by at least this much above all that the replaced data had. */
-const RAISED_BY = revisionStep / 2;
 
 /**
  * `all`: as `groupHistories` gives them, with at least one snapshot. A time, a revision and `last` get one history. The
@@ -49,13 +50,27 @@ const RAISED_BY = revisionStep / 2;
  */
 export function chooseHistory(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
   const { running, clusterId } = hints;
-  if (running === undefined || clusterId !== undefined) return chooseAmong(all, wanted, hints);
+  if (clusterId !== undefined) return chooseAmong(all, wanted, hints);
+  if (running === undefined) return chooseByData(all, wanted, hints);
   const isForNewest = wanted.kind === 'last' || (wanted.kind === 'newest' && wanted.notAfter >= running.createdAt);
   const own = withoutOtherClusters(all, running, isForNewest);
   if (own.every(({ snapshots }) => snapshots.length === 0))
     throw ambiguous('the store has only snapshots of another cluster with this name', all);
   const passedOver = own.includes(all[0]!) ? undefined : all[0]!.id;
-  return chooseAmong(own, wanted, hints).map((one) => ({ ...one, passedOver }));
+  return chooseByData(own, wanted, hints).map((one) => ({ ...one, passedOver }));
+}
+
+function chooseByData(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
+  if (wanted.kind !== 'last' && wanted.kind !== 'newest') return chooseAmong(all, wanted, hints);
+  return chooseAmong(withoutEmptyStarts(all), wanted, hints).map((chosen) => {
+    const { id, kubernetes } = chosen.history;
+    const before = listEarlier(all, chosen.history).find(
+      (one) => kubernetes?.id && one.kubernetes?.id === kubernetes.id,
+    );
+    const continues = before ? [`history ${id} continues ${before.id}: both are of the same Kubernetes`] : [];
+    const notes = [...describeEmptyStarts(all), ...continues];
+    return notes.length === 0 ? chosen : { ...chosen, notes };
+  });
 }
 
 function chooseAmong(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
@@ -119,7 +134,7 @@ export function refuseBetween(all: Histories, time: number): ArchiveError {
 }
 
 function chooseLast(all: Histories, named: ClusterHistory | undefined, hints: HistoryHints): ChosenHistory {
-  const newest = named ?? all.find((one) => one.snapshots.length > 0 || !isBlank(one))!;
+  const newest = named ?? findPresent(all)!;
   const line = listAncestry(all, newest, hints);
   if (named === undefined && newest.snapshots.length > 0) expectNoRival(all, newest, hints);
   let restored: number | undefined;
@@ -158,8 +173,8 @@ function listForNewest(all: Histories, { notAfter }: NewestArchive, hints: Histo
   return listAncestry(all, newest.history, hints);
 }
 
-/** No client has written to it. */
-export const isBlank = ({ last }: ClusterHistory): boolean => last.revision <= 1;
+const findPresent = (all: Histories): ClusterHistory | undefined =>
+  all.find((one) => one.snapshots.length > 0 || !isBlank(one));
 
 const hasData = (one: ClusterHistory): boolean =>
   !isBlank(one) && (one.snapshots.length > 0 || one.origin?.from !== undefined);
@@ -170,12 +185,31 @@ const listEarlier = (all: Histories, history: ClusterHistory): Histories =>
 /** The earlier histories with data that `newest` does not continue, unless a user has chosen between them by a restore. */
 function listRivals(all: Histories, newest: ClusterHistory, hints: HistoryHints): Histories {
   const line = listAncestry(all, newest, hints);
-  return line.some((one) => isRestored(one, hints)) ? [] : listEarlier(all, line.at(-1)!);
+  if (line.some((one) => isRestored(one, hints))) return [];
+  return withoutContinued(all, newest, listEarlier(all, line.at(-1)!));
+}
+
+/** The next history whose data may end a doubt about the newest one. Undefined if there is no doubt, or if it stays. */
+export function findUnexamined(all: Histories, examined: ReadonlySet<string>): ClusterHistory | undefined {
+  const newest = findPresent(withoutEmptyStarts(all));
+  if (newest === undefined || isBlank(newest) || listRivals(all, newest, {}).length === 0) return undefined;
+  if (!examined.has(newest.id)) return newest;
+  return newest.kubernetes && all.find((one) => !examined.has(one.id) && !isBlank(one));
+}
+
+/** The histories of a Kubernetes that no screen may advise: those that `last` passes over, and those that a restore has left. */
+export function listUnwanted(all: Histories): Histories {
+  const newest = findPresent(withoutEmptyStarts(all));
+  if (newest?.kubernetes === undefined) return [];
+  const rivals = listRivals(all, newest, {});
+  return all.filter((one) => one !== newest && !rivals.includes(one));
 }
 
 /** The history that a user probably wants back, if the cluster was created again. */
 export function findLostHistory(all: Histories): ClusterHistory | undefined {
-  const newest = all.find(({ snapshots }) => snapshots.length > 0);
+  const kept = withoutEmptyStarts(all);
+  const newest = kept.find(({ snapshots, kubernetes }) => snapshots.length > 0 || kubernetes?.hasDeployments);
+  if (kept.length < all.length && newest!.snapshots.length > 0) return newest;
   // Revisions are raised by whole steps, so the rest counts the writes.
   return newest && listRivals(all, newest, {}).find(({ last }) => last.revision % revisionStep > 1);
 }
@@ -259,13 +293,17 @@ export function describeHistories(all: Histories): string {
   return `Name a history with clusterId in spec.source.moment or spec.source.newest, or with --cluster-id: ${listed.map(describeHistory).join('; ')}${more}`;
 }
 
-function describeHistory({ id, first, last, snapshots: [newest], origin }: ClusterHistory): string {
+function describeHistory(history: ClusterHistory): string {
+  const { id, first, last, snapshots, origin, kubernetes, whyUnread } = history;
+  const [newest] = snapshots;
   const { keys } = newest ?? {};
   const facts = [
     `${new Date(first.time).toISOString()} to ${new Date(last.time).toISOString()}`,
     `up to revision ${last.revision}`,
     ...(keys === undefined ? [] : [`${keys} ${keys === 1 ? 'key' : 'keys'} in its last snapshot`]),
     ...(origin?.from ? [`restored from revision ${origin.from.revision}`] : newest ? [] : ['no snapshot']),
+    ...(kubernetes?.id ? [`Kubernetes ${kubernetes.id.slice(0, 8)}`] : []),
+    ...(whyUnread ? [`its data were not compared: ${whyUnread}`] : []),
   ];
   return `${id} (${facts.join(', ')})`;
 }

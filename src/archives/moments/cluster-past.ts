@@ -207,6 +207,8 @@ async function readCandidate(
       givenUpBy,
       keys: facts?.keys,
       descent: facts?.descent,
+      kubernetesId: facts?.kubernetesId,
+      index: facts?.index,
       isCold: held.isCold,
       ...(!isNotedAsBase(judgeNotes(facts)) && { isDamaged: true }),
     };

@@ -7,9 +7,11 @@ import { eachChangeObject } from '../changes/list-changes.ts';
 import type { FoundBackups, HistorySpan } from '../contract/found-backups.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
-import { chooseHistory, describeHistories, isBlank } from './choose-history.ts';
-import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
-import { type ClusterHistory, clusterIdIn } from './histories.ts';
+import { chooseHistory, describeHistories } from './choose-history.ts';
+import { type ClusterPast, findHistoryOf, type PastOptions } from './cluster-past.ts';
+import { readExaminedPast } from './examined-past.ts';
+import { type ClusterHistory, clusterIdIn, isBlank } from './histories.ts';
+import { describeEmptyStarts } from './kubernetes-histories.ts';
 import { haveOverlapped } from './other-clusters.ts';
 
 const MAX_OFFERED = 3;
@@ -48,7 +50,7 @@ async function listOtherNames(store: Store, prefix: string, { signal }: PastOpti
 /** `prefix`: `namespace/cluster/`. Throws if the archives cannot be listed. */
 export async function findBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
   const { signal } = options;
-  const past = await readPast(store, prefix, options);
+  const past = await readExaminedPast(store, prefix, options);
   const { histories, lacksChanges, newestArchive: archive } = past;
   if (archive === undefined && !past.cold?.length && !(await hasChanges(past))) return { kind: 'None' };
   const [newest] = histories;
@@ -120,6 +122,9 @@ function findDoubt(past: ClusterPast): string | undefined {
   if (findHistoryOf(past, archive.key) === undefined)
     return `its newest archive, ${archive.key}, is damaged, in cold storage, of a member whose data differed, or of another program`;
   if (past.lacksChanges) return 'the credentials may not list archived changes, which may be newer than the snapshots';
+  // `last` says what it passes over, and no user would read that here.
+  const [passedOver] = describeEmptyStarts(histories);
+  if (passedOver !== undefined) return `${passedOver}. ${describeHistories(histories)}`;
   try {
     const { history } = chooseHistory(histories, { kind: 'last' }, {})[0]!;
     if (history.snapshots.length > 0 && history.snapshots.every(({ isDamaged }) => isDamaged))

@@ -2,7 +2,9 @@
  * Sorts what a store has under one cluster's name into histories. A restore, a recovery and a cluster that is created
  * again each begin another one. Times and revisions count only within their history. Pure.
  */
+import { revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
+import type { KubernetesTraits } from '../kubernetes/kubernetes-traits.ts';
 import type { Descent } from '../stores/archive-facts.ts';
 import type { HistoryOrigin } from '../stores/history-origins.ts';
 
@@ -16,6 +18,9 @@ export interface Candidate extends RevisionTime {
   /** As the facts beside it say. */
   readonly givenUpBy?: string | undefined;
   readonly descent?: Descent | undefined;
+  readonly kubernetesId?: string | undefined;
+  /** Of Raft's log. */
+  readonly index?: number | undefined;
   readonly isCold?: boolean | undefined;
   /** As its notes say. It still tells of its history, and a restore tries it, but no moment is offered on it. */
   readonly isDamaged?: true;
@@ -43,7 +48,17 @@ export interface ClusterHistory {
   /** The earliest and the latest that the store knows of it. */
   readonly first: RevisionTime;
   readonly last: RevisionTime;
+  /** Only `readExaminedPast` looks for these, and only where they may end a doubt. */
+  readonly kubernetes?: KubernetesTraits | undefined;
+  /** The code of the error that kept it from that. */
+  readonly whyUnread?: string;
 }
+
+/** A restore raises the revision by at least this much above all that the replaced data had. */
+export const RAISED_BY = revisionStep / 2;
+
+/** No client has written to it. */
+export const isBlank = ({ last }: ClusterHistory): boolean => last.revision <= 1;
 
 /** Snapshots that are taken within this time may have their revisions in either order. */
 const TOGETHER_MS = 60_000;

@@ -3,10 +3,37 @@
 import { parseRestores } from '../../base/given-up.ts';
 import { OVERLAP_MS } from '../contract/found-backups.ts';
 import type { RunningCluster } from '../contract/running-cluster.ts';
-import { type ClusterHistory, clusterIdIn } from './histories.ts';
+import { type Candidate, type ClusterHistory, clusterIdIn, RAISED_BY } from './histories.ts';
 
 export const haveOverlapped = (a: ClusterHistory, b: ClusterHistory): boolean =>
   a !== b && a.first.time + OVERLAP_MS < b.last.time && b.first.time + OVERLAP_MS < a.last.time;
+
+/** Whether one etcd can have given both snapshots. Each revision takes an entry of its log, and a restore begins a new log. */
+function canFollow(before: Candidate | undefined, after: Candidate | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  const writes = after.revision - before.revision;
+  const entries = after.index === undefined || before.index === undefined ? writes : after.index - before.index;
+  return writes >= 0 && writes < RAISED_BY && entries >= writes;
+}
+
+/**
+ * Whether two etcds with one cluster ID have taken snapshots in turn. Without archived changes, each turn looks like a restore.
+ * But an etcd that a restore has replaced never goes on where it was.
+ */
+export function haveTakenTurns(all: readonly ClusterHistory[], newest: ClusterHistory): boolean {
+  if (newest.folder !== undefined) return false;
+  const taken = all
+    .flatMap((one) => (clusterIdIn(one) === clusterIdIn(newest) ? one.snapshots : []))
+    .sort((a, b) => a.time - b.time);
+  const isTurn = (at: number) => at > 0 && !canFollow(taken[at - 1], taken[at]);
+  const turn = taken.findLastIndex((_, at) => isTurn(at));
+  if (turn < 0) return false;
+  const [other, next] = [taken[turn - 1]!, taken[turn]!];
+  return taken.slice(0, turn - 1).some((one, at) => {
+    const wasInterrupted = isTurn(at + 1) || (isTurn(at) && canFollow(taken[at - 1], taken[at + 1]));
+    return wasInterrupted && canFollow(one, next) && (other.revision < one.revision || other.revision > next.revision);
+  });
+}
 
 /** When its RaftCluster was created. The first history of a cluster that began empty does not record that. */
 function readCreation({ snapshots, origin }: ClusterHistory): number | undefined {

@@ -1,4 +1,4 @@
-/** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip nothing, and take the newest history if two fit. */
+/** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip no writes, and take the newest history if two fit. */
 
 import { coverRevisions } from '../changes/change-chain.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
@@ -9,7 +9,9 @@ import type { Store } from '../stores/store.ts';
 import { survey } from '../stores/survey-archives.ts';
 import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
 import { type ClusterPast, expectNoNewerCold, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
+import { readExaminedPast } from './examined-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
+import { describeEmptyStarts, withoutEmptyStarts } from './kubernetes-histories.ts';
 import { withoutOtherClusters } from './other-clusters.ts';
 import { findEnd, planBehind } from './plans.ts';
 
@@ -34,18 +36,24 @@ export async function planSpan(
   { since, until }: Span,
   options: PastOptions & HistoryHints,
 ): Promise<MomentPlan | undefined> {
-  const past = await readPast(store, prefix, options);
+  const past = await (until === undefined ? readExaminedPast : readPast)(store, prefix, options);
+  const kept = withoutEmptyStarts(past.histories);
   const readable = past.histories.filter(({ snapshots }) => snapshots.length > 0);
   const named = findNamed(readable, options.clusterId);
   const own = options.running ? withoutOtherClusters(readable, options.running, until === undefined) : readable;
-  const history = named ?? findHistory(own, until);
+  const history =
+    named ??
+    findHistory(
+      own.filter((one) => kept.includes(one)),
+      until,
+    );
   const others = readable.filter((one) => one !== history).map(({ id }) => id);
-  const notes = [...past.notes];
+  const notes = [...past.notes, ...describeEmptyStarts(past.histories)];
   if (history && !named && others.length > 0)
     notes.push(
       `this is history ${history.id}. To see another one, add --cluster-id with ${others.slice(0, 5).join(' or ')}`,
     );
-  const { folder, snapshots } = past.histories[0] ?? {};
+  const { folder, snapshots } = kept[0] ?? {};
   if (!named && until === undefined && folder && snapshots?.length === 0)
     notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
   if (history && (others.length > 0 || past.histories.some((one) => one.folder))) {

@@ -14,6 +14,7 @@ import {
   refuseBetween,
 } from './choose-history.ts';
 import { type ClusterPast, expectNoNewerCold, type PastOptions, readPast } from './cluster-past.ts';
+import { readExaminedPast } from './examined-past.ts';
 import { narrowMoment } from './find-moment.ts';
 import { idOfFolder } from './histories.ts';
 import { isBadArchive, MAX_READ } from './newest-first.ts';
@@ -39,7 +40,8 @@ export async function tryPlans<T>(
   moment: Moment,
   attempt: Attempt<T>,
 ): Promise<{ readonly found: T; readonly refusals: readonly string[] }> {
-  const past = await readPast(archives.store, archives.prefix, archives);
+  const read = moment.kind === 'last' ? readExaminedPast : readPast;
+  const past = await read(archives.store, archives.prefix, archives);
   try {
     return await tryHistories(past, archives, moment, attempt);
   } catch (error) {
@@ -102,7 +104,7 @@ async function* planEach(
   let shortfall: Shortfall | undefined;
   for (const one of chosen) {
     const { history, revision, passedOver } = one;
-    const notes = [...past.notes];
+    const notes = [...past.notes, ...(one.notes ?? [])];
     if (revision !== undefined) notes.push(`a restore has given up all changes after revision ${revision}`);
     else if (passedOver) notes.push(`another cluster with this name has written later, in history ${passedOver}`);
     else if (clusterId === undefined && history !== past.histories[0])

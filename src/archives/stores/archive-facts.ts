@@ -40,6 +40,12 @@ const schema = Type.Object({
   heldFor: Type.Optional(keyDrop('The drop in the number of keys for which retention holds it.')),
   endsHold: Type.Optional(flag('Only in the order of a Job: heldFor is to be removed.')),
   descent: Type.Optional(descent),
+  kubernetesId: Type.Optional(
+    text(
+      'Which Kubernetes it holds, if that has Deployments. Empty if it holds none. Without it, the archive has to tell.',
+      64,
+    ),
+  ),
   verification: Type.Optional(
     Type.Object({ mode: text('How it was last proven.', 63), time: time('When it was last proven.') }),
   ),

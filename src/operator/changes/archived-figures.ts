@@ -1,5 +1,6 @@
 /** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
 import { type ChangesStatus, MAX_EARLIER_PERIODS, MAX_GAPS } from '../../api/changes.ts';
+import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -67,16 +68,14 @@ export function recordCluster(
   const before = observed.recorded.get(keyOf(cluster)) ?? recallStatus(policies, monotonic, now);
   const report = follower?.reports.get(name);
   const known = { storeName, policies: policies.map(({ metadata }) => metadata.name), everySeconds, job, report };
-  // A cluster that was created again, empty, continues no earlier history.
-  const continues = isRestored(cluster) || cluster.status?.lineage !== undefined;
   const reported = readEarlier(report);
   // A pod that has just begun counts the risk from its own beginning, and knows no gaps yet.
   if (follower === undefined || report?.safeUntil === undefined || report.state === 'Starting') {
     const last = limitMoments(pickFigures(before), observed.snapshotsOf(name));
-    const earlier = continues ? (reported ?? last.earlier) : undefined;
+    const earlier = selectOwnPeriods(cluster, reported ?? last.earlier);
     return { ...known, ...last, earlier, riskSince: before.riskSince };
   }
-  const figures = { ...readFigures(report), earlier: continues ? reported : undefined };
+  const figures = { ...readFigures(report), earlier: selectOwnPeriods(cluster, reported) };
   // The store has a mark of a cluster at rest only every few minutes. The pod before knew better.
   if (
     figures.clusterId === before.clusterId &&
@@ -85,6 +84,16 @@ export function recordCluster(
   )
     return { ...known, ...figures, safeUntil: before.safeUntil, riskSince: before.riskSince };
   return { ...known, ...figures, riskSince: follower.reportedAt - report.atRiskSeconds * 1000 };
+}
+
+/** A cluster that was created again, empty, continues no earlier history. */
+function selectOwnPeriods(cluster: AnyCluster, periods: ChangesStatus['earlier']): ChangesStatus['earlier'] {
+  if (isRestored(cluster) || cluster.status?.lineage !== undefined) return periods;
+  if (!isExternal(cluster)) return undefined;
+  // Its owner restores an external etcd, and its RaftCluster outlives that, or comes back with the data.
+  const created = Date.parse(cluster.metadata.creationTimestamp ?? '');
+  const own = periods?.filter(({ until }) => Date.parse(until) >= created);
+  return own?.length ? own : undefined;
 }
 
 /** What an earlier operator knew, or this one before a pause. */

@@ -2,6 +2,7 @@
 import { type AnyCluster, isExternal, productOf } from '../../api/cluster.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { listBeforeKubernetes } from '../../archives/contract/same-kubernetes.ts';
 import { isRestored } from '../resources/cluster-backups.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
 import { isSound } from '../resources/restorable.ts';
@@ -18,18 +19,23 @@ export const takenAt = ({ metadata, status }: RaftSnapshot): number =>
   Date.parse(metadata.annotations?.[TAKEN_AT] ?? '') || Date.parse(status?.startTime ?? '');
 
 /** The newest first. */
-function listLost(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): RaftSnapshot[] {
+function listLost(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): readonly RaftSnapshot[] {
   const { metadata, status } = cluster;
   if (status?.clusterId === undefined || productOf(cluster) || isRestored(cluster)) return [];
   const created = Date.parse(metadata.creationTimestamp ?? '');
-  const good = snapshots.filter((one) => one.status?.clusterId && isTrue(one.status.conditions, 'Complete'));
-  const ownIds = [
-    status.clusterId,
-    ...good.filter((one) => takenAt(one) >= created).map((one) => one.status!.clusterId),
-  ];
-  const earlier = good.filter((one) => takenAt(one) < created).sort((a, b) => takenAt(b) - takenAt(a));
+  const good = snapshots
+    .filter((one) => one.status?.clusterId && isTrue(one.status.conditions, 'Complete'))
+    .sort((a, b) => takenAt(b) - takenAt(a));
+  const own = good.filter((one) => takenAt(one) >= created);
+  const ownIds = [status.clusterId, ...own.map((one) => one.status!.clusterId)];
+  const earlier = good.filter((one) => takenAt(one) < created);
   // A cluster that is created again on its old volumes keeps its ID and its data.
-  return earlier.some((one) => ownIds.includes(one.status!.clusterId)) ? [] : earlier;
+  if (earlier.some((one) => ownIds.includes(one.status!.clusterId))) return [];
+  // Copies, and the snapshots of earlier versions, do not name their Kubernetes.
+  const named = good.filter((one) => one.status!.kubernetesId);
+  const readId = ({ status }: RaftSnapshot) =>
+    status!.kubernetesId ?? named.find((one) => one.status!.clusterId === status!.clusterId)?.status?.kubernetesId;
+  return listBeforeKubernetes(own[0] && readId(own[0]), earlier, readId);
 }
 
 /** `snapshots`: those with the cluster's name, of which `rows` were made. */

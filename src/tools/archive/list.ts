@@ -2,13 +2,16 @@
 
 import { basename } from 'node:path';
 import { timestamp } from '../../api/timestamp.ts';
-import { findLostHistory } from '../../archives/moments/choose-history.ts';
-import { readPast } from '../../archives/moments/cluster-past.ts';
+import { findLostHistory, listUnwanted } from '../../archives/moments/choose-history.ts';
+import type { PastOptions } from '../../archives/moments/cluster-past.ts';
+import { readExaminedPast } from '../../archives/moments/examined-past.ts';
+import type { ClusterHistory } from '../../archives/moments/histories.ts';
+import { describeEmptyStarts } from '../../archives/moments/kubernetes-histories.ts';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { judgeNotes, type NotedFault, OUTVOTED_WORDS } from '../../archives/stores/archive-facts.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
-import { openStoreFile } from './store-file.ts';
+import { openStorePlace } from './store-file.ts';
 import type { FindLogin } from './terminal.ts';
 
 export interface ListCommand {
@@ -34,7 +37,7 @@ export async function list(
   signal: AbortSignal,
   findLogin?: FindLogin,
 ): Promise<void> {
-  const store = await openStoreFile(command, environment, note, findLogin);
+  const { store, keys } = await openStorePlace(command, environment, note, findLogin);
   try {
     const { namespace, cluster, clusterId, last } = command;
     const all = await survey(store, {
@@ -48,10 +51,14 @@ export async function list(
     const folders = await findChanges(store, command, note, signal);
     if (command.json) return await writeJson(store, holdings, archives, folders, write);
     const listed = await writeTable(store, holdings, archives, command, write);
-    const lost = clusterId === undefined ? await adviseLost(store, listed, signal) : '';
+    const pasts = await readHistories(store, clusterId === undefined ? listed : [], { keys, signal });
+    const lost = [...pasts].map(([name, histories]) => adviseLost(name, histories)).join('');
+    const unwanted = [...pasts.values()].flatMap(listUnwanted);
+    const isWanted = (place: string) =>
+      !unwanted.some(({ folder, snapshots }) => folder?.folder === place || snapshots.some(({ key }) => key === place));
     // Beside a lost history, the newest archive and the newest changes are those of its successor.
-    if (lost === '') write(adviseArchive(listed));
-    const advice = writeChanges(folders, clusterId !== undefined, write);
+    if (lost === '') write(adviseArchive(listed.filter(({ held }) => isWanted(held.key))));
+    const advice = writeChanges(folders, { isIdGiven: clusterId !== undefined, isWanted }, write);
     write(lost || advice);
   } finally {
     store.close();
@@ -165,26 +172,45 @@ function adviseArchive(listed: readonly KnownArchive[]): string {
   return `\nTo restore one, name its key in a RaftRestore, beside the name of its RaftSnapshotStore:\n  spec: {source: {archive: {storeName: NAME, key: ${last.held.key}}}, target: …}\n`;
 }
 
-/** Empty unless a cluster of these archives has a lost history. */
-async function adviseLost(store: Store, archives: readonly KnownArchive[], signal: AbortSignal): Promise<string> {
+/** By `namespace/cluster`, for the clusters of these archives. */
+async function readHistories(store: Store, archives: readonly KnownArchive[], options: PastOptions) {
   const names = archives.flatMap(({ held, facts }) => (facts?.revision ? [`${held.namespace}/${held.cluster}`] : []));
-  let advice = '';
-  for (const name of new Set(names)) {
-    const lost = findLostHistory((await readPast(store, `${name}/`, { signal, skipsEncrypted: true })).histories);
-    if (lost === undefined) continue;
-    const [[namespace, cluster], { id, last }] = [name.split('/'), lost];
-    advice += `
+  const found = new Map<string, readonly ClusterHistory[]>();
+  for (const name of new Set(names))
+    found.set(name, (await readExaminedPast(store, `${name}/`, { ...options, skipsEncrypted: true })).histories);
+  return found;
+}
+
+/** Empty unless the cluster has a lost history. */
+function adviseLost(name: string, histories: readonly ClusterHistory[]): string {
+  const lost = findLostHistory(histories);
+  if (lost === undefined) return '';
+  const [[namespace, cluster], { id, last, kubernetes }] = [name.split('/'), lost];
+  const [passedOver] = describeEmptyStarts(histories);
+  const why = passedOver
+    ? `The newer ${passedOver}.\n`
+    : "By the store's records, its newest archives do not continue that one. ";
+  const withoutKubernetes = kubernetes
+    ? `If that Kubernetes is down:\n  raftsman archive export --store FILE --cluster ${name} --cluster-id ${id} --raise-revision --to snapshot.db\n`
+    : '';
+  const unread = histories.find(({ whyUnread }) => whyUnread)?.whyUnread;
+  const doubt = unread
+    ? `The data of the histories could not be compared (${unread}). If you have restored this etcd yourself, take the newest one instead.\n`
+    : '';
+  return `
 ${name} has a lost history, ${id}, up to revision ${last.revision} of ${timestamp(new Date(last.time))}.
-By the store's records, its newest archives do not continue that one. To restore it, with the NAME of the RaftSnapshotStore:
+${why}To restore it, with the NAME of the RaftSnapshotStore:
   kubectl raftsman restore ${cluster} -n ${namespace} last moment --store NAME --cluster-id ${id}
   spec: {source: {moment: {storeName: NAME, clusterName: ${cluster}, clusterId: "${id}", last: true}}, target: …}
-`;
-  }
-  return advice;
+${withoutKubernetes}${doubt}`;
 }
 
 /** Returns what to type to restore a moment. */
-function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, write: (text: string) => void): string {
+function writeChanges(
+  folders: readonly SurveyedFolder[],
+  { isIdGiven, isWanted }: { readonly isIdGiven: boolean; readonly isWanted: (folder: string) => boolean },
+  write: (text: string) => void,
+): string {
   if (folders.length === 0) return '';
   const formatTime = (time: number) => (time > 0 ? timestamp(new Date(time)) : '-');
   const row = (since: string, until: string, revisions: string, size: string, rest: string) =>
@@ -213,7 +239,7 @@ function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, wr
         folder,
       );
       const needsId = isIdGiven || folders.some((other) => other.cluster === cluster && other.folder !== folder);
-      if (earliest)
+      if (earliest && isWanted(folder))
         advice = `clusterName: ${cluster}${needsId ? `, clusterId: "${basename(folder)}"` : ''}, revision: ${last}`;
     }
   for (const { folder, coldObjects } of folders)

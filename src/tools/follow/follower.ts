@@ -1,5 +1,6 @@
 /** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
 import type { ClusterReport, FollowedCluster } from '../../archives/contract/follow-report.ts';
+import { RAISED_BY } from '../../archives/moments/histories.ts';
 import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -8,6 +9,7 @@ import type { ChangeFeed, Position } from '../../engines/change-feed.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Endpoint } from '../../engines/engine.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
+import { readKubernetes } from '../../engines/read-kubernetes.ts';
 import { openEngine } from '../../engines/register.ts';
 import { beginTail, findTail } from './find-tail.ts';
 import { withSurplus, withUsers } from './history-notes.ts';
@@ -166,9 +168,9 @@ export class Follower {
   }
 
   /** Begins a watch. The returned function reads it. */
-  async #begin(feed: ChangeFeed, { url }: Endpoint): Promise<() => Promise<void>> {
+  async #begin(feed: ChangeFeed, endpoint: Endpoint): Promise<() => Promise<void>> {
     const { cluster, shared, stop, log } = this.#options;
-    const ledger = await this.#chooseLedger(feed);
+    const ledger = await this.#chooseLedger(feed, endpoint);
     const inspectMs = Math.min(INSPECT_MS, 3000 * cluster.everySeconds);
     let inspectAt = 0;
     const inspect = async () => {
@@ -193,7 +195,7 @@ export class Follower {
     }
     const [{ clusterId, folder }, inFragments] = [ledger, this.#needsFragments];
     const watch = await feed.watch(ledger.revision, { clusterId, inFragments, isFromNow, timeoutMs: this.#callMs });
-    log.info('following', { endpoint: url, folder, afterRevision: ledger.revision, inFragments });
+    log.info('following', { endpoint: endpoint.url, folder, afterRevision: ledger.revision, inFragments });
     this.#trouble = undefined;
     const session = new FollowSession({
       engine: cluster.engine,
@@ -232,7 +234,7 @@ export class Follower {
   }
 
   /** The present ledger while the cluster has its history. Else one that goes on where the store ends, or begins a folder. */
-  async #chooseLedger(feed: ChangeFeed): Promise<Ledger> {
+  async #chooseLedger(feed: ChangeFeed, endpoint: Endpoint): Promise<Ledger> {
     const { cluster, home, stop, log } = this.#options;
     const { prefix } = cluster;
     const known = this.#ledger;
@@ -252,8 +254,9 @@ export class Follower {
     const isSame =
       stored !== undefined && stored.folder !== known?.folder && (await this.#hasHistory(feed, present, stored));
     const tail = isSame ? stored : beginTail(prefix, present, stored);
-    if (!isSame && (stored ?? known) !== undefined)
-      log.warn('the cluster has another history: a new folder begins', { folder: tail.folder });
+    const isFurther = !isSame && (stored ?? known) !== undefined;
+    if (isFurther) log.warn('the cluster has another history: a new folder begins', { folder: tail.folder });
+    const kubernetes = isFurther ? await readKubernetes(endpoint, stop) : undefined;
     if (!isSame && stored !== undefined) {
       const origin = { id: tail.folder.slice(prefix.length, -1), time, revision: present.revision };
       await this.#outbox.persist(() => writeOrigin(home.store, prefix, origin, { signal: stop }), stop);
@@ -262,7 +265,7 @@ export class Follower {
     if (known === undefined && tail.safeUntil > 0)
       this.#safe = { time: tail.safeUntil, at: performance.now() - Math.max(0, systemClock.now() - tail.safeUntil) };
     this.#hasStored = false;
-    this.#ledger = new Ledger(tail);
+    this.#ledger = new Ledger(kubernetes ? { ...tail, notes: { kubernetes } } : tail);
     // The cluster was quiet until now, also if it changes before the watch begins.
     if (present.revision === tail.revision) this.#ledger.noteReading({ ...asked, revision: tail.revision });
     return this.#ledger;
@@ -270,6 +273,8 @@ export class Follower {
 
   async #hasHistory(feed: ChangeFeed, position: Position, tail: Omit<Tail, 'safeUntil'>): Promise<boolean> {
     if (position.clusterId !== tail.clusterId || position.revision < tail.revision) return false;
+    // Only a restore raises it that far. It is marked compacted then, so few witnesses could contradict.
+    if (position.revision - tail.revision >= RAISED_BY) return false;
     const { surplus = Number.NEGATIVE_INFINITY } = tail.notes ?? {};
     // The member that told `position` has all that was committed before, so its surplus is never too low.
     const log = await feed.readLog(this.#callMs);

@@ -1,6 +1,7 @@
 /** What a follower knows of a history beside its changes. Every object carries it, for the next pod. Pure. */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { traitsSchema } from '../../archives/kubernetes/kubernetes-traits.ts';
 import type { UsersStamp } from '../../engines/change-feed.ts';
 
 /** A change that was received within this time counts as dated. */
@@ -20,6 +21,8 @@ const schema = Type.Object({
   users: Type.Optional(Type.Object({ isOn: Type.Boolean(), digest: Type.String(), since: time })),
   /** The changes of these stretches were received late, so their times are not known. The oldest first. */
   undated: Type.Optional(Type.Array(stretch)),
+  /** What the etcd held when the folder began, if that follows another. Until it has a snapshot, only this tells a restore from a loss. */
+  kubernetes: Type.Optional(traitsSchema),
   /** How large the changes are: see growth.ts. */
   growth: Type.Optional(Type.Array(Type.Object({ first: Type.Number(), bytes: Type.Number({ minimum: 0 }) }))),
 });
@@ -30,10 +33,11 @@ export type HistoryNotes = Type.Static<typeof schema>;
 export const parseNotes = (value: unknown): HistoryNotes => (Check(schema, value) ? value : {});
 
 /** Leaves out what has expired. Times after `kept` are of a clock that was ahead: no snapshot would be late enough. */
-export function limitNotes({ surplus, users, undated, growth }: HistoryNotes, kept: Stretch): HistoryNotes {
+export function limitNotes({ surplus, users, undated, growth, kubernetes }: HistoryNotes, kept: Stretch): HistoryNotes {
   return {
     surplus,
     growth,
+    kubernetes,
     users: users && { ...users, since: Math.min(users.since, kept.until) },
     undated: undated
       ?.filter(({ from, until }) => until > kept.from && from < kept.until)

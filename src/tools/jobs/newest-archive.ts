@@ -8,7 +8,8 @@ import {
   findGivingUp,
   type HistoryHints,
 } from '../../archives/moments/choose-history.ts';
-import { type ClusterPast, expectNoNewerCold, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
+import { type ClusterPast, expectNoNewerCold, findHistoryOf } from '../../archives/moments/cluster-past.ts';
+import { readExaminedPast } from '../../archives/moments/examined-past.ts';
 import { isBadArchive, MARGIN_MS, MAX_READ, MAX_SEEN, newestFirst } from '../../archives/moments/newest-first.ts';
 import { judgeNotes, OUTVOTED_WORDS } from '../../archives/stores/archive-facts.ts';
 import { newestIsCold } from '../../archives/stores/cold-objects.ts';
@@ -37,7 +38,9 @@ export async function findNewest(
   const { prefix, engine, notAfter, proven, restores } = wanted;
   const latest = notAfter?.getTime() ?? Number.POSITIVE_INFINITY;
   // Vault, Nomad and Consul have no revisions, which tell whether one history continues another.
-  const past = isProduct(engine) ? undefined : await readPast(store, prefix, { ...work, skipsEncrypted: true });
+  const past = isProduct(engine)
+    ? undefined
+    : await readExaminedPast(store, prefix, { ...work, clusterId: wanted.clusterId, skipsEncrypted: true });
   const [cold] = past?.cold ?? [];
   if (cold && past?.histories.every(({ snapshots }) => snapshots.length === 0)) throw newestIsCold(cold.key);
   const chosen = past?.histories.length
@@ -64,6 +67,7 @@ export async function findNewest(
     return restore !== undefined;
   };
   const describeSkipped = () => [
+    ...(chosen[0]?.notes ?? []),
     ...describeGivenUp(givenUp),
     ...(outvoted === undefined ? [] : [`${outvoted} ${OUTVOTED_WORDS} (spec.source.archive can name it)`]),
     ...(unproven === 0 ? [] : [`${unproven} ${unproven === 1 ? 'has' : 'have'} not been proven`]),

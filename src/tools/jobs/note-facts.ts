@@ -2,13 +2,7 @@
 import { isProduct } from '../../api/external.ts';
 import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/contract/job-result.ts';
 import { inHex } from '../../archives/format/checksum.ts';
-import {
-  type ArchiveFacts,
-  type Descent,
-  readFacts,
-  readFactsOfKey,
-  writeFacts,
-} from '../../archives/stores/archive-facts.ts';
+import { type ArchiveFacts, readFacts, readFactsOfKey, writeFacts } from '../../archives/stores/archive-facts.ts';
 import type { Log } from '../../base/log.ts';
 import type { ArchiveWork } from './job.ts';
 
@@ -17,7 +11,7 @@ export async function noteFacts(
   { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   { key, ...result }: ArchiveResult,
   log: Log,
-  more: Pick<ArchiveFacts, 'verification' | 'descent'> = {},
+  more: Pick<ArchiveFacts, 'verification' | 'descent' | 'kubernetesId'> = {},
 ): Promise<void> {
   const facts = { ...result, ...more, checksum: inHex(result.checksum) };
   const write = async () => {
@@ -27,8 +21,8 @@ export async function noteFacts(
     };
     const before =
       more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold }));
-    const { descent, givenUpBy, outvoted, heldFor } = before ?? {};
-    await writeFacts(store, key, { descent, ...facts, givenUpBy, outvoted, heldFor }, { signal });
+    const { descent, kubernetesId, givenUpBy, outvoted, heldFor } = before ?? {};
+    await writeFacts(store, key, { descent, kubernetesId, ...facts, givenUpBy, outvoted, heldFor }, { signal });
   };
   await write().catch((error: unknown) => {
     if (!signal.aborted) log.warn('the archive is there, but the facts beside it cannot be written', { key, error });
@@ -50,6 +44,10 @@ export async function withNoted<R extends ArchiveResult | DeleteResult>(
 }
 
 /** For the copy of an archive. */
-export async function readDescent({ store, signal }: ArchiveWork, key: string): Promise<Descent | undefined> {
-  return (await readFactsOfKey(store, key, { signal }))?.descent;
+export async function readDescent(
+  { store, signal }: ArchiveWork,
+  key: string,
+): Promise<Pick<ArchiveFacts, 'descent' | 'kubernetesId'>> {
+  const { descent, kubernetesId } = (await readFactsOfKey(store, key, { signal })) ?? {};
+  return { descent, kubernetesId };
 }

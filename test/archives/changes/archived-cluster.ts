@@ -50,6 +50,10 @@ export class ArchivedCluster {
   told: { readonly revision?: number; readonly compactedRevision?: number } = {};
   /** Absent beside the snapshots of earlier releases. */
   descent: Descent | undefined;
+  /** The same. */
+  kubernetesId: string | undefined;
+  /** What the follower leaves in each object. */
+  notes: unknown;
   readonly #bucket: Bucket;
   readonly name: string;
   readonly #changes: ChangeEntry[] = [];
@@ -128,7 +132,7 @@ export class ArchivedCluster {
     const times = changes.length === 0 ? [] : isLate ? [{ time: head.safeUntil, revision: last }] : exact;
     const batch = { ...head, clusterId: this.#clusterId, engine: 'Embedded', changes, leases: new Map(), times };
     const key = formatChangeKey({ ...head, folder: `prod.changes/demo/${this.name}/`, random: this.#nextRandom() });
-    await this.#put(key, writeChanges(batch, this.packing).chunks);
+    await this.#put(key, writeChanges({ ...batch, notes: this.notes }, this.packing).chunks);
     this.#archived = last;
     return key;
   }
@@ -165,6 +169,7 @@ export class ArchivedCluster {
       compactedRevision,
       givenUpBy,
       descent: this.descent,
+      kubernetesId: this.kubernetesId,
       ...this.told,
     });
     return key;

@@ -1,4 +1,5 @@
 /** Asks a store for a moment as a Job does, and tells the data. */
+import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type ChangeName, parseChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import type { Moment } from '../../../src/archives/format/moment.ts';
@@ -6,6 +7,8 @@ import { openMoment } from '../../../src/archives/moments/open-moment.ts';
 import { type ClusterArchives, tryPlans } from '../../../src/archives/moments/try-plans.ts';
 import type { HistoryOptions } from '../../../src/archives/state/open-history.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { type ArchivedCluster, minute } from '../changes/archived-cluster.ts';
 
 const { signal } = new AbortController();
@@ -31,6 +34,14 @@ export async function find(
     }
   });
   return { ...found, notes: [...found.notes, ...refusals] };
+}
+
+export async function findNewest({ path }: { path: string }, ...flags: string[]) {
+  const result = `${newFolder()}/result`;
+  const store = { RAFTSMAN_STORE: '{"volume":{"claimName":"c"}}', RAFTSMAN_STORE_MOUNT: path };
+  const env = { ...store, RAFTSMAN_TERMINATION_LOG: result, RAFTSMAN_PROGRESS_PORT: '0' };
+  await runJob(['find', '--newest', '--prefix=prod/demo/', ...flags], env, { stdout() {}, stderr() {} });
+  return JSON.parse(readFileSync(result, 'utf8'));
 }
 
 export const whole = (cluster: ArchivedCluster, revision: number) => ({

@@ -1,12 +1,9 @@
 /** A name that has had several histories, as after any disaster. Each write takes a minute. */
 
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { revisionStep } from '../../../src/base/lineage.ts';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { ArchivedCluster, Bucket, minute } from '../changes/archived-cluster.ts';
-import { atMinute, atRevision, find, last, near, whole, withShortLists } from './find.ts';
+import { atMinute, atRevision, find, findNewest, last, near, whole, withShortLists } from './find.ts';
 
 /** A snapshot of revision 3, and changes up to revision 5, which is still the newest in minute 6. */
 async function begin() {
@@ -25,14 +22,6 @@ async function createAgain(bucket: Bucket, name = 'c2', now = 8): Promise<Archiv
   await empty.archive();
   await empty.snapshot();
   return empty;
-}
-
-async function findNewest({ path }: Bucket, ...flags: string[]) {
-  const result = `${newFolder()}/result`;
-  const store = { RAFTSMAN_STORE: '{"volume":{"claimName":"c"}}', RAFTSMAN_STORE_MOUNT: path };
-  const env = { ...store, RAFTSMAN_TERMINATION_LOG: result, RAFTSMAN_PROGRESS_PORT: '0' };
-  await runJob(['find', '--newest', '--prefix=prod/demo/', ...flags], env, { stdout() {}, stderr() {} });
-  return JSON.parse(readFileSync(result, 'utf8'));
 }
 
 const since = (at: number, isRestored = false) => ({ since: new Date(minute(at)).toISOString(), isRestored });

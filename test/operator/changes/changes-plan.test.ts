@@ -421,6 +421,16 @@ describe('the moments from before a restore', () => {
     expect(plan({ ...following, policies, snapshotsOf: () => [] }).changes?.earlier).toBeUndefined();
   });
 
+  test.each([
+    ['are offered for an external etcd, which its owner restores', 7200, earlier],
+    ['are not offered if they ended before its RaftCluster was created', 900, undefined],
+  ])('%s', (_, age, offered) => {
+    const one = external({ engine: 'Etcd', endpoints: ['http://theirs:2379'] });
+    const metadata = { ...one.cluster.metadata, creationTimestamp: ago(age) };
+    const theirs = withClusters({ ...one, cluster: { ...one.cluster, metadata } });
+    expect(plan(start(observe(theirs), [report({ earlier })])).changes?.earlier).toEqual(offered);
+  });
+
   test('stay while no pod reports, unless the cluster was created again, empty', () => {
     const silent = { ...change(following, 0, 'silent'), recorded: new Map() };
     expect(plan(silent, later(9999)).changes?.earlier).toEqual(earlier);

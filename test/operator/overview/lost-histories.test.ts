@@ -13,6 +13,10 @@ const taken = (clusterId: string, keys: number, startTime: string) =>
   );
 const earlier = (id: string, keys = 3, day = 1) => taken(id, keys, `2020-01-0${day}T00:00:00Z`);
 const own = (id: string) => taken(id, 0, now.toISOString());
+const of = (kubernetesId: string, one: ReturnType<typeof taken>) => ({
+  ...one,
+  status: { ...one.status, kubernetesId },
+});
 const clusterWith = (status: object) => clusterOf('c', {}, { ...formedStatus, clusterId: 'b', ...status });
 
 test.each([
@@ -22,6 +26,15 @@ test.each([
   ['was restored in place', { pastRestores: [{}] }, [earlier('a')], undefined, []],
   ['began with an archive', { restoredFrom: {} }, [earlier('a')], undefined, []],
   ['has kept its volumes', {}, [earlier('a'), earlier('b', 3, 2)], undefined, []],
+  ['has the same Kubernetes', {}, [earlier('a'), of('k', earlier('a', 3, 2)), of('k', own('b'))], undefined, []],
+  ['has another Kubernetes', {}, [of('j', earlier('a')), of('k', own('b'))], undefined, ['a']],
+  [
+    'went back to its second Kubernetes of three',
+    {},
+    [of('j', earlier('a')), of('k', earlier('d', 3, 2)), of('l', earlier('e', 3, 3)), of('k', own('b'))],
+    undefined,
+    ['a'],
+  ],
   ['follows an empty one', {}, [earlier('a', 0)], undefined, []],
   ['follows one whose keys may be in its changes', {}, [earlier('a', 0)], 's', ['a']],
 ])('the lost histories of a cluster that %s', (_, status, snapshots, changesStore, ids) => {

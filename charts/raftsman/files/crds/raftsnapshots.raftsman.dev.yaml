@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "77"
+    raftsman.dev/extent: "78"
 spec:
   group: raftsman.dev
   names:
@@ -383,6 +383,11 @@ spec:
                 kubernetes:
                   description: True if the Job that took the snapshot has found the data of a Kubernetes.
                   type: boolean
+                kubernetesId:
+                  description: "Which Kubernetes the data are of: the uid of its namespace kube-system, or a hash if that is encrypted.
+                    Empty if it has no Deployment. Snapshots with the same value continue one another."
+                  type: string
+                  maxLength: 64
                 heldFor:
                   description: The drop in the number of keys for which this snapshot is held, as noted in the store.
                   type: object

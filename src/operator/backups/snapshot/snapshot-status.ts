@@ -48,6 +48,7 @@ export function snapshotStatus(
     ...(result ? { key: result.key, sizeBytes: result.sizeBytes, ...archiveFacts(result) } : {}),
     ...(result?.memberId && { memberId: result.memberId }),
     ...(result?.isKubernetes && { kubernetes: true }),
+    ...(result?.kubernetesId && { kubernetesId: result.kubernetesId }),
     ...(result?.leasedKeys && { leasedKeys: result.leasedKeys }),
   };
 }

@@ -35,7 +35,7 @@ export const run: RunVerb = (job) => {
       const { key: sealWith } = await packingFrom(targetEnv);
       const copied = await copy({ ...target, source: source.store, sourceKeys: source.keys, from, expected, sealWith });
       const result = await withNoted(source, copied, from);
-      await noteFacts(target, result, log, { descent: await readDescent(source, from) });
+      await noteFacts(target, result, log, await readDescent(source, from));
       return result;
     }),
   );

@@ -5,6 +5,7 @@ import { parseFork } from '../../../api/fork.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
+import type { KubernetesTraits } from '../../../archives/kubernetes/kubernetes-traits.ts';
 import { keysOfKubernetes } from '../../../archives/kubernetes/object-keys.ts';
 import { expectStored } from '../../../archives/stores/expect-stored.ts';
 import type { Store } from '../../../archives/stores/store.ts';
@@ -15,6 +16,7 @@ import { countKeys } from '../../../engines/count-keys.ts';
 import { readEndpoints } from '../../../engines/endpoints.ts';
 import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import { whoIsRefused } from '../../../engines/missing-rights.ts';
+import { readKubernetes } from '../../../engines/read-kubernetes.ts';
 import { openEngine } from '../../../engines/register.ts';
 import { archiveOfAny } from '../../../engines/snapshot-archive.ts';
 import { toArchiveResult } from '../archive-result.ts';
@@ -112,17 +114,34 @@ async function saveOfMembers(
   };
   return archiveOfAny(work.engine, work.endpoints, options, async (archive, endpoint) => {
     tracker.at('Saving', spooled + archive.stateBytes, spooled + 2 * archive.stateBytes);
+    // Comes before the upload, during which the etcd may be replaced.
+    const traits = await readKubernetes(endpoint, signal);
     const put = await putInto(key, archive.chunks, { signal, sizeHint: archive.stateBytes, lockUntil });
     const summary = archive.summary();
     tracker.at('Checking', archive.stateBytes, archive.stateBytes);
     await expectStored(work, put, summary.sizeBytes);
     const isKubernetes = await hasKubernetes(endpoint, signal);
+    const kubernetesId = traits && chooseIdNote(traits, isKubernetes, archive.stateBytes);
     return {
       ...toArchiveResult(key, summary),
       ...(isKubernetes && { isKubernetes }),
+      ...(kubernetesId !== undefined && { kubernetesId }),
       lockedUntil: lockUntil?.toISOString(),
     };
   });
+}
+
+/** A Kubernetes that has just lost its data may lack `kube-system`, but it is never this large. */
+const LARGE_BYTES = 16 * 1024 ** 2;
+
+/** Undefined where only the archive can tell whether a Kubernetes began empty. */
+function chooseIdNote(
+  { id, hasDeployments }: KubernetesTraits,
+  isKubernetes: boolean,
+  stateBytes: number,
+): string | undefined {
+  if (id !== undefined) return hasDeployments ? id : undefined;
+  return !isKubernetes && stateBytes > LARGE_BYTES ? '' : undefined;
 }
 
 /** The answer only chooses the hints of the screens, so a snapshot succeeds without it. */
