@@ -16,7 +16,7 @@ const hasCompany = (all: Histories, history: ClusterHistory): boolean =>
  * The newest histories, if each began empty and never had a Deployment, as when the kubelet starts an etcd whose folder was deleted.
  * Only the loss of a Kubernetes with Deployments counts: an API server that never runs any may well have data.
  */
-export function listEmptyStarts(all: Histories): Histories {
+function listEmptyStarts(all: Histories): Histories {
   const end = all.findIndex((one) => !isBlank(one) && !isEmptyStart(one));
   const { id, hasDeployments } = all[end]?.kubernetes ?? {};
   const newer = all.slice(0, end);

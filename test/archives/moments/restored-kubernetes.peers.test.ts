@@ -3,6 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { formatChangeKey, toArchivesPrefix } from '../../../src/archives/changes/change-keys.ts';
+import { writeChanges } from '../../../src/archives/changes/change-object.ts';
+import { readPast } from '../../../src/archives/moments/cluster-past.ts';
+import { readTraits } from '../../../src/archives/moments/read-traits.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
@@ -34,7 +38,8 @@ async function startKubernetes() {
   const place = await placeFor({ engine: 'Etcd', endpoints: [...etcd.urls] });
   const follower = await place.follow();
   const peerUrl = (await client.memberList()).members[0]!.peerURLs[0]!;
-  const source = ['--store', writeStoreFile(), '--cluster', place.cluster.prefix.replace('.changes', '').slice(0, -1)];
+  const prefix = toArchivesPrefix(place.cluster.prefix);
+  const source = ['--store', writeStoreFile(), '--cluster', prefix.slice(0, -1)];
   const data = join(etcd.folder, 'm0');
 
   /** Resolves to a time at which the store has the write. */
@@ -72,6 +77,10 @@ async function startKubernetes() {
       const names = ['--name=m0', `--initial-cluster=m0=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
       const args = ['snapshot', 'restore', file, `--data-dir=${data}`, ...names, ...restoreFlags];
       await replaceData(() => execFileSync(etcd.tools.etcdutl, args, { stdio: 'ignore' }));
+      const options = { signal: new AbortController().signal };
+      const [newest] = (await readPast(place.store, prefix, options)).histories;
+      // It has no snapshot yet, so only the follower's note tells.
+      expect(await readTraits(place.store, newest!, options)).toEqual({ id: 'first', hasDeployments: true });
       await place.save();
       const { kvs } = await client.range({ key: Buffer.from(PODS), rangeEnd: Buffer.from(`${PODS}~`) });
       return { err, pods: kvs.map(({ key }) => Buffer.from(key).toString().slice(PODS.length)) };
@@ -84,10 +93,10 @@ test.each([
   ["etcdutl's fixed bump", [], fixedBump],
   ['no bump', [], []],
   ['a fixed bump and another cluster ID', [], [...fixedBump, '--initial-cluster-token=other']],
-])('a deleted folder and two rollbacks need no --cluster-id, with %s', async (name, raise, bump) => {
+])('a deleted folder and two rollbacks need no --cluster-id, with %s', async (_, raise, bump) => {
   const { place, follower, begin, write, replaceData, restore, list } = await startKubernetes();
   let count = 0;
-  const flags = () => bump.map((flag) => (name.includes('ID') ? flag.replace('other', `other${++count}`) : flag));
+  const flags = () => bump.map((flag) => flag.replace('other', `other${++count}`));
   await begin('first');
   await write('/registry/deployments/kube-system/coredns');
   await place.save();
@@ -117,4 +126,21 @@ test.each([
   await follower.says('the earlier moments', ({ earlier = [] }) =>
     earlier.some(({ from, until }) => from <= early && early <= until),
   );
+});
+
+test('a raised revision begins a new folder, also if nothing else in the old one contradicts the etcd', async () => {
+  const { place, follower, begin, write, restore } = await startKubernetes();
+  await begin('first');
+  await write('/registry/deployments/kube-system/coredns');
+  await place.save();
+  await restore([], fixedBump);
+  const { clusterId = '', archivedRevision = 0 } = follower.report();
+  await follower.stop();
+
+  const other = await placeFor(place.cluster);
+  const marker = { first: 4, last: 3, safeUntil: Date.now() };
+  const folder = `${other.cluster.prefix}${clusterId}/`;
+  const { chunks } = writeChanges({ ...marker, clusterId, engine: 'Etcd', changes: [], leases: new Map(), times: [] });
+  await other.store.put(formatChangeKey({ ...marker, folder, random: '0123abcd' }), chunks);
+  expect((await (await other.follow()).archives(archivedRevision)).folder).toBe(folder.replace(/\/$/, '-2/'));
 });

@@ -70,8 +70,12 @@ test('a copy has the same bytes and the same facts as the first archive', async 
   expect(await copy(`--checksum=${checksum}`, `--size=${sizeBytes}`)).toEqual({ status, outcome });
 });
 
-test('a copy keeps the record of a restore, also once it is proven', async () => {
-  const facts = { sizeBytes: bytes.length, descent: { since: '2026-01-05T10:00:00Z', isRestored: true } };
+test('a copy keeps the record of a restore and the ID of its Kubernetes, also once it is proven', async () => {
+  const facts = {
+    sizeBytes: bytes.length,
+    descent: { since: '2026-01-05T10:00:00Z', isRestored: true },
+    kubernetesId: 'a',
+  };
   await writeFacts(new VolumeStore(join(folder, 'source')), first, facts);
   await copy();
   const target = join(folder, 'target');
