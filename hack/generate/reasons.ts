@@ -206,7 +206,7 @@ export const reasons: Vocabulary['reasons'] = {
       "The operator does not trust the members' certificates. Put their CA into `ca.crt`. If they are for another name, set `spec.external.serverName`.",
     SeveralClusters: 'The endpoints belong to different clusters. Create a RaftCluster for each.',
     AnotherCluster:
-      'The endpoints lead to another cluster than before. If that is right, as after a restore, delete the RaftCluster and create it again. Its members stay as they are.',
+      'The endpoints lead to another cluster than before, which does not hold the same Kubernetes. If that is right, as after a restore, delete the RaftCluster and create it again. Its members stay as they are.',
     WrongEngine:
       'The program that answers is not the one in `spec.external.engine`. Correct the field, or the endpoints. kine sends no snapshots: back up its SQL database.',
   },

@@ -263,8 +263,11 @@ export const clusterStatus = Type.Object(
     selector: Type.Optional(text("The label selector for the members' pods, for the scale subresource.", 1024)),
     leader: Type.Optional(text('The name of the leader.', 253)),
     clusterId: Type.Optional(
+      text('The ID of the Raft cluster, in hex. It changes only if a restore replaces the data of this cluster.', 64),
+    ),
+    kubernetesId: Type.Optional(
       text(
-        'The ID of the Raft cluster, in hex. It changes only if a RaftRestore replaces the data of this cluster.',
+        'For an external etcd: which Kubernetes it holds, by the uid of the namespace kube-system. The operator accepts another clusterId only for members that hold the same one.',
         64,
       ),
     ),

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "769"
+    raftsman.dev/extent: "770"
 spec:
   group: raftsman.dev
   names:
@@ -2888,7 +2888,12 @@ spec:
                   type: string
                   maxLength: 253
                 clusterId:
-                  description: The ID of the Raft cluster, in hex. It changes only if a RaftRestore replaces the data of this cluster.
+                  description: The ID of the Raft cluster, in hex. It changes only if a restore replaces the data of this cluster.
+                  type: string
+                  maxLength: 64
+                kubernetesId:
+                  description: "For an external etcd: which Kubernetes it holds, by the uid of the namespace kube-system. The operator
+                    accepts another clusterId only for members that hold the same one."
                   type: string
                   maxLength: 64
                 lineage:

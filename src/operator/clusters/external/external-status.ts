@@ -98,6 +98,7 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
         }
       : { replicas: old?.replicas, readyReplicas: 0, membersReady: `0/${old?.size ?? '?'}`, size: old?.size }),
     clusterId,
+    kubernetesId: seen?.kubernetesId ?? old?.kubernetesId,
     term: term ?? old?.term,
     revision: revision ?? old?.revision,
     index: index ?? old?.index,

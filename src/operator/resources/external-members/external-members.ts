@@ -40,6 +40,8 @@ export type Seen =
       readonly refusal?: string;
       /** What the members do not let the operator do. */
       readonly lack?: string | undefined;
+      /** What `status.kubernetesId` is to say. */
+      readonly kubernetesId?: string | undefined;
       /** For Vault, Nomad and Consul: what their leader says. */
       readonly led?: Pick<RaftClusterStatus, 'leader' | 'term' | 'index' | 'version'>;
     };
@@ -124,6 +126,30 @@ export function seenIn({ endpoints, access = {}, before, met = new Map() }: Give
   const list = newest.members.length > 0 ? newest.members : good.map(({ status }) => itself(status));
   const members = membersOf([...new Map(list.map((one) => [one.id, one])).values()], good, answers, met);
   return { clusterId, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)), refusal: newest.refusal };
+}
+
+export interface FoundKubernetes {
+  readonly id?: string | undefined;
+  readonly hasDeployments: boolean;
+}
+
+/**
+ * Like `seenIn`, but members with another cluster ID count if they hold the `recorded` Kubernetes: their owner has restored it.
+ * `find` tells which one these members hold, as far as that is known.
+ */
+export function seenWithKubernetes(
+  given: Given,
+  answers: Answers,
+  recorded: string | undefined,
+  find: (seen: Seen) => FoundKubernetes | undefined,
+): Seen {
+  const strict = seenIn(given, answers);
+  const isAnother = 'obstacle' in strict && strict.obstacle.reason === 'AnotherCluster';
+  const seen = isAnother && recorded !== undefined ? seenIn({ ...given, before: undefined }, answers) : strict;
+  const { id, hasDeployments } = find(seen) ?? {};
+  if ('obstacle' in seen || (isAnother && id !== recorded)) return strict;
+  // An etcd that has lost its data gets another Kubernetes at once. The restore that follows brings the recorded one back.
+  return { ...seen, kubernetesId: (hasDeployments ? id : undefined) ?? recorded ?? id };
 }
 
 /** kine answers for a database, as a member without an ID. */

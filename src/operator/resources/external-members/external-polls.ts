@@ -12,8 +12,9 @@ import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { type AccessFound, findExternalAccess } from './external-access.ts';
 import { type Heard, withAnswer } from './external-answers.ts';
-import { type Answers, addressesOf, type ExternalMember, type Seen, seenIn } from './external-members.ts';
+import { type Answers, addressesOf, type ExternalMember, type Seen, seenWithKubernetes } from './external-members.ts';
 import { type KnownRights, mayAll, type Rights, rightsIn, whoAreWe } from './external-rights.ts';
+import { KubernetesPolls } from './kubernetes-polls.ts';
 import { ProductPolls } from './product-polls.ts';
 import { QuotaReader } from './quota-reader.ts';
 
@@ -51,6 +52,7 @@ export class ExternalPolls {
   readonly #members: Polls<MemberStatus>;
   readonly #rights: Polls<KnownRights>;
   readonly #products: ProductPolls;
+  readonly #kubernetes: KubernetesPolls;
   /** The members that have answered at each address. There may be several behind one address. */
   readonly #met = new Map<Key, Map<string, Set<string>>>();
   /** By address. */
@@ -61,6 +63,7 @@ export class ExternalPolls {
     this.#looking = looking;
     const { clock } = looking;
     this.#products = new ProductPolls(clock, wake);
+    this.#kubernetes = new KubernetesPolls(clock, wake);
     this.#access = new Polls<AccessFound>({
       clock,
       timeoutMs: SECRET_TIMEOUT_MS,
@@ -100,6 +103,7 @@ export class ExternalPolls {
     if ('obstacle' in found) {
       this.#members.ask(key, []);
       this.#products.forget(key);
+      this.#kubernetes.forget(key);
       return found;
     }
     const { access, identities = [] } = found;
@@ -107,12 +111,15 @@ export class ExternalPolls {
     const by = hashOf([cluster.metadata.uid, engine, describe(access)]);
     if (isProduct(engine)) {
       this.#members.ask(key, []);
+      this.#kubernetes.forget(key);
       return this.#products.seen(cluster, engine, { tls: access.tls, identities }, by);
     }
     this.#products.forget(key);
     const answers = this.#ask(cluster, engine, access, by);
     const given = { endpoints, access, before: cluster.status?.clusterId, met: this.#met.get(key) };
-    const seen = seenIn(given, answers);
+    const seen = seenWithKubernetes(given, answers, cluster.status?.kubernetesId, (present) =>
+      this.#kubernetes.find(cluster, present, access, by),
+    );
     if ('obstacle' in seen) return seen;
     const rights = this.#rightsOf(cluster, engine, seen.members, access, by);
     if (rights === undefined)
@@ -206,6 +213,7 @@ export class ExternalPolls {
     this.#access.ask(key, []);
     this.#members.ask(key, []);
     this.#rights.ask(key, []);
+    this.#kubernetes.forget(key);
     this.#products.forget(key);
   }
 
@@ -213,6 +221,7 @@ export class ExternalPolls {
     this.#access.close();
     this.#members.close();
     this.#rights.close();
+    this.#kubernetes.close();
     this.#products.close();
   }
 

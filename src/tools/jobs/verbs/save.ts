@@ -73,7 +73,8 @@ async function save(
     log,
     since === undefined ? {} : { descent: { since, isRestored, ...(fork && { fork }) } },
   );
-  return result;
+  // That it holds no Kubernetes only saves readers of the store a download.
+  return { ...result, kubernetesId: result.kubernetesId || undefined };
 }
 
 async function saveOfMembers(

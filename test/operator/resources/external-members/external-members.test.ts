@@ -7,6 +7,7 @@ import {
   addressesOf,
   type Given,
   seenIn,
+  seenWithKubernetes,
 } from '../../../../src/operator/resources/external-members/external-members.ts';
 import type { PollAnswer } from '../../../../src/operator/runtime/polls.ts';
 
@@ -108,6 +109,21 @@ test('members with the same name, or without one, are called by their ids', () =
   const members = list.map((one) => ({ ...one, name: one.id === 'c' ? '' : 'default' }));
   const seen = look(answers({ 'http://a:2379': said('a', { members }) }));
   expect(seen).toMatchObject({ members: [{ name: 'a' }, { name: 'b' }, { name: 'c' }] });
+});
+
+test.each([
+  ['is recorded', 'c1', undefined, { id: 'k', hasDeployments: false }, 'k'],
+  ['stays while the answer is missing', 'c1', 'k', undefined, 'k'],
+  ['stays when the etcd starts empty', 'c1', 'k', { id: 'empty', hasDeployments: false }, 'k'],
+  ['is replaced by one with Deployments', 'c1', 'k', { id: 'new', hasDeployments: true }, 'new'],
+  ['lets a restored etcd have another cluster ID', 'c0', 'k', { id: 'k', hasDeployments: true }, 'k'],
+  ['does not for another Kubernetes', 'c0', 'k', { id: 'new', hasDeployments: true }, 'AnotherCluster'],
+  ['does not before the answer', 'c0', 'k', undefined, 'AnotherCluster'],
+  ['does not if there is none', 'c0', undefined, { hasDeployments: false }, 'AnotherCluster'],
+])('the Kubernetes of an etcd %s', (_, before, recorded, found, expected) => {
+  const given = { endpoints: ['http://a:2379'], before };
+  const seen = seenWithKubernetes(given, answers({ 'http://a:2379': said('a') }), recorded, () => found);
+  expect('obstacle' in seen ? seen.obstacle.reason : seen.kubernetesId).toBe(expected);
 });
 
 describe('no member is taken for another', () => {
