@@ -39,6 +39,8 @@ export interface EarlierRun {
 }
 
 const RECORD = 'raftsman-restore.json';
+/** etcd's default, which kubeadm leaves. */
+const USUAL_TOKEN = 'etcd-cluster';
 
 const workFolder = (data: string) => join(data, 'raftsman');
 const newFolder = (data: string) => join(workFolder(data), 'new');
@@ -100,8 +102,9 @@ export async function stageData(
   // Without its record, what is left of an earlier attempt is never taken for whole.
   await rm(join(memberIn(folder), RECORD), { force: true });
   await discardNewData(data);
-  // With an ID of its own, the cluster ignores old members that return.
-  const token = `raftsman-${record.revision}`;
+  // With an ID of its own, the cluster ignores old members that return. A lone member keeps its ID: the restored operator, which may be
+  // an old one, would take it for another cluster, and stop its snapshots.
+  const token = record.others.length > 0 ? `raftsman-${record.revision}` : USUAL_TOKEN;
   const member = { name, initialCluster: `${name}=${record.peerUrl}`, token, revision: record.revision };
   try {
     await makeMember(folder, member, fill);

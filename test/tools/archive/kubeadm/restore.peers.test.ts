@@ -59,6 +59,17 @@ test('K3: a deleted folder comes back, although etcd has started again empty', a
   expect(await node.keys()).toEqual(keys);
 });
 
+test('a lone member keeps its cluster ID, which the restored RaftCluster knows, and one of several gets a new one', async () => {
+  await using node = await startNode();
+  const readId = async () => (await node.client.call(methods.status, {})).header!.clusterId;
+  const [file, id] = [await node.save(), await readId()];
+  expect(await node.restore(file, '--yes')).toMatchObject({ status: 0 });
+  expect(await readId()).toBe(id);
+  node.writeManifest(`--initial-cluster=one=${node.peerUrl},two=https://127.0.0.1:${await freePort()}`);
+  expect(await node.restore(file, '--yes', '--again', '--others-moved-away')).toMatchObject({ status: 0 });
+  expect(await readId()).not.toBe(id);
+});
+
 test('the same command does not restore twice, unless it says --again, and later it asks', async () => {
   await using node = await startNode();
   const { file, keys } = await withBadChange(node);
