@@ -27,7 +27,10 @@ const ownNodes: Readonly<Record<string, NodeNetwork>> = {
 };
 
 const file = basename(expect.getState().testPath!);
-const removeNode = await (ownNodes[file] ? startOwnNode(ownNodes[file]) : findNode());
-if (!installByThemselves.includes(file)) beforeAll(withOperator);
-afterAll(nothingWasRefused);
-if (removeNode) afterAll(removeNode);
+// These make their own Kubernetes, with kubeadm.
+if (!file.startsWith('kubeadm')) {
+  const removeNode = await (ownNodes[file] ? startOwnNode(ownNodes[file]) : findNode());
+  if (!installByThemselves.includes(file)) beforeAll(withOperator);
+  afterAll(nothingWasRefused);
+  if (removeNode) afterAll(removeNode);
+}

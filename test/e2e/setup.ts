@@ -86,17 +86,20 @@ export async function findNode(worker = process.env['JEST_WORKER_ID']!): Promise
   Object.assign(process.env, await awaitPublished(file, `the node of worker ${worker}`));
 }
 
+/** The image of this work tree, as a Docker archive. */
+export async function awaitImage(): Promise<string> {
+  const file = join(process.env['RAFTSMAN_E2E_FOLDER']!, 'image');
+  return (await awaitPublished(file, 'the build of the image'))['archive']!;
+}
+
 export type NodeNetwork = Pick<StartOptions, 'isIPv4'>;
 
 /** Gives this file a node in place of its worker's. Resolves to the function that removes it. */
 export async function startOwnNode(network: NodeNetwork): Promise<() => Promise<void>> {
   const name = `own-${process.pid}`;
-  const { archive } = await awaitPublished(
-    join(process.env['RAFTSMAN_E2E_FOLDER']!, 'image'),
-    'the build of the image',
-  );
+  const archive = await awaitImage();
   try {
-    Object.assign(process.env, await start(name, archive!, network));
+    Object.assign(process.env, await start(name, archive, network));
   } catch (error) {
     await stopCluster(name);
     throw error;

@@ -7,12 +7,12 @@ import type { KubeadmMachine } from './machine.ts';
 import type { Site } from './site.ts';
 
 const ENCRYPTION_FOLDER = '/etc/kubernetes/enc';
-const ENCRYPTION_FILE = `${ENCRYPTION_FOLDER}/enc.yaml`;
+export const ENCRYPTION_FILE = `${ENCRYPTION_FOLDER}/enc.yaml`;
 
 const apiVersion = 'kubeadm.k8s.io/v1beta4';
 
 /** An encryption configuration with a new key. */
-const newEncryption = (): string =>
+export const newEncryption = (): string =>
   stringify({
     apiVersion: 'apiserver.config.k8s.io/v1',
     kind: 'EncryptionConfiguration',

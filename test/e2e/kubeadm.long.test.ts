@@ -1,0 +1,126 @@
+/**
+ * One life of a real kubeadm with one node. Its user types the commands of "Kubernetes itself is down", with the archive of `make standalone`.
+ * Each test continues where the one before it has ended.
+ * @needs go root debian conda tar
+ */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { ENCRYPTION_FILE, newEncryption } from '../../hack/kubernetes/kubeadm/control-plane.ts';
+import type { KubeadmMachine } from '../../hack/kubernetes/kubeadm/machine.ts';
+import { Site } from '../../hack/kubernetes/kubeadm/site.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { connect } from '../../src/kube/api-connection.ts';
+import { createClient } from '../../src/kube/client.ts';
+import { configMaps } from '../../src/kube/kinds.ts';
+import { until } from '../setup/until.ts';
+import { blockOf, goBackTo, KubeadmCluster, type } from './kubeadm-cluster.ts';
+import { Judge, slowly } from './kubeadm-judge.ts';
+import { awaitImage } from './setup.ts';
+
+let site: Site;
+let cluster: KubeadmCluster;
+let machine: KubeadmMachine;
+let judge: Judge;
+const times = { first: '', second: '' };
+
+beforeAll(async () => {
+  site = await Site.start(`kubeadm-${process.pid}`, { ephemeral: true, progress: toStderr() });
+  cluster = await KubeadmCluster.start(site, [1], await awaitImage());
+  machine = site.machine(1);
+  judge = await Judge.of(cluster);
+  await judge.backUp('first');
+  times.first = await judge.markTime();
+});
+
+afterAll(() => site?.remove());
+
+/** Until `reconnect`, no write reaches the bucket, as in the last seconds before a disaster. Only pods use etcd over a veth. */
+const cutBackups = () =>
+  machine.run(`nft 'table ip cut {
+    chain out { type filter hook output priority 0; oifname "veth*" tcp sport 2379 tcp flags & rst == 0 reject with tcp reset; }
+  }'`);
+const reconnect = () => machine.run('nft delete table ip cut');
+
+/** Types a restore while the machine has an encryption configuration with another key. */
+async function expectStaleKeyRefused(command: string): Promise<void> {
+  const look = () =>
+    machine.run(`pgrep --list-name 'etcd|kube-' || true
+      find /etc/kubernetes /var/lib -maxdepth 2 -not -path '/var/lib/*/*' -o -path '/var/lib/etcd/*' | sort`);
+  const right = await machine.run(`cat ${ENCRYPTION_FILE}`);
+  await machine.run(`cat > ${ENCRYPTION_FILE}`, { input: newEncryption() });
+  const before = await look();
+  await expect(type(machine, command)).rejects.toThrow(/✗ Secrets .*aescbc:key1.*KUBEADM_FILES_DIFFER/s);
+  expect(await look()).toBe(before);
+  await machine.run(`cat > ${ENCRYPTION_FILE}`, { input: right });
+}
+
+async function writeOften(count: number): Promise<void> {
+  const client = createClient(await connect({ kubeconfig: site.kubeconfig }));
+  const write = async (name: string, times: number) => {
+    const metadata = { name, namespace: 'default' };
+    for (let at = 0; at < times; at++)
+      await client.apply(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { at: String(at) } });
+  };
+  const writers = Array.from({ length: 10 }, (_, at) => write(`busy-${at}`, count / 10));
+  await Promise.all(writers).finally(() => client.close());
+}
+
+test('the machine has neither Node.js nor etcdutl, and the rehearsal passes', async () => {
+  expect(await machine.run('type -p node etcdutl || true')).toBe('');
+  const said = await type(machine, blockOf('Before it happens'));
+  expect(said).toMatch(/✓ Secrets .* decrypts all \d+ encrypted objects/);
+  expect(said).not.toMatch(/[✗!]/);
+});
+
+test('K4: a stale encryption key is refused before any change', () => expectStaleKeyRefused(blockOf('A lost folder')));
+
+test('K3: a deleted data folder comes back, although the empty etcd has been archived since', async () => {
+  await judge.backUp('second');
+  await cutBackups();
+  await judge.startPod('unsaved');
+  await machine.run('rm -r /var/lib/etcd/member; pkill --signal KILL --exact etcd');
+  await reconnect();
+  const countHistories = async () =>
+    (await type(machine, 'raftsman archive list --store secrets.yaml')).match(/etcd-backup\.changes\//g)?.length;
+  await until('the history of the empty etcd', async () => (await countHistories()) === 2, slowly);
+
+  await judge.timeRestore('after-lost-folder', () => type(machine, blockOf('A lost folder')));
+  await judge.expectPodEnds('unsaved');
+  expect(await judge.listSaved()).toEqual(['first', 'second']);
+  await judge.backUp('third');
+  times.second = await judge.markTime();
+});
+
+test('K2: a rollback needs no choice of a history', async () => {
+  await judge.startPod('bad');
+  await judge.backUp('mistake');
+
+  await judge.timeRestore('after-rollback', () => type(machine, goBackTo(times.second)));
+  await judge.expectPodEnds('bad');
+  expect(await judge.listSaved()).toEqual(['first', 'second', 'third']);
+  await judge.backUp('fourth');
+});
+
+test('K1: after a second rollback, further back and thousands of writes later, the kubelet still hears of pods', async () => {
+  await writeOften(5000);
+  await judge.startPod('late');
+
+  await judge.timeRestore('after-second-rollback', () => type(machine, goBackTo(times.first)));
+  for (const name of ['late', 'after-rollback', 'after-lost-folder']) await judge.expectPodEnds(name);
+  expect(await judge.listSaved()).toEqual(['first']);
+  await judge.backUp('fifth');
+});
+
+test('K4: a lost machine comes back from the kept files, with the data since the last rollback', async () => {
+  await cutBackups();
+  await judge.startPod('lost');
+  await cluster.replace(machine);
+  await expectStaleKeyRefused(blockOf('A lost machine'));
+
+  await judge.timeRestore('after-lost-machine', async () => {
+    const said = await type(machine, blockOf('A lost machine'));
+    await type(machine, /^ {2}(kubeadm init .*)$/m.exec(said)![1]!);
+  });
+  await judge.expectPodEnds('lost');
+  expect(await judge.listSaved()).toEqual(['fifth', 'first']);
+  await judge.backUp('sixth');
+});
