@@ -61,6 +61,10 @@ const takenForBucket = of(
   'STORE_FAILED',
   '{server} takes the key of the archive for a bucket: set spec.s3.forcePathStyle to true',
 );
+const pathRefused = of(
+  'STORE_FAILED',
+  '{server} wants the bucket in the host name: set spec.s3.forcePathStyle to false',
+);
 const noKey = of('STORE_KEY_MISSING', 'there is no such object');
 const badKey = of('STORE_KEY_INVALID', '{server} cannot hold this key: make spec.s3.prefix shorter or simpler');
 const archived = of(
@@ -73,7 +77,7 @@ const disturbed = of(
   'STORE_UNREACHABLE',
   'the data did not reach {server} complete: try again, and check the network and the proxies between',
 );
-const full = of(
+export const full = of(
   'STORE_FULL',
   '{server} has no room left for the bucket "{bucket}": delete something there, or raise its limit',
 );
@@ -232,6 +236,10 @@ export const meanings: Readonly<Record<string, Meaning>> = {
   CloudKmsDecryptionKeyNotFound: kmsKey,
   CloudKmsEncryptionKeyNotFound: kmsKey,
   CloudKmsKeyLocationNotAllowed: kmsKey,
+
+  // Alibaba OSS, and Tencent COS.
+  SecondLevelDomainForbidden: pathRefused,
+  PathStyleDomainForbidden: pathRefused,
 
   // versitygw.
   XAdminUserNotFound: keyUnknown,

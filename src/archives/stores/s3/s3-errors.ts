@@ -4,7 +4,7 @@ import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
 import { isBusy, isLasting, parseRetryAfter, silence } from '../store-transfer.ts';
-import { busy, denied, held, type Meaning, meanings, policy } from './s3-answers.ts';
+import { busy, denied, full, held, type Meaning, meanings, policy } from './s3-answers.ts';
 import { comeBack } from './s3-exchange.ts';
 
 /** The fields of the SDK's errors that are used here. */
@@ -89,6 +89,9 @@ const byPolicy = /explicit deny in a resource-based policy/i;
 /** AWS and others report a lock only in the message. The code is that of a missing right or a bad request. */
 const lockWords = /protected by object lock|WORM protected/i;
 
+/** So does Garage with the quota of a bucket. */
+const quotaWords = /Bucket size quota is reached|Object quota is reached/;
+
 function describeFailure({ name, code, message: given, $metadata }: S3Failure): string {
   // A list where the answer has several messages.
   const message = given === undefined ? undefined : String(given);
@@ -109,6 +112,7 @@ function meaningOf(failure: S3Failure, { verb, key, spec }: Attempt<S3Spec>): Me
     connectionMeaning(failure, spec) ??
     (verb === 'write' && byPolicy.test(failure.message ?? '') ? policy : undefined) ??
     (lockWords.test(failure.message ?? '') ? held : undefined) ??
+    (quotaWords.test(failure.message ?? '') ? full : undefined) ??
     meanings[failure.name ?? ''] ??
     statusMeaning(failure, key);
   if (known.code === 'STORE_REDIRECTED' && /^[A-Za-z0-9-]{1,64}$/.test(failure.Region ?? ''))
