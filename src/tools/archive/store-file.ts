@@ -16,14 +16,6 @@ import type { FindLogin } from './terminal.ts';
 
 const kind = 'RaftSnapshotStore';
 
-/**
- * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the environment or, if
- * there are none, from the Secret that the store names, if the file has it. System errors pass unchanged.
- */
-export async function openStoreFile(...given: Parameters<typeof openStorePlace>): Promise<Store> {
-  return (await openStorePlace(...given)).store;
-}
-
 export interface StorePlace {
   readonly store: Store;
   readonly compression?: Compression;
@@ -32,7 +24,10 @@ export interface StorePlace {
   readonly keyId?: string;
 }
 
-/** As `openStoreFile`, with the manifest's settings for new archives. */
+/**
+ * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the environment or, if
+ * there are none, from the Secret that the store names, if the file has it. System errors pass unchanged.
+ */
 export async function openStorePlace(
   place: StoreFile,
   env: Environment,

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
-import { openStoreFile } from '../../../src/tools/archive/store-file.ts';
+import { openStorePlace } from '../../../src/tools/archive/store-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 test('the store of a read-only manifest is read and checked, but refuses each change', async () => {
@@ -14,7 +14,7 @@ test('the store of a read-only manifest is read and checked, but refuses each ch
   writeFileSync(manifest, '{kind: RaftSnapshotStore, spec: {readOnly: true, volume: {claimName: c}}}');
   writeFileSync(`${mount}/a`, 'kept');
   utimesSync(mount, 0, 0);
-  const store = await openStoreFile({ manifest, mount }, {});
+  const { store } = await openStorePlace({ manifest, mount }, {});
   const refusal = { code: 'STORE_NOT_WRITABLE', message: expect.stringContaining('spec.readOnly') };
   await expect(store.put('b', Readable.from([Buffer.from('new')]))).rejects.toMatchObject(refusal);
   await expect(store.delete('a')).rejects.toMatchObject(refusal);

@@ -4,7 +4,7 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { findBackups } from '../../../src/archives/moments/find-backups.ts';
-import { openStoreFile } from '../../../src/tools/archive/store-file.ts';
+import { openStorePlace } from '../../../src/tools/archive/store-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from './run.ts';
 
@@ -25,7 +25,7 @@ function unpack() {
     },
     list: async () => (await archive('list', `--store=${manifest}`, `--mount=${mount}`, '--cluster=embedded')).out,
     async find() {
-      const store = await openStoreFile({ manifest, mount }, {}, () => {});
+      const { store } = await openStorePlace({ manifest, mount }, {}, () => {});
       const { signal } = new AbortController();
       return (await findBackups(store, 'ns/embedded/', { signal }).finally(() => store.close())).kind;
     },

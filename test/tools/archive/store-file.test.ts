@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { openStoreFile } from '../../../src/tools/archive/store-file.ts';
+import { openStorePlace } from '../../../src/tools/archive/store-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
 
@@ -17,7 +17,7 @@ test('a store that names no Secret uses none, not even one without a name', asyn
     { kind: 'Secret', metadata: { generateName: 'token-' }, stringData: { token: 'x' } },
   ];
   await writeFile(manifest, objects.map((object) => JSON.stringify(object)).join('\n---\n'));
-  const store = await openStoreFile({ manifest, mount: undefined }, {});
+  const { store } = await openStorePlace({ manifest, mount: undefined }, {});
   expect(store.location).toBe('s3://snapshots');
   store.close();
 });
@@ -49,7 +49,7 @@ test.each([
 ])('a file that was pasted or saved as %j gets a message that names the cause', async (contents, words) => {
   const manifest = join(folder, 'pasted.yaml');
   await writeFile(manifest, contents);
-  await expect(openStoreFile({ manifest, mount: undefined }, {})).rejects.toThrow(words);
+  await expect(openStorePlace({ manifest, mount: undefined }, {})).rejects.toThrow(words);
 });
 
 test.each<[string, string | Buffer]>([
@@ -68,7 +68,7 @@ test.each<[string, string | Buffer]>([
 ])('a store is found in a file %s', async (_, contents) => {
   const manifest = join(folder, 'typed.yaml');
   await writeFile(manifest, contents);
-  const store = await openStoreFile({ manifest, mount: undefined }, {});
+  const { store } = await openStorePlace({ manifest, mount: undefined }, {});
   expect(store.location).toBe('s3://snapshots');
   store.close();
 });
@@ -104,7 +104,7 @@ test.each<[string, string | Buffer, string]>([
 ])('a file without a valid store, such as %s, is refused with its name', async (_, contents, words) => {
   const manifest = join(folder, 'typed.yaml');
   await writeFile(manifest, contents);
-  const refused = openStoreFile({ manifest, mount: undefined }, {});
+  const refused = openStorePlace({ manifest, mount: undefined }, {});
   await expect(refused).rejects.toMatchObject({ code: expect.stringMatching(/^STORE_(SPEC_INVALID|ACCESS_DENIED)$/) });
   await expect(refused).rejects.toThrow(manifest);
   await expect(refused).rejects.toThrow(words);
@@ -114,12 +114,12 @@ test('a Secret that the file lacks is reported before credentials are looked for
   const manifest = join(folder, 'typed.yaml');
   await writeFile(manifest, `${typed}    credentialsSecret: {name: s3}\n`);
   const notes: string[] = [];
-  (await openStoreFile({ manifest, mount: undefined }, {}, (text) => notes.push(text))).close();
+  (await openStorePlace({ manifest, mount: undefined }, {}, (text) => notes.push(text))).store.close();
   expect(notes).toEqual([expect.stringContaining(`${manifest} names Secret "s3", but does not include it`)]);
 });
 
 test('a folder in place of the file is refused with its name', async () => {
-  await expect(openStoreFile({ manifest: folder, mount: undefined }, {})).rejects.toThrow(`${folder} is a folder`);
+  await expect(openStorePlace({ manifest: folder, mount: undefined }, {})).rejects.toThrow(`${folder} is a folder`);
 });
 
 test('a private CA is read from the same file, and a damaged one is reported before any request', async () => {
@@ -140,7 +140,7 @@ test('a private CA is read from the same file, and a damaged one is reported bef
         .map((object) => JSON.stringify(object))
         .join('\n---\n'),
     );
-    const store = await openStoreFile({ manifest, mount: undefined }, environment);
+    const { store } = await openStorePlace({ manifest, mount: undefined }, environment);
     await store.check().finally(() => store.close());
   };
   await expect(check(3)).rejects.toThrow('spec.s3.ca: ConfigMap company, key ca.crt, holds no certificate');
