@@ -3,6 +3,7 @@ import { type Clock, systemClock } from '../base/clock.ts';
 import { type ApiCall, type ApiTransport, createTransport } from './api-transport.ts';
 import {
   type ApplyOptions,
+  type CreateOptions,
   FIELD_MANAGER,
   type Guard,
   type KubeCallOptions,
@@ -89,8 +90,9 @@ function clientOver(transport: ApiTransport, namespace: string, fence?: Guard): 
       }
       throw new Error('unreachable: the last list has no pages');
     },
-    async create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: KubeCallOptions) {
-      const path = pathOf(type, { namespace: object.metadata.namespace });
+    async create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CreateOptions) {
+      const dryRun = options?.dryRun ? 'All' : undefined;
+      const path = pathOf(type, { namespace: object.metadata.namespace }, undefined, { dryRun });
       return (await send({ method: 'POST', path, body: object, repeatable: false }, options)) as Live<T>;
     },
     async replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: PatchOptions) {

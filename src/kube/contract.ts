@@ -84,11 +84,14 @@ export interface PatchOptions extends KubeCallOptions {
   readonly subresource?: 'status' | 'scale' | (string & {});
 }
 
-export interface ApplyOptions extends KubeCallOptions {
-  /** Default: `raftsman`. Two owners inside the operator need two names. */
-  readonly fieldManager?: string;
+export interface CreateOptions extends KubeCallOptions {
   /** Validates and answers without storing. */
   readonly dryRun?: boolean;
+}
+
+export interface ApplyOptions extends CreateOptions {
+  /** Default: `raftsman`. Two owners inside the operator need two names. */
+  readonly fieldManager?: string;
 }
 
 export interface DeleteOptions extends KubeCallOptions {
@@ -116,7 +119,7 @@ export interface KubeClient {
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListPage<T>>;
   /** Every object, page after page of 500, as one consistent list (begins again when the server forgets it midway). */
   listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListSelection & KubeCallOptions): Promise<ListPage<T>>;
-  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: KubeCallOptions): Promise<Live<T>>;
+  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CreateOptions): Promise<Live<T>>;
   /** PUT. With `metadata.resourceVersion` the server refuses it (409 `Conflict`) if another client has written since. */
   replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: PatchOptions): Promise<Live<T>>;
   /** Server-side apply of exactly the fields in `object`, taking conflicting ones over (force). */

@@ -88,6 +88,10 @@ export const isInvalid: (error: unknown) => boolean = is(422);
 /** The resource version or the continue token is too old: HTTP 410, or the same in an ERROR event. */
 export const isGone: (error: unknown) => boolean = is(410);
 
+/** Whether the CRD of the kind is being deleted, and so takes no new objects. The status is 405 or 403, by the version of Kubernetes. */
+export const definitionEnds = (error: unknown): boolean =>
+  error instanceof ApiError && /custom resource definition is terminating/.test(error.body?.message ?? '');
+
 /** Whether the namespace is being deleted, and so takes no new objects. */
 export function namespaceEnds(error: unknown): boolean {
   if (!(error instanceof ApiError) || error.status !== 403) return false;

@@ -25,6 +25,8 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly clock?: Clock;
   /** In [0, 1). */
   readonly random?: () => number;
+  /** Called when a list has reached the sink, or with the server's refusal (403) of one. The caller then reports that. */
+  readonly listed?: (refusal?: ApiError) => void;
   readonly notify?: (event: ReflectorEvent) => void;
   /** A watch without any event or bookmark for this many milliseconds may be broken, and is opened again. */
   readonly stallMs?: number;
@@ -99,6 +101,7 @@ export function createReflector<T extends KubeObject>(options: ReflectorOptions<
     oldLists = 0;
     seen = resourceVersion;
     arrived();
+    options.listed?.();
     return true;
   };
 
@@ -169,7 +172,8 @@ export function createReflector<T extends KubeObject>(options: ReflectorOptions<
         } catch (error) {
           if (signal.aborted) return;
           notify('error');
-          log.warn('list failed; trying again', { error });
+          if (options.listed && error instanceof ApiError && error.status === 403) options.listed(error);
+          else log.warn('list failed; trying again', { error });
           await rest(error, signal);
         }
         continue;

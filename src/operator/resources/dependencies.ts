@@ -74,6 +74,7 @@ import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
+import { asDeletedIfExpired } from './expired-snapshots.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
 import {
   CHANGES,
@@ -109,6 +110,8 @@ export interface Dependencies {
   readonly external: ExternalPolls;
   /** Whether this operator watches a namespace, and no other one acts there. */
   manages(namespace: string): boolean;
+  /** False for a watched namespace whose objects the caches lack, since the operator may not list them. */
+  isReadable(namespace: string): boolean;
   engine(type: EngineType): Engine;
   openStore(spec: StoreSpec, environment: Environment, authorities?: OpenOptions['authorities']): Promise<ArchiveStore>;
   /** Reads a running Job's progress: one GET, whose body it returns. */
@@ -233,6 +236,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     transform: markUnknownFields(raftSnapshotPolicy),
   });
   const isOfOne = (policy: AnySnapshotPolicy): policy is RaftSnapshotPolicy => !isFleet(policy);
+  const markSnapshot = markUnknownFields<RaftSnapshot>(raftSnapshot);
   const markUnknown = markUnknownFields<RaftSnapshotStore>(raftSnapshotStore);
   const ofStore = (given: Live<RaftSnapshotStore>) => {
     const store = markUnknown(given);
@@ -257,7 +261,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         runningOfFleet: (one) => (one.status?.completionTime === undefined ? byLabel(FLEET)(one) : []),
         proof: isProving,
       },
-      markUnknownFields(raftSnapshot),
+      (snapshot) => asDeletedIfExpired(markSnapshot(snapshot)),
     ),
     policies: new Latest(partOf(policies, isOfOne), clock, isOfOne),
     fleets: new Latest(partOf(policies, isFleet), clock, isFleet),

@@ -48,6 +48,8 @@ export const INTERIM = 'raftsman.dev/interim';
 export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 /** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
 export const VERIFY = 'raftsman.dev/verify';
+/** Set by users on a RaftSnapshot: unless the value is `false`, its archive stays when the object is deleted. */
+export const KEEP_ARCHIVE = 'raftsman.dev/keep-archive';
 /** Set by users on a RaftSnapshotStore: whenever the value changes, the operator checks the store and its archives. */
 export const CHECK = 'raftsman.dev/check';
 /** Set by users on a RaftSnapshotStore: with each new value, its earlier archives get their RaftSnapshots again. */

@@ -4,7 +4,7 @@ import { compareVersions, type Key, type KubeObject, keyOf, type Live, type Reso
 import type { Sink } from '../../kube/reflector.ts';
 import type { Cache, CacheOptions, IndexFunctions } from './runtime-types.ts';
 
-type Listener<T extends KubeObject> = (before: Live<T> | undefined, after: Live<T> | undefined) => void;
+type Listener<T extends KubeObject> = Parameters<Cache<T>['subscribe']>[0];
 
 /** A cache, and the methods by which a reflector fills it. */
 export interface FilledCache<T extends KubeObject> extends Cache<T>, Sink<T> {
@@ -59,8 +59,8 @@ export function createCache<T extends KubeObject>(
   /** The transform comes first, because it may need the managed fields of all owners. Most of them are not kept. */
   const held = (object: Live<T>): Live<T> => withoutOthersFields(transform(object));
 
-  const tell = (before: Live<T> | undefined, after: Live<T> | undefined): void => {
-    for (const listener of listeners) listener(before, after);
+  const tell = (before: Live<T> | undefined, after: Live<T> | undefined, isWitnessed?: true): void => {
+    for (const listener of listeners) listener(before, after, isWitnessed);
   };
 
   const put = (given: Live<T>, rewound: boolean): void => {
@@ -87,12 +87,12 @@ export function createCache<T extends KubeObject>(
     }
   };
 
-  const drop = (key: Key): void => {
+  const drop = (key: Key, isWitnessed?: true): void => {
     const before = objects.get(key);
     if (before === undefined) return;
     unindex(key, before);
     objects.delete(key);
-    tell(before, undefined);
+    tell(before, undefined, isWitnessed);
   };
 
   const addIndexes = (more: IndexFunctions<T>): void => {
@@ -148,7 +148,7 @@ export function createCache<T extends KubeObject>(
       // The deletion of an earlier object says nothing about the one that has its name now.
       const order = compareVersions(object.metadata.resourceVersion, before.metadata.resourceVersion);
       if (order === -1) return;
-      drop(keyOf(object));
+      drop(keyOf(object), true);
     },
   };
 }

@@ -10,6 +10,7 @@ import { type Controller, createController } from './controller.ts';
 import { createMetrics } from './metrics.ts';
 import type { CacheOptions, ControllerDefinition, LeaderOptions, Manager, Runnable } from './runtime-types.ts';
 import type { WallClock } from './wall-clock.ts';
+import { WatchedNamespaces } from './watched-namespaces.ts';
 
 export interface ManagerOptions {
   readonly client: KubeClient;
@@ -33,12 +34,15 @@ export interface ManagerOptions {
 /** A manager, and the client with which controllers write: it refuses every write once this process may not lead. */
 export interface StartedManager extends Manager {
   readonly client: KubeClient;
+  readonly namespaces: WatchedNamespaces;
 }
 
 interface Reflected {
   readonly cache: FilledCache<KubeObject>;
   /** One for each namespace if several are selected. */
   readonly reflectors: readonly Reflector[];
+  /** It is filled by namespaces, of which some may be unreadable. */
+  readonly isSplit: boolean;
   readonly transform: unknown;
   running: boolean;
 }
@@ -47,6 +51,7 @@ export function createManager(options: ManagerOptions): StartedManager {
   const { client, log, clock = systemClock, random = Math.random, graceMs = 5_000 } = options;
   const caches = new Map<string, Reflected>();
   const controllers = new Map<string, Controller>();
+  const namespaces = new WatchedNamespaces(log);
   const metrics = createMetrics({
     queues: () => [...controllers.values()].map(({ name, queue }) => [name, queue.length] as const),
     caches: () => [...caches.values()].map(({ cache }) => [resourceOf(cache.type), cache.size] as const),
@@ -87,16 +92,23 @@ export function createManager(options: ManagerOptions): StartedManager {
       const resource = resourceOf(type);
       const notify = (event: string): void => metrics.reflector.inc({ resource, event });
       const common = { client, type, log, clock, random, notify };
-      const reflectors = severalIn(selection.namespace)?.map((namespace) => {
+      const several = severalIn(selection.namespace);
+      const reflectors = several?.map((namespace) => {
         const sink = {
           ...made,
           replace: (all: readonly Live<T>[], rewound: boolean) => made.replace(all, rewound, namespace),
         };
-        return createReflector({ ...common, sink, selection: { ...selection, namespace } });
+        return createReflector({
+          ...common,
+          sink,
+          selection: { ...selection, namespace },
+          listed: namespaces.add(namespace),
+        });
       }) ?? [createReflector({ ...common, sink: made, selection })];
       entry = {
         cache: made as unknown as FilledCache<KubeObject>,
         reflectors,
+        isSplit: several !== undefined,
         transform: wanted.transform,
         running: false,
       };
@@ -118,19 +130,21 @@ export function createManager(options: ManagerOptions): StartedManager {
     controllers.set(definition.name, createController({ definition: general, own, watched, clock, log, metrics }));
   };
 
-  const waitingFor = (): string[] =>
-    [...caches.values()]
-      .filter((entry) => !entry.cache.synced)
-      .map((entry) => `the cache of ${entry.cache.type.plural}`);
+  const listUnfilled = () => [...caches.values()].filter(({ cache, isSplit }) => !cache.synced && !isSplit);
+  const waitingFor = (): string[] => [
+    ...listUnfilled().map(({ cache }) => `the cache of ${cache.type.plural}`),
+    ...namespaces.awaited.map((namespace) => `the objects of namespace ${namespace}`),
+  ];
 
   /** Resolves once every cache is filled, including those that are created meanwhile. */
   const synced = async (signal: AbortSignal): Promise<void> => {
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
     while (!signal.aborted && waitingFor().length > 0) {
-      await Promise.race([
-        Promise.all([...caches.values()].flatMap(({ reflectors }) => reflectors.map((one) => one.synced))),
-        aborted,
-      ]);
+      const changed = Promise.withResolvers<void>();
+      const leave = namespaces.subscribe(changed.resolve);
+      const lists = listUnfilled().flatMap(({ reflectors }) => reflectors.map((one) => one.synced));
+      await Promise.race([...lists, changed.promise, aborted]);
+      leave();
     }
   };
 
@@ -178,6 +192,7 @@ export function createManager(options: ManagerOptions): StartedManager {
       return leading;
     },
     client: election === undefined ? client : client.fenced(() => election.assertLeading()),
+    namespaces,
     cache,
     add,
     run: (name, runnable) => void runnables.push({ name, runnable }),

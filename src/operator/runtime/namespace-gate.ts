@@ -1,4 +1,4 @@
-/** Keeps every controller off the namespaces that another operator manages, and reports that once on each RaftCluster there. */
+/** Keeps every controller off the namespaces that cannot be read, or that another operator manages. It reports the latter once on each RaftCluster there. */
 import type { EventRecorder } from '../../kube/contract.ts';
 import { type Key, type KubeObject, type Live, refOf } from '../../kube/objects.ts';
 import type { Responsibility } from './responsibility.ts';
@@ -6,7 +6,7 @@ import type { Cache, ControllerDefinition, Manager } from './runtime-types.ts';
 
 export interface NamespaceGateOptions {
   readonly manager: Manager;
-  readonly responsibility: Responsibility;
+  readonly responsibility: Pick<Responsibility, 'acts' | 'other'>;
   readonly events: EventRecorder;
   /** The name of this operator, for people. */
   readonly operator: string;

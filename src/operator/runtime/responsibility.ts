@@ -11,7 +11,7 @@ import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts'
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
-import { ApiError, isAlreadyExists } from '../../kube/errors.ts';
+import { ApiError, isAlreadyExists, namespaceEnds } from '../../kube/errors.ts';
 import { leases } from '../../kube/kinds.ts';
 import { createClaims } from './claims.ts';
 import { createTenure, type Tenure } from './tenure.ts';
@@ -50,6 +50,8 @@ export interface ResponsibilityOptions {
   readonly namespaces?: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly patience?: LeaseTimings;
+  /** Whether a watched namespace exists, and has the operator's Role. */
+  readonly isReadable?: (namespace: string) => boolean;
   /** What has to end before anything is done here. */
   readonly before?: (signal: AbortSignal) => Promise<void>;
   /** Called when another installation, or this one, has begun to act in this namespace; in all if absent. */
@@ -77,7 +79,17 @@ class ManagedElsewhereError extends Error {
 }
 
 export function createResponsibility(options: ResponsibilityOptions): Responsibility {
-  const { client, log, clock, operator, namespaces, labels, patience = PATIENCE, changed } = options;
+  const {
+    client,
+    log,
+    clock,
+    operator,
+    namespaces,
+    labels,
+    patience = PATIENCE,
+    isReadable = () => true,
+    changed,
+  } = options;
   const { leaseDurationMs, renewDeadlineMs, retryPeriodMs, lookMs, settleMs } = patience;
   const periods = { leaseDurationMs, renewDeadlineMs, retryPeriodMs, lookPeriodMs: lookMs };
   const terms = { client, log, clock, operator, labels, ...periods };
@@ -92,31 +104,37 @@ export function createResponsibility(options: ResponsibilityOptions): Responsibi
     namespaces === undefined
       ? createClaims({ client, log, clock, operator, name: NAMESPACE_LEASE, leaseDurationMs, lookMs, changed })
       : undefined;
-  /** unknown: nothing is done yet. alone: the operator may not see the Leases, so it acts as if there were no other. */
-  let view: 'unknown' | 'open' | 'alone' = 'unknown';
+  /** By the keys of `tenures`. Absent: nothing is done yet. alone: the operator may not see the Lease, so it acts as if there were no other. */
+  const views = new Map<string, 'open' | 'alone'>();
 
-  const tenureOf = (namespace: string) => tenures.get(namespaces === undefined ? '' : namespace);
-  const other = (namespace: string) => claims?.holder(namespace) ?? tenureOf(namespace)?.holder;
+  const placeOf = (namespace: string) => (namespaces === undefined ? '' : namespace);
+  const other = (namespace: string) => claims?.holder(namespace) ?? tenures.get(placeOf(namespace))?.holder;
   const acts = (namespace: string): boolean => {
+    const view = views.get(placeOf(namespace));
     if (view !== 'open') return view === 'alone';
-    return claims?.holder(namespace) === undefined && tenureOf(namespace)?.held === true;
+    return claims?.holder(namespace) === undefined && tenures.get(placeOf(namespace))?.held === true;
   };
 
-  /** Whether the operator may read and create its Leases. Creates those that are missing, without a holder. */
-  const permitted = async (signal: AbortSignal): Promise<boolean> => {
-    const places = namespaces?.map((namespace) => ({ namespace, name: NAMESPACE_LEASE })) ?? [EVERYWHERE_LEASE];
+  /** Creates the Lease if it is missing, without a holder. */
+  const tryRights = async (place: string): Promise<void> => {
+    if (claims) await client.list(leases, { fieldSelector: `metadata.name=${NAMESPACE_LEASE}`, limit: 1 });
+    const metadata = place === '' ? EVERYWHERE_LEASE : { namespace: place, name: NAMESPACE_LEASE };
+    if ((await client.find(leases, metadata)) !== undefined) return;
+    const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { ...metadata, labels } };
+    await client.create(leases, lease).catch((error: unknown) => {
+      if (!isAlreadyExists(error)) throw error;
+    });
+  };
+
+  /** Whether the operator may read and create its Lease. Waits for a namespace that is gone, or is being deleted. */
+  const permitted = async (place: string, signal: AbortSignal): Promise<boolean> => {
     for (let refusals = 0; !signal.aborted; await pause(clock, 1000, signal)) {
+      if (!isReadable(place)) continue;
       try {
-        if (claims) await client.list(leases, { fieldSelector: `metadata.name=${NAMESPACE_LEASE}`, limit: 1 });
-        for (const metadata of places) {
-          if ((await client.find(leases, metadata)) !== undefined) continue;
-          const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { ...metadata, labels } };
-          await client.create(leases, lease).catch((error: unknown) => {
-            if (!isAlreadyExists(error)) throw error;
-          });
-        }
+        await tryRights(place);
         return true;
       } catch (error) {
+        if (namespaceEnds(error)) continue;
         const refused = error instanceof ApiError && error.status === 403;
         if (refused && ++refusals === REFUSALS) {
           log.warn(
@@ -131,11 +149,25 @@ export function createResponsibility(options: ResponsibilityOptions): Responsibi
     return false;
   };
 
+  const hold = async (place: string, tenure: Tenure, signal: AbortSignal): Promise<void> => {
+    const isOpen = await permitted(place, signal);
+    if (signal.aborted) return;
+    const running = isOpen ? [tenure.run(signal)] : [];
+    if (isOpen && claims) {
+      running.push(claims.run(signal));
+      const ended = new Promise<void>((done) => signal.addEventListener('abort', () => done(), { once: true }));
+      await Promise.race([claims.synced, ended]);
+    }
+    views.set(place, isOpen ? 'open' : 'alone');
+    changed(place || undefined);
+    await Promise.all(running);
+  };
+
   return {
     acts,
     other,
     async guard(namespace) {
-      if (namespace === undefined || view === 'alone') return;
+      if (namespace === undefined || views.get(placeOf(namespace)) === 'alone') return;
       if (acts(namespace)) await claims?.look(namespace);
       if (!acts(namespace)) throw new ManagedElsewhereError(namespace, other(namespace));
     },
@@ -147,22 +179,7 @@ export function createResponsibility(options: ResponsibilityOptions): Responsibi
     ],
     async run(signal) {
       await options.before?.(signal);
-      const open = await permitted(signal);
-      if (signal.aborted) return;
-      if (!open) {
-        view = 'alone';
-        changed();
-        return;
-      }
-      const running = [...tenures.values()].map((tenure) => tenure.run(signal));
-      if (claims) {
-        running.push(claims.run(signal));
-        const ended = new Promise<void>((done) => signal.addEventListener('abort', () => done(), { once: true }));
-        await Promise.race([claims.synced, ended]);
-      }
-      view = 'open';
-      changed();
-      await Promise.all(running);
+      await Promise.all([...tenures].map(([place, tenure]) => hold(place, tenure, signal)));
     },
   };
 }

@@ -36,8 +36,11 @@ export interface Cache<T extends KubeObject> extends Store<T> {
   shrink(key: Key, to: (object: Live<T>) => Live<T>): void;
   /**
    * Called on every change: `before` is absent for a new object, `after` for a deleted one. Returns a function that ends the subscription.
+   * `isWitnessed`: a watch has reported the deletion. Otherwise the object is only missing from a list, as after a restore of Kubernetes.
    */
-  subscribe(listener: (before: Live<T> | undefined, after: Live<T> | undefined) => void): () => void;
+  subscribe(
+    listener: (before: Live<T> | undefined, after: Live<T> | undefined, isWitnessed?: true) => void,
+  ): () => void;
 }
 
 /** What a reconcile returns: `{}` when all is done until something changes. */

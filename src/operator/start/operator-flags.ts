@@ -172,6 +172,7 @@ export function parseOperatorFlags(argv: readonly string[], env: Environment): O
       ]),
       repositories: repositoriesFrom(env),
       operatorNamespace: env['POD_NAMESPACE'] || undefined,
+      ...(namespace !== undefined && { hasRoles: true }),
       ...(clusterDomain === undefined ? {} : { clusterDomain }),
       pods: podsFrom(env['RAFTSMAN_PODS']),
       userIds:

@@ -45,6 +45,7 @@ import { UnknownFieldsReporter } from '../resources/unknown-fields-reporter.ts';
 import { UsersState } from '../resources/users-state.ts';
 import { recoveryController } from '../restores/recovery/recovery-controller.ts';
 import { restoreController } from '../restores/restore-controller.ts';
+import { severalIn } from '../runtime/cache.ts';
 import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';
 import { predecessorEnded } from '../runtime/predecessor.ts';
@@ -52,6 +53,7 @@ import { measureProcess } from '../runtime/process-metrics.ts';
 import { createResponsibility, type LeaseTimings } from '../runtime/responsibility.ts';
 import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
 import { type WallClock, wallClock, withServerTime } from '../runtime/wall-clock.ts';
+import { describeUnreadable } from '../runtime/watched-namespaces.ts';
 import { tlsController } from '../tls/tls-controller.ts';
 import { CLIENT_CONTROLLER, clientController } from '../users/clients/client-controller.ts';
 import { DeclaredUsers } from '../users/clients/declared-users.ts';
@@ -117,7 +119,10 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     log,
     clock,
     random,
-    remarks: () => others().map(({ where, acts }) => `${acts} manages ${where}; this operator changes nothing there`),
+    remarks: (): string[] => [
+      ...others().map(({ where, acts }) => `${acts} manages ${where}; this operator changes nothing there`),
+      ...manager.namespaces.refused.map(describeUnreadable),
+    ],
     leader: options.leader && { ...options.leader, labels: leaseLabels },
     httpAddress: options.httpAddress,
     listening: options.listening,
@@ -146,12 +151,25 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
           operator,
           labels: leaseLabels,
           namespaces: namespace?.split(','),
+          isReadable: manager.namespaces.isReadable,
           patience: options.patience,
           before: options.leader.name === RELEASED_LEASE ? undefined : (signal) => predecessorEnded(released, signal),
           changed: (where) => gate?.changed(where),
         });
+  const { isReadable } = manager.namespaces;
+  const acts = (where: string) => isReadable(where) && (responsibility?.acts(where) ?? true);
   const gate =
-    responsibility && new NamespaceGate({ manager, responsibility, events, operator, telling: CLUSTER_CONTROLLER });
+    responsibility || severalIn(namespace)
+      ? new NamespaceGate({
+          manager,
+          responsibility: { acts, other: (where) => responsibility?.other(where) },
+          events,
+          operator,
+          telling: CLUSTER_CONTROLLER,
+        })
+      : undefined;
+  // In all namespaces, since a RaftClient may be in another one than its cluster.
+  manager.namespaces.subscribe(() => gate?.changed(undefined));
   const client = responsibility ? manager.client.fenced(responsibility.guard) : manager.client;
   new Gauge({
     name: 'raftsman_managed_elsewhere',
@@ -161,6 +179,16 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     collect() {
       this.reset();
       for (const { where, acts } of others()) this.set({ where, operator: acts }, 1);
+    },
+  });
+  new Gauge({
+    name: 'raftsman_namespace_unreadable',
+    help: "1 for each of several watched namespaces that is gone, or lacks the operator's Role.",
+    labelNames: ['where'],
+    registers: [manager.metrics],
+    collect() {
+      this.reset();
+      for (const where of manager.namespaces.refused) this.set({ where }, 1);
     },
   });
   const engines = new Map<EngineType, Engine>();
@@ -192,7 +220,11 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       },
       (key) => manager.enqueue(EXTERNAL_CONTROLLER, key),
     ),
-    manages: (where) => (namespace?.split(',').includes(where) ?? true) && responsibility?.other(where) === undefined,
+    manages: (where) =>
+      (namespace?.split(',').includes(where) ?? true) &&
+      isReadable(where) &&
+      responsibility?.other(where) === undefined,
+    isReadable,
     engine: engineOf,
     // The S3 SDK takes tens of megabytes, so it is loaded with the first store.
     openStore:
@@ -245,7 +277,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(compactionController(deps, revisions));
   const known: MetricsSource = {
     views,
-    acts: (where) => manager.leading && (responsibility?.acts(where) ?? true),
+    acts: (where) => manager.leading && acts(where),
     members: (key) => (views.external.get(key) ? externalMembers(deps, key) : clusters.members(key)),
     archived: (key) => deps.changes.inStores(key),
     clock,

@@ -2,6 +2,7 @@
  * `raftsman uninstall`: the chart runs it before an operator is removed. No operator deletes archives afterwards, so no object may wait for
  * that any more. And another operator can take over without waiting for Leases to expire.
  */
+
 import { raftSnapshot } from '../../api/kinds.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -15,7 +16,7 @@ import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { type Lease, leases } from '../../kube/kinds.ts';
 import { microTime } from '../../kube/micro-time.ts';
 import type { Live, ObjectRef } from '../../kube/objects.ts';
-import { ARCHIVE_FINALIZER } from '../backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../resources/expired-snapshots.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { PATIENCE } from '../runtime/responsibility.ts';
 import { OperatorUsageError, parseOperatorFlags, RELEASED_LEASE } from './operator-flags.ts';

@@ -1,11 +1,13 @@
 /** What the plans do with a store that has `spec.readOnly`. */
+
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotObstacle, snapshotRuns } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planDeletion } from '../../../src/operator/backups/snapshot/snapshot-deletion.ts';
-import { ARCHIVE_FINALIZER, keyOfArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { keyOfArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
 import { checkJob, needsTrial } from '../../../src/operator/backups/store/store-check.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
 import { storeEnvironment } from '../../../src/operator/resources/stores/store-access.ts';
 import { explainReadOnly } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { observe, plan, policy, report, start, withStores } from '../changes/observed.ts';

@@ -1,4 +1,5 @@
 /** Records that were created again, and archives that cannot be deleted, with a real API server and a real store. */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -6,7 +7,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { jobs, namespaces } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
 import { MADE_AT, OUTCOME } from '../../../src/operator/resources/outcome.ts';
 import { releaseAll } from '../../../src/operator/start/uninstall.ts';
 import { until } from '../../setup/until.ts';

@@ -1,10 +1,11 @@
 /** Snapshots, policies and restores with a real API server, and real members, Jobs and archives on a stand-in node. */
+
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { restoredRevision } from '../../../src/archives/format/restored-revision.ts';
 import { jobs, namespaces, persistentVolumeClaims, secrets, statefulSets } from '../../../src/kube/kinds.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';

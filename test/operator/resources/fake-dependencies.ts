@@ -44,6 +44,7 @@ export function fakeDependencies(given: Given = {}): Dependencies {
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
     manages: () => true,
+    isReadable: () => true,
     engine: () => engine,
     views: { ...emptyViews(), ...views },
     workers: 1,

@@ -42,7 +42,7 @@ describe('the operator’s command line', () => {
       logLevel: 'info',
       workers: 8,
       clustersAtOnce: 0,
-      settings: { image: 'raftsman:dev', imagePullPolicy: 'Never' },
+      settings: { image: 'raftsman:dev', imagePullPolicy: 'Never', hasRoles: true },
     });
     expect(parseOperatorFlags(['--leader-elect'], env)).toMatchObject({ elect: true });
     expect(parseOperatorFlags(['--leader-elect', 'false'], env)).toMatchObject({ elect: false });

@@ -106,8 +106,8 @@ export class ApiServer {
         );
         return { items, resourceVersion: `${this.#version}` };
       },
-      create: async (type: ResourceType, object: KubeObject) =>
-        write(`create ${idOf(type, object.metadata)}`, () => this.create(object)),
+      create: async (type: ResourceType, object: KubeObject, { dryRun = false }: ApplyOptions = {}) =>
+        dryRun ? object : write(`create ${idOf(type, object.metadata)}`, () => this.create(object)),
       replace: async (type: ResourceType, object: Live & { status?: object }, { subresource }: PatchOptions = {}) =>
         write(`${subresource} of ${idOf(type, object.metadata)}`, () => this.#replaceStatus(object)),
       patch: async (type: ResourceType, ref: ObjectRef, patch: JsonPatch | Json) =>

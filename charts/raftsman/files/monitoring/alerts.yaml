@@ -321,6 +321,15 @@ groups:
           summary: No Raftsman operator is active in namespace {{ $labels.namespace }}
           description: Clusters still serve clients, but lost members are not replaced, no snapshots are taken, and no other alerts are sent.
           runbook_url: docs/operations/alerts.md#raftsmanoperatordown
+      - alert: RaftsmanNamespaceUnreadable
+        expr: max by (namespace, where) (raftsman_namespace_unreadable) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Raftsman operator cannot read its watched namespace {{ $labels.where }}
+          description: The namespace is gone, or lacks the operator's Role. Its clusters get no repairs and no snapshots. Other namespaces go on.
+          runbook_url: docs/operations/alerts.md#raftsmannamespaceunreadable
       - alert: RaftsmanOperatorFails
         expr: |
           sum by (namespace, controller) (rate(raftsman_reconciles_total{result="error"}[30m]))

@@ -47,8 +47,8 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     PolicyObserved<P, R>,
     'obstacle' | 'ofCluster' | 'needed' | 'shared' | 'full' | 'copies' | 'restoredClusterId' | 'restoreTimes' | 'space'
   >;
-  /** Called before a run is deleted, so that what belongs to the run is deleted too. */
-  hold?(run: Live<R>): Promise<unknown>;
+  /** Called before a run is deleted, so that what belongs to the run is deleted too. Resolves to the run if another controller deletes it. */
+  hold?(run: Live<R>): Promise<Live<R> | undefined>;
   /** The queue in which runs wait for those of other policies. */
   readonly queue?: {
     /** How long the run that is due must let others go first, in milliseconds; undefined if it can begin. */
@@ -233,8 +233,9 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
         return writeStatus(client, runType, made, action.run as Live<R>, action.status);
       case 'delete': {
         const run = runOf(action);
-        if (run) await options.hold?.(run);
-        await deleteCascading(client, runType, { namespace, name: action.name }, action.uid, signal);
+        const marked = run && (await options.hold?.(run));
+        if (marked) made.wrote(marked);
+        else await deleteCascading(client, runType, { namespace, name: action.name }, action.uid, signal);
         return log.info('run deleted', { policy: key, run: action.name, why: action.why });
       }
       case 'patch': {

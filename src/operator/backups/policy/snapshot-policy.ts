@@ -366,7 +366,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };
     },
-    hold: (snapshot) => holdForArchive(deps.client, snapshot),
+    hold: (snapshot) => holdForArchive(deps, snapshot),
     queue: {
       wait: (policy, run, scheduled) => waitOf(deps, queues, policy, run, scheduled),
       leave: (policy) => queues.leave(policy),

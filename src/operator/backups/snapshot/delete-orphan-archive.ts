@@ -1,49 +1,62 @@
 /**
- * Deletes the archives of snapshots that are already deleted. In the operator's own namespace, snapshots have no finalizer:
- * if that namespace is deleted, the operator may be gone first, and could never remove the finalizers. If the operator is not
- * running when such a snapshot is deleted, the archive stays in the store.
+ * Deletes the archives of snapshots that a user has deleted, where they have no finalizer (see `isHeldBack`). If the operator is not running
+ * then, the archive stays in the store.
  */
 
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
+import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { isAtWork } from '../../resources/jobs/job-state.ts';
+import { isMarkedMissing } from '../../resources/restorable.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
-import { ARCHIVE_FINALIZER, isHeldBack, owesDeletion } from '../store/archive-ownership.ts';
+import { isArchiveKept, isHeldBack, ownsArchive } from '../store/archive-ownership.ts';
 import { copiedBy } from './archive-readers.ts';
+import { askEnding, type Ending } from './ask-ending.ts';
 import { deleteJob } from './snapshot-jobs.ts';
 
 const LOOK_AGAIN_MS = 60_000;
 /** How long the Job and its log can still be read. */
 const KEEP_SECONDS = 600;
 
+interface Left {
+  /** As it was last seen. */
+  readonly snapshot: Live<RaftSnapshot>;
+  /** Asked at once: later, the namespace or the CRD may have been created again. */
+  readonly ending: Promise<Ending>;
+}
+
 export class Departed {
   readonly #deps: Dependencies;
-  /** Deleted snapshots as they were last seen, by their keys. */
-  readonly #left = new Map<Key, Live<RaftSnapshot>[]>();
+  /** By their keys. */
+  readonly #left = new Map<Key, Left[]>();
   readonly close: () => void;
 
   constructor(deps: Dependencies) {
     this.#deps = deps;
-    this.close = deps.views.snapshots.cache.subscribe((before, after) => {
-      if (!before || after?.metadata.uid === before.metadata.uid) return;
+    // A snapshot that is only missing from a list may have gone with its namespace, or in a restore of Kubernetes.
+    this.close = deps.views.snapshots.cache.subscribe((snapshot, _after, isWitnessed) => {
+      if (!snapshot || !isWitnessed || snapshot.spec.deletionPolicy !== 'Delete') return;
       // If the snapshot had the finalizer, its archive was deleted first, or a user has removed the finalizer on purpose.
-      if (!owesDeletion(before) || isHeldBack(before, deps.settings) || hasFinalizer(before, ARCHIVE_FINALIZER)) return;
-      const key = keyOf(before);
-      this.#left.set(key, [...(this.#left.get(key) ?? []), before]);
+      if (isHeldBack(snapshot, deps.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER)) return;
+      if (isArchiveKept(snapshot) || isMarkedMissing(snapshot)) return;
+      const [key, ending] = [keyOf(snapshot), askEnding(deps.client, snapshot.metadata.namespace)];
+      this.#left.set(key, [...(this.#left.get(key) ?? []), { snapshot, ending }]);
     });
   }
 
   /** Deletes the archive of a deleted snapshot of this name. */
   async tend(key: Key, log: Log): Promise<ReconcileResult> {
-    const [snapshot, ...others] = this.#left.get(key) ?? [];
-    if (!snapshot) return {};
+    const [first, ...others] = this.#left.get(key) ?? [];
+    if (!first) return {};
+    const [{ snapshot }, ending] = [first, await first.ending];
     const { client, views, settings } = this.#deps;
     const next = (): ReconcileResult => {
       if (others.length > 0) this.#left.set(key, others);
@@ -52,17 +65,9 @@ export class Departed {
     };
     const { namespace = '' } = refOf(key);
     const store = views.stores.get(keyOf({ namespace, name: snapshot.spec.storeName }));
-    if (!store || store.metadata.deletionTimestamp !== undefined) {
-      log.info('an archive stays: its RaftSnapshotStore is gone', { archive: snapshot.status?.key });
-      return next();
-    }
-    if (store.spec.readOnly) {
-      log.info('an archive stays: its RaftSnapshotStore is read-only', { archive: snapshot.status?.key });
-      return next();
-    }
-    // The store would refuse the deletion until the lock ends, and nothing remembers the archive for that long.
-    if (Date.parse(snapshot.status?.lockedUntil ?? '') > this.#deps.clock.now()) {
-      log.info('an archive stays: a lock protects it', { archive: snapshot.status?.key });
+    const why = ending.answer === 'no' ? findWhyItStays(snapshot, store, this.#deps.clock.now()) : ending.why;
+    if (why !== undefined || !store) {
+      log.info(`an archive stays: ${why}`, { archive: snapshot.status?.key });
       return next();
     }
     // A Job that still writes would put the archive back. Kubernetes deletes it, since the snapshot owned it.
@@ -90,4 +95,18 @@ export class Departed {
     }
     return next();
   }
+}
+
+function findWhyItStays(
+  snapshot: Live<RaftSnapshot>,
+  store: Live<RaftSnapshotStore> | undefined,
+  now: number,
+): string | undefined {
+  if (!store || store.metadata.deletionTimestamp !== undefined) return 'its RaftSnapshotStore is gone';
+  if (store.spec.readOnly) return 'its RaftSnapshotStore is read-only';
+  if (!ownsArchive(snapshot, store)) return 'its RaftSnapshot has not written it';
+  if (snapshot.metadata.unknownFields ?? store.metadata.unknownFields)
+    return 'a field of a newer version may protect it';
+  // The store would refuse the deletion until the lock ends, and nothing remembers the archive for that long.
+  return Date.parse(snapshot.status?.lockedUntil ?? '') > now ? 'a lock protects it' : undefined;
 }

@@ -3,6 +3,7 @@
  * operator first looks for the archive in the store, since the store is what remains when everything else is lost. That needs
  * neither a cluster nor a member. Pure.
  */
+
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -10,6 +11,7 @@ import { isArchiveResult } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { cureOf, currentJob, remedy } from '../../resources/jobs/job-state.ts';
 import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
@@ -17,7 +19,7 @@ import { isAsMade, mayHaveRun } from '../../resources/outcome.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { runName } from '../../schedule/index.ts';
-import { ARCHIVE_FINALIZER, keyOfArchive } from '../store/archive-ownership.ts';
+import { keyOfArchive } from '../store/archive-ownership.ts';
 import { findJob } from './snapshot-jobs.ts';
 import { storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed } from './snapshot-outcome.ts';

@@ -1,13 +1,13 @@
 /** Reconciles RaftSnapshots: one Job each, its progress and its result. */
+
 import { isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCluster, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { namespaceEnds } from '../../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
-import { configMaps, jobs, pods } from '../../../kube/kinds.ts';
-import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { jobs, pods } from '../../../kube/kinds.ts';
+import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import { RevisionMemory } from '../../compaction/revision-history.ts';
 import {
   allClusters,
@@ -17,6 +17,7 @@ import {
   selections,
   type Views,
 } from '../../resources/dependencies.ts';
+import { ARCHIVE_FINALIZER, isOnlyMarked } from '../../resources/expired-snapshots.ts';
 import { runningPods } from '../../resources/jobs/job-state.ts';
 import { OwnedJobs } from '../../resources/jobs/owned-jobs.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
@@ -29,8 +30,9 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
-import { ARCHIVE_FINALIZER } from '../store/archive-ownership.ts';
+import { deleteCascading } from '../../runtime/writes.ts';
 import { copiedBy } from './archive-readers.ts';
+import { askEnding } from './ask-ending.ts';
 import { Departed } from './delete-orphan-archive.ts';
 import { planSnapshot } from './snapshot-plan.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
@@ -60,6 +62,11 @@ export function snapshotController(
   });
   const departed = new Departed(deps);
 
+  const release = (snapshot: Live<RaftSnapshot>, signal: AbortSignal): Promise<unknown> =>
+    isOnlyMarked(snapshot)
+      ? deleteCascading(client, raftSnapshot, refOf(keyOf(snapshot)), snapshot.metadata.uid, signal)
+      : removeFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER);
+
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const { log, now, signal } = context;
     const snapshot = views.snapshots.get(key);
@@ -67,12 +74,17 @@ export function snapshotController(
       own.forget(key);
       return departed.tend(key, log);
     }
-    if (isHeld(snapshot) && (await isEnding(deps, snapshot.metadata.namespace, signal))) {
-      log.info('the namespace is being deleted: the archive stays in its store', { archive: snapshot.status?.key });
-      await removeFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER);
+    const ending = isHeld(snapshot) ? await askEnding(client, snapshot.metadata.namespace, signal) : undefined;
+    if (ending?.answer === 'yes') {
+      log.info(`${ending.why}: the archive stays in its store`, { archive: snapshot.status?.key });
+      await release(snapshot, signal);
       return {};
     }
-    const plan = planSnapshot(observe(deps, own, revisions, snapshot, new Date(now)), new Date(now));
+    const mayBeEnding = ending?.answer === 'unclear' ? ending.why : undefined;
+    const plan = planSnapshot(
+      { ...observe(deps, own, revisions, snapshot, new Date(now)), mayBeEnding },
+      new Date(now),
+    );
     return own.carryOut(snapshot, plan, context, async (action, current) => {
       switch (action.kind) {
         case 'status':
@@ -83,7 +95,7 @@ export function snapshotController(
           return held;
         }
         case 'removeFinalizer':
-          await removeFinalizer(client, raftSnapshot, current, ARCHIVE_FINALIZER);
+          await release(isOnlyMarked(snapshot) ? snapshot : current, signal);
           if (current.metadata.deletionTimestamp !== undefined) views.snapshots.gone(key);
           return current;
         case 'recheckStore':
@@ -186,24 +198,6 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
       changed: (before, after) => usable(before) !== usable(after),
     }),
   ];
-}
-
-/**
- * Whether the namespace is being deleted. Nothing can run in it any more, and a snapshot with a finalizer would only keep the
- * namespace from being deleted. A dry run tells, since that needs no right over namespaces.
- */
-async function isEnding(
-  { client }: Dependencies,
-  namespace: string | undefined,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const probe = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'raftsman-dry-run', namespace } };
-  try {
-    await client.apply<KubeObject>(configMaps, probe, { dryRun: true, signal });
-  } catch (error) {
-    return namespaceEnds(error);
-  }
-  return false;
 }
 
 /** Whether the snapshot is deleted, and waits for the operator to delete its archive. */

@@ -2,13 +2,16 @@
  * Plans the deletion of a RaftSnapshot whose archive is deleted with it. If something keeps the archive from being deleted, a
  * condition of the object says so, with the way out. The operator does not wait for what will not come back. Pure.
  */
+
 import { findCondition, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { cureOf, currentJob, isAtWork, remedy } from '../../resources/jobs/job-state.ts';
+import { KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
@@ -16,7 +19,7 @@ import { isFull, isUsable, readySince, whyNotReady } from '../../resources/store
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { isAhead } from '../../schedule/index.ts';
-import { ARCHIVE_FINALIZER, ownsArchive } from '../store/archive-ownership.ts';
+import { isArchiveKept, ownsArchive } from '../store/archive-ownership.ts';
 import { deleteJob } from './snapshot-jobs.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
@@ -24,6 +27,7 @@ import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-
 const STORE_GRACE_MS = 60_000;
 /** Watches wake the controller. If a watch has missed something, this makes sure that the object is not held for ever. */
 const LOOK_AGAIN_MS = 600_000;
+const ASK_AGAIN_MS = 15_000;
 
 export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, store } = observed;
@@ -38,7 +42,8 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
   if (observed.pods.some((pod) => isOther(pod) && isAtWork(pod, now))) return { actions: [] };
   const key = snapshot.status?.key;
   // A user who accepts a loss does not mean to delete an archive that has come back since.
-  if (key === undefined || isMarkedMissing(snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
+  if (key === undefined || isMarkedMissing(snapshot) || isArchiveKept(snapshot))
+    return { actions: [{ kind: 'removeFinalizer' }] };
   const unknown = snapshot.metadata.unknownFields ?? store?.metadata.unknownFields;
   if (unknown !== undefined) {
     const message = `archive "${key}" stays until this operator knows all fields that may protect it: ${unknown}. ${wayOut(observed)}`;
@@ -81,6 +86,10 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
     const message = `archive "${key}" is deleted once RaftSnapshotStore "${store.metadata.name}" is ready: ${whyNotReady(store)}. ${wayOut(observed)}`;
     return stuck(observed, 'ArchiveNotDeleted', message, now);
   }
+  if (observed.mayBeEnding !== undefined) {
+    const message = `archive "${key}" stays for now, since ${observed.mayBeEnding}. ${wayOut(observed)}`;
+    return stuck(observed, 'ArchiveNotDeleted', message, now, ASK_AGAIN_MS);
+  }
   const create = { kind: 'createJob', job: deleteJob(observed, store) } as const;
   if (observed.refused === undefined) return { actions: [create] };
   const message = `archive "${key}" could not be deleted, and the operator tries again: ${observed.refused}${cureOf(store.metadata.name)}. ${wayOut(observed)}`;
@@ -90,8 +99,7 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
 /** How a user ends the wait, as a shell command. */
 function wayOut({ snapshot }: SnapshotObserved): string {
   const { namespace = 'default', name } = snapshot.metadata;
-  const patch = `kubectl -n ${namespace} patch raftsnapshot ${name} --type merge -p '{"metadata":{"finalizers":null}}'`;
-  return `To keep the archive and delete only this object, remove its finalizer ${ARCHIVE_FINALIZER}: ${patch}`;
+  return `To keep the archive and delete only this object: kubectl -n ${namespace} annotate raftsnapshot ${name} ${KEEP_ARCHIVE}=true`;
 }
 
 function leave({ snapshot }: SnapshotObserved, why: string): SnapshotPlan {

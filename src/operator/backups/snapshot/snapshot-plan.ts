@@ -9,6 +9,7 @@ import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
+import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { readHold } from '../../resources/holds.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { FOUND_BY, TAKEN_AT } from '../../resources/labels.ts';
@@ -20,7 +21,7 @@ import { readySince } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { nextTry } from '../../runtime/retry.ts';
-import { ARCHIVE_FINALIZER, isHeldBack, isOfOriginal, keyOfArchive } from '../store/archive-ownership.ts';
+import { isHeldBack, isOfOriginal, keyOfArchive } from '../store/archive-ownership.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
 import { copyJob, noteJob, readAgainJob, readNotes, saveJob } from './snapshot-jobs.ts';
@@ -108,8 +109,8 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
   const { snapshot, settings } = observed;
   const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
   const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
-  // Released versions add the finalizer to all snapshots.
-  if (past.write && hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
+  // Earlier versions add the finalizer in more namespaces.
+  if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
     actions.push({ kind: 'removeFinalizer' });
   const isFound = snapshot.metadata.annotations?.[FOUND_BY] !== undefined;
   if (past.kind === 'returned' && past.write.key !== keyOfArchive(snapshot) && !isFound) {

@@ -25,6 +25,8 @@ export interface SnapshotObserved extends JobsObserved {
   readonly firstStore?: Live<RaftSnapshotStore>;
   /** If the cluster, the store or the first snapshot is missing: those that exist, in any namespace. One of them may be meant. */
   readonly others?: readonly Live<AnyCluster | RaftSnapshotStore | RaftSnapshot>[];
+  /** For one that is being deleted: why it is unclear whether its namespace or its CRD is deleted too. */
+  readonly mayBeEnding?: string | undefined;
   /** Names of snapshots that are being copied from it. */
   readonly copiedBy?: readonly string[];
   /** The running Job's last answer. */

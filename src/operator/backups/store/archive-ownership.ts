@@ -2,11 +2,13 @@
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { heldAs } from '../../../archives/stores/survey-archives.ts';
-import type { KubeClient } from '../../../kube/contract.ts';
 import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BROUGHT_BACK, FOUND_BY } from '../../resources/labels.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { ARCHIVE_FINALIZER, EXPIRED } from '../../resources/expired-snapshots.ts';
+import { BROUGHT_BACK, FOUND_BY, KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 
@@ -40,23 +42,39 @@ export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
   return held !== undefined && held.namespace !== metadata.namespace;
 }
 
-/** On snapshots with deletionPolicy Delete: their archive is deleted before the object. */
-export const ARCHIVE_FINALIZER = 'raftsman.dev/archive';
-
-/** Whether Raftsman's finalizer holds a snapshot until its archive is deleted. */
-export function isHeldBack({ metadata, spec }: Live<RaftSnapshot>, { operatorNamespace }: PodSettings): boolean {
-  return spec.deletionPolicy === 'Delete' && metadata.namespace !== operatorNamespace;
+/**
+ * Whether Raftsman's finalizer holds a snapshot until its archive is deleted. If the operator or its Role is deleted with the namespace, it
+ * could never remove that finalizer.
+ */
+export function isHeldBack(
+  { metadata, spec }: Live<RaftSnapshot>,
+  { operatorNamespace, hasRoles }: PodSettings,
+): boolean {
+  return spec.deletionPolicy === 'Delete' && metadata.namespace !== operatorNamespace && !hasRoles;
 }
 
+/** Whether a user wants the archive to outlive the object. */
+export const isArchiveKept = ({ metadata }: RaftSnapshot): boolean =>
+  (metadata.annotations?.[KEEP_ARCHIVE] ?? 'false') !== 'false';
+
 /** Whether the archive is deleted with the snapshot: only if this very object wrote it. */
-export function owesDeletion(snapshot: Live<RaftSnapshot>): boolean {
+function owesDeletion(snapshot: Live<RaftSnapshot>): boolean {
   return snapshot.spec.deletionPolicy === 'Delete' && snapshot.status?.key === keyOfArchive(snapshot);
 }
 
 /**
- * Adds the finalizer to a snapshot that is about to be deleted, so that its archive is deleted too. Snapshots have no
- * finalizer in the operator's own namespace, and after the operator was removed for a while.
+ * For a snapshot that its policy gives up, so that its archive is deleted too. Resolves to the object if it is marked, and must not be deleted
+ * yet. Otherwise it has the finalizer, which it may have lost while the operator was removed.
  */
-export async function holdForArchive(client: KubeClient, snapshot: Live<RaftSnapshot>): Promise<void> {
+export async function holdForArchive(
+  { client, settings, clock }: Pick<Dependencies, 'client' | 'settings' | 'clock'>,
+  snapshot: Live<RaftSnapshot>,
+): Promise<Live<RaftSnapshot> | undefined> {
+  const { metadata, spec } = snapshot;
+  if (spec.deletionPolicy === 'Delete' && !isHeldBack(snapshot, settings)) {
+    const annotations = { [EXPIRED]: timestamp(new Date(clock.now())) };
+    return client.patch<RaftSnapshot>(raftSnapshot, metadata, { metadata: { uid: metadata.uid, annotations } });
+  }
   if (owesDeletion(snapshot)) await addFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER);
+  return undefined;
 }

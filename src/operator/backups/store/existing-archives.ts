@@ -3,6 +3,7 @@
  * but the store finds them with `kubectl get raftsnapshots`. They are like objects that come back from a backup
  * (`outcome.ts`): no snapshot is taken for them.
  */
+
 import { setRun } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
@@ -16,11 +17,12 @@ import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
+import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { FOUND_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
 import { counted } from '../../resources/units.ts';
 import { runName } from '../../schedule/index.ts';
-import { ARCHIVE_FINALIZER, isHeldBack } from './archive-ownership.ts';
+import { isHeldBack } from './archive-ownership.ts';
 import { planSearch } from './earlier-search.ts';
 
 /** Archives from before this time get their RaftSnapshots; undefined if none do. */

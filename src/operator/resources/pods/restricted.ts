@@ -19,6 +19,8 @@ export const containerSecurityContext: SecurityContext = {
 export interface PodSettings extends EngineSettings {
   /** The namespace of the operator; absent if it runs outside of Kubernetes. */
   readonly operatorNamespace?: string;
+  /** The operator has its rights from a Role in each namespace, which is deleted with that namespace. */
+  readonly hasRoles?: true;
   /** This installation of the operator, as `namespace/release`, for users to read in a status; absent outside of Kubernetes. */
   readonly operator?: string;
   /** The defaults for all pods. Clusters and stores can override them. */

@@ -13,7 +13,7 @@ import { lineageOfStatus, wantsUsers } from '../../resources/users-state.ts';
 import { same } from '../../runtime/manifests.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
 import { type Asked, newPassword } from '../users-actions.ts';
-import { isDeclaredName, treatClient, userNameOf } from './admit-client.ts';
+import { findOtherHome, isDeclaredName, treatClient, userNameOf } from './admit-client.ts';
 
 /** How often to look for a user that a person has deleted. Each list is an entry in the members' log. */
 const LIST_MS = 300_000;
@@ -38,14 +38,14 @@ interface Wanted {
 const dataOf = (cluster: Live<RaftCluster>): string => `${cluster.metadata.uid} ${lineageOfStatus(cluster)}`;
 
 export class DeclaredUsers {
-  readonly #deps: Pick<Dependencies, 'views' | 'clock'>;
+  readonly #deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable'>;
   readonly #wake: (client: Key) => void;
   readonly #held = new Map<Key, Held>();
   /** Passwords that are in no Secret yet, by client. */
   readonly #fresh = new Map<Key, { readonly uid: string; readonly password: string }>();
 
   /** `wake` is called with a RaftClient whose user may have changed. */
-  constructor(deps: Pick<Dependencies, 'views' | 'clock'>, wake: (client: Key) => void) {
+  constructor(deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable'>, wake: (client: Key) => void) {
     this.#deps = deps;
     this.#wake = wake;
   }
@@ -105,12 +105,18 @@ export class DeclaredUsers {
 
   #listWanted(cluster: Live<RaftCluster>, clients: readonly Live<RaftClient>[], names: readonly string[]): Wanted {
     const treated = Map.groupBy(clients, (client) => treatClient(client, cluster, names).user);
+    const allowed = (cluster.spec.allowedClients ?? []).map(({ namespace }) => namespace);
+    const unread = allowed.filter((namespace) => !this.#deps.isReadable(namespace));
     return {
       users: (treated.get('follows') ?? []).map((client) => ({ client: keyOf(client), user: this.userOf(client) })),
-      // Its `authentication` may be what the operator does not know.
-      spared: (treated.get('stays') ?? []).flatMap((client) =>
-        [undefined, this.#storedPassword(client)].map((password) => userNameOf(client, password)),
-      ),
+      spared: [
+        // Its `authentication` may be what the operator does not know.
+        ...(treated.get('stays') ?? []).flatMap((client) =>
+          [undefined, this.#storedPassword(client)].map((password) => userNameOf(client, password)),
+        ),
+        // Their RaftClients may still exist.
+        ...names.filter((name) => unread.some((namespace) => isDeclaredName(name) && !findOtherHome(name, namespace))),
+      ],
     };
   }
 

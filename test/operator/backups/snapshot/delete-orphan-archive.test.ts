@@ -1,12 +1,14 @@
 /** In the operator's own namespace snapshots have no finalizer. Their archives are deleted afterwards. */
+
 import { beforeEach, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { ApiError } from '../../../../src/kube/errors.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { Departed } from '../../../../src/operator/backups/snapshot/delete-orphan-archive.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { namespaceIsTerminating } from '../../../kube/terminating.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {
   clusterOf,
@@ -26,7 +28,8 @@ const wanted = { deletionPolicy: 'Delete' };
 const taken = (status = { key }, more = {}) => snapshotOf('n', wanted, status, more);
 
 let departed: Departed;
-let changed: (before: Live<RaftSnapshot> | undefined, after?: Live<RaftSnapshot>) => void;
+let changed: (before: Live<RaftSnapshot> | undefined, after?: Live<RaftSnapshot>, isWitnessed?: boolean) => void;
+let ending: Error | undefined;
 let created: KubeObject[];
 let refusal: Error | undefined;
 let store: ReturnType<typeof storeOf> | undefined;
@@ -35,12 +38,13 @@ let copies: readonly Live[];
 
 function deps(operatorNamespace = 'default'): Dependencies {
   const subscribe = (listener: typeof changed) => {
-    changed = listener;
+    changed = (before, after, isWitnessed = after === undefined) => listener(before, after, isWitnessed);
     return () => {};
   };
   return fakeDependencies({
     client: {
-      create: async (_: unknown, object: KubeObject) => {
+      create: async (_: unknown, object: KubeObject, options?: { dryRun?: boolean }) => {
+        if (options?.dryRun) throw ending ?? new ApiError('POST', 422, { reason: 'Invalid' });
         if (refusal) throw refusal;
         created.push(object);
         return object;
@@ -61,6 +65,7 @@ beforeEach(() => {
   departed = new Departed(deps());
   created = [];
   refusal = undefined;
+  ending = undefined;
   store = storeOf();
   pods = [];
   copies = [];
@@ -93,11 +98,42 @@ test.each([
   ['is still there', () => changed(taken(), taken())],
   ['keeps its archive', () => changed(snapshotOf('n', {}, { key }))],
   ['did not write it', () => changed(taken({ key: 'default/c/n-01234567.snap' }))],
+  ['is only missing from a list, as after a restore of Kubernetes', () => changed(taken(), undefined, false)],
+  ['a user has marked', () => changed(taken({ key }, { annotations: { 'raftsman.dev/keep-archive': 'true' } }))],
   ['had a finalizer, which was handled', () => changed(taken({ key }, { finalizers: [ARCHIVE_FINALIZER] }))],
 ])('nothing is deleted for one that %s', async (_, happens) => {
   happens();
   await tend();
   expect(created).toEqual([]);
+});
+
+test.each([
+  ['its namespace was ending', namespaceIsTerminating],
+  [
+    'its CRD was ending',
+    new ApiError('POST', 405, { message: 'create not allowed while custom resource definition is terminating' }),
+  ],
+  ['its CRD was gone', new ApiError('POST', 404, { reason: 'NotFound' })],
+  ['the Role was gone', new ApiError('POST', 403, { reason: 'Forbidden' })],
+  ['Kubernetes did not answer', new Error('timeout')],
+])('B4: nor if %s then, although all is there again now', async (_, answer) => {
+  ending = answer;
+  changed(taken());
+  ending = undefined;
+  await tend();
+  expect(created).toEqual([]);
+});
+
+test('with a finalizer, the deletion waits for a clear answer, and a mark lets the archive stay', () => {
+  const observed = { store: storeOf(), jobs: [], pods: [], settings };
+  const held = { finalizers: [ARCHIVE_FINALIZER], deletionTimestamp: now.toISOString() };
+  const kinds = (more: object, mayBeEnding?: string) =>
+    planSnapshot({ ...observed, snapshot: taken({ key }, { ...held, ...more }), mayBeEnding }, now).actions.map(
+      ({ kind }) => kind,
+    );
+  expect(kinds({})).toEqual(['createJob']);
+  expect(kinds({}, 'no answer')).toEqual(['status', 'event']);
+  expect(kinds({ annotations: { 'raftsman.dev/keep-archive': 'true' } })).toEqual(['removeFinalizer']);
 });
 
 test('nor in another namespace, where a user removed the finalizer', async () => {

@@ -1,9 +1,10 @@
 /** Snapshots that may have been taken before their object was created again: a Job looks into the store first. */
+
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
 import { MADE_AT, OUTCOME } from '../../../../src/operator/resources/outcome.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
 import {

@@ -1,9 +1,10 @@
 /** The order in which a snapshot's plan is carried out: names are recorded before anything is made. */
+
 import { expect, test } from '@jest/globals';
 import { ApiError } from '../../../../src/kube/errors.ts';
 import { type KubeObject, keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { snapshotController } from '../../../../src/operator/backups/snapshot/snapshot-controller.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
 import { OUTCOME } from '../../../../src/operator/resources/outcome.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {

@@ -3,7 +3,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
 import {
   clusterOf,
   completeJob,
@@ -43,7 +43,7 @@ const removal = (seconds: number, status = failedJob()) => {
   const job = jobOf('n-delete', owner, status);
   return { ...job, metadata: { ...job.metadata, creationTimestamp: after(seconds).toISOString() } };
 };
-const wayOut = `kubectl -n default patch raftsnapshot n --type merge -p '{"metadata":{"finalizers":null}}'`;
+const wayOut = 'kubectl -n default annotate raftsnapshot n raftsman.dev/keep-archive=true';
 
 test('with deletionPolicy Retain the archive stays', () => {
   expect(kinds(look({ snapshot: snapshotOf('n', {}, { key }, { deletionTimestamp: deleted }) }))).toEqual([]);
@@ -113,7 +113,7 @@ describe('an archive that its store refuses to delete', () => {
   test('is reported with the time of the next try, the store’s reason, and how to give up', () => {
     const condition = said(refused(3600), 3610);
     expect(condition).toMatchObject({ status: 'False', reason: 'ArchiveNotDeleted' });
-    for (const part of ['at 2026-11-22T04:00:00Z', 'locked until May', ARCHIVE_FINALIZER, wayOut])
+    for (const part of ['at 2026-11-22T04:00:00Z', 'locked until May', wayOut])
       expect(condition?.message).toContain(part);
   });
 

@@ -407,6 +407,10 @@ export const stories: Readonly<Record<string, Story>> = {
     states: { 0: { pod: 'standby', objects: [] } },
     fires: { 9: [], 11: ['RaftsmanOperatorDown'] },
   },
+  'a watched namespace that is gone': {
+    states: { 0: well, 5: { ...well, ofMembers: () => ({ 'raftsman_namespace_unreadable{where="shop"}': 1 }) } },
+    fires: { 14: [], 16: ['RaftsmanNamespaceUnreadable'] },
+  },
   'an operator that cannot do its work': {
     states: { 0: well, 10: { ...well, errors: 9 } },
     fires: { 10: [], 80: ['RaftsmanOperatorFails'] },

@@ -125,6 +125,21 @@ test('rights end before users are added, a refused user holds up no other, and a
   expect([await follow(), await follow()]).toEqual(['list +bad', '']);
 });
 
+test('B1: the users of a watched namespace stay while it cannot be read', async () => {
+  const present = new Set(
+    ['shop', 'other'].map((namespace) => userNameOf(clientOf('api', {}, { namespace }), undefined)),
+  );
+  const members = { names: async () => [...present], remove: async (_: unknown, name: string) => present.delete(name) };
+  const asked = { cluster: clusterWith(), users: members } as unknown as Asked;
+  let isReadable = false;
+  const declared = new DeclaredUsers({ ...fakeDependencies(), isReadable: () => isReadable }, () => {});
+  await declared.follow(asked, () => {});
+  expect([...present]).toEqual([expect.stringMatching(/^raftsman\.shop\./)]);
+  isReadable = true;
+  await declared.follow(asked, () => {});
+  expect([...present]).toEqual([]);
+});
+
 const dropped = { unknownFields: 'spec.field was dropped' };
 test.each<[string, object, object, object, boolean]>([
   ['the cluster has lost allowedClients', {}, { allowedClients: undefined }, dropped, true],

@@ -71,8 +71,10 @@ export function openClient(ground: Ground, api: ApiServer, link: ApiLink, life: 
     listAll: list,
     find: (type, { name }) => call(() => api.find(type, name)),
     get: (type, { name }) => call(() => api.get(type, name)),
-    create: (type, object) =>
-      type.kind === 'Event' ? tell(object) : write(`create ${type.kind}`, () => api.create(type, object)),
+    create: (type, object, { dryRun } = {}) => {
+      if (dryRun) return call(() => object as Live<typeof object>);
+      return type.kind === 'Event' ? tell(object) : write(`create ${type.kind}`, () => api.create(type, object));
+    },
     patch: (type, { name }, patch, { subresource } = {}) =>
       type.kind === 'Event'
         ? tell(patch)
