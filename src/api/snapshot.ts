@@ -166,6 +166,11 @@ export const snapshotStatus = Type.Object(
         'Whether the store has a note that a verification could not restore the archive. No offered moment then builds on it.',
       ),
     ),
+    kept: Type.Optional(
+      flag(
+        'Whether the store has a note that a user keeps the archive. It then stays even if a restore of Kubernetes loses the annotation raftsman.dev/keep-archive.',
+      ),
+    ),
     lockedUntil: Type.Optional(
       time('The time until which the archive is locked: it cannot be deleted or replaced before.'),
     ),

@@ -169,6 +169,32 @@ const unrecorded = Type.Object(
   { description: "The archives under one cluster's name that have no RaftSnapshot." },
 );
 
+export const MAX_SEEN = 256;
+export const MAX_DOUBTED = 2000;
+
+const records = Type.Object(
+  {
+    since: time('The list has every RaftSnapshot that was created at this time or later.'),
+    seen: Type.Optional(
+      listOf(
+        Type.Object(
+          { id: text('The eight digits that end the key of its archive.', 8), time: time('When it was created.') },
+          { description: 'A RaftSnapshot.' },
+        ),
+        { description: 'The recent RaftSnapshots of this store, including deleted ones.', maxItems: MAX_SEEN },
+      ),
+    ),
+    doubted: Type.Optional(
+      listOf(text('The first eight digits of its UID.', 8), {
+        description: 'The RaftSnapshots that a restore has brought back, and whose archives have not been seen since.',
+        maxItems: MAX_DOUBTED,
+      }),
+    ),
+  },
+  { description: 'The list by which the operator notices that RaftSnapshots were restored to an earlier time.' },
+);
+export type RecordLedger = Type.Static<typeof records>;
+
 export type StoreTrial = Type.Static<typeof trial>;
 
 export const storeStatus = Type.Object(
@@ -201,6 +227,7 @@ export const storeStatus = Type.Object(
       ),
     ),
     earlierSearch: Type.Optional(earlierSearch),
+    records: Type.Optional(records),
     unrecorded: Type.Optional(
       listOf(unrecorded, {
         description: `Archives without a RaftSnapshot, as of the last count, for up to ${MAX_UNRECORDED} clusters.`,

@@ -9,6 +9,7 @@ import { fork } from '../../api/fork.ts';
 import { keyDrop } from '../../api/key-drop.ts';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
+import { recordNote } from './record-note.ts';
 import { isColdError, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave it out. */
@@ -40,6 +41,8 @@ const schema = Type.Object({
   heldFor: Type.Optional(keyDrop('The drop in the number of keys for which retention holds it.')),
   endsHold: Type.Optional(flag('Only in the order of a Job: heldFor is to be removed.')),
   descent: Type.Optional(descent),
+  record: Type.Optional(recordNote),
+  kept: Type.Optional(flag('Whether a user wants it to outlive its RaftSnapshot.')),
   kubernetesId: Type.Optional(
     text(
       'Which Kubernetes it holds, if that has Deployments. Empty if it holds none. Without it, the archive has to tell.',

@@ -2,6 +2,7 @@
 
 import { changesRoot } from './archive-key.ts';
 import { confirmPresence, type ExpectedArchive, isDenied, type Presence, readPresence } from './archive-presence.ts';
+import { RecentArchives, type RecentQuestion } from './recent-archives.ts';
 import { type Store, type StoreCallOptions, StoreError } from './store.ts';
 import {
   type HeldArchive,
@@ -37,11 +38,21 @@ export interface Contents {
   readonly earlierLeft?: number;
   /** Absent without `storeCreatedAt`. */
   readonly unrecorded?: readonly Unrecorded[];
+  /** The answer to `recent`, oldest first. `unrecorded` leaves these out. */
+  readonly recent?: readonly KnownArchive[];
+  /** How many of the oldest of these had no room in the result of a Job. */
+  readonly recentLeft?: number;
 }
 
 interface ContentsOptions extends Pick<SurveyOptions, 'only' | 'signal'> {
   /** Also returns archives that were taken before this time. */
   readonly before?: Date | undefined;
+}
+
+interface InventoryOptions extends ContentsOptions {
+  readonly storeCreatedAt?: Date | undefined;
+  /** Also returns the recent archives of a RaftSnapshotStore that are not expected. */
+  readonly recent?: RecentQuestion | undefined;
 }
 
 export interface Inventory {
@@ -56,21 +67,24 @@ export async function takeInventory(
   store: Store,
   namespace: string,
   expected: readonly ExpectedArchive[],
-  { only = () => true, storeCreatedAt, ...options }: ContentsOptions & { readonly storeCreatedAt?: Date | undefined },
+  { only = () => true, storeCreatedAt, recent: question, ...options }: InventoryOptions,
 ): Promise<Inventory> {
   const listed = new Map(expected.map(({ key }): [string, Presence] => [key, 'Missing']));
   const unexpected = storeCreatedAt && new UnrecordedArchives(storeCreatedAt);
+  const recent = question && new RecentArchives(question);
   const note = (held: HeldArchive) => {
     if (listed.has(held.key)) listed.set(held.key, readPresence(held));
-    else if (only(held)) unexpected?.add(held);
+    else if (only(held) && !recent?.take(held)) unexpected?.add(held);
     return only(held);
   };
   try {
     const contents = await contentsOf(store, namespace, { ...options, only: note });
     const returned = (contents.earlier ?? []).map(({ held }) => held).filter(({ key }) => !listed.has(key));
+    const { own, others = [] } = (await recent?.read(store, { signal: options.signal })) ?? {};
+    for (const held of others) unexpected?.add(held);
     const unrecorded = await unexpected?.sumUp(store, returned, { signal: options.signal });
     return {
-      contents: { ...contents, ...(unrecorded && { unrecorded }) },
+      contents: { ...contents, ...(unrecorded && { unrecorded }), ...(own && { recent: own }) },
       presence: await confirmPresence(store, expected, listed, { signal: options.signal }),
     };
   } catch (error) {

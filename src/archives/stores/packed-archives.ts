@@ -20,15 +20,20 @@ export interface PackedContents {
   readonly earlier?: string;
   readonly earlierLeft?: number;
   readonly unrecorded?: string;
+  readonly recent?: string;
+  readonly recentLeft?: number;
 }
 
 /** `taken`: how many characters of the room the message needs for other archives. */
 export function packContents(
-  { count, bytes, changesBytes, pages, newest, earlier, unrecorded }: Contents,
+  { count, bytes, changesBytes, pages, newest, earlier, unrecorded, recent }: Contents,
   taken = 0,
 ): PackedContents {
   const others = unrecorded && packFirst(unrecorded, (room - taken) / 3);
-  const packed = earlier && pack(earlier, room - taken - (others?.length ?? 0));
+  const free = room - taken - (others?.length ?? 0);
+  const latest = recent && pack(recent, earlier ? free / 2 : free);
+  const recentLeft = recent && latest ? recent.length - inflate(latest).length : 0;
+  const packed = earlier && pack(earlier, free - (latest?.length ?? 0));
   const earlierLeft = earlier && packed ? earlier.length - inflate(packed).length : 0;
   return {
     count,
@@ -39,12 +44,15 @@ export function packContents(
     ...(packed && { earlier: packed }),
     ...(earlierLeft > 0 && { earlierLeft }),
     ...(others && { unrecorded: others }),
+    ...(latest && { recent: latest }),
+    ...(recentLeft > 0 && { recentLeft }),
   };
 }
 
 /** Undefined for anything that `packContents` does not write. */
 export function unpacked(contents: Partial<PackedContents> | undefined): Contents | undefined {
-  const { count, bytes, changesBytes, pages, newest, earlier, earlierLeft, unrecorded } = contents ?? {};
+  const { count, bytes, changesBytes, pages, newest, earlier, earlierLeft, unrecorded, recent, recentLeft } =
+    contents ?? {};
   if (!isCount(count) || !isCount(bytes) || !isCount(pages)) return undefined;
   const at = timeOf(typeof newest === 'string' ? newest : undefined);
   return {
@@ -56,6 +64,8 @@ export function unpacked(contents: Partial<PackedContents> | undefined): Content
     ...(typeof earlier === 'string' ? { earlier: unpack(earlier) } : {}),
     ...(isCount(earlierLeft) && { earlierLeft }),
     ...(typeof unrecorded === 'string' && { unrecorded: inflate(unrecorded).filter(isUnrecorded) }),
+    ...(typeof recent === 'string' && { recent: unpack(recent) }),
+    ...(isCount(recentLeft) && { recentLeft }),
   };
 }
 
@@ -124,8 +134,8 @@ export function pack(archives: readonly Earlier[], room: number): string {
 }
 
 function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, verification, ...more }: ArchiveFacts) {
-  const { leasedKeys, heldFor, damaged, outvoted } = more;
-  const forRetention = { leasedKeys, heldFor, damaged, outvoted };
+  const { leasedKeys, heldFor, damaged, outvoted, record, kept } = more;
+  const forRetention = { leasedKeys, heldFor, damaged, outvoted, record, kept };
   return { sizeBytes, revision, keys, engine, engineVersion, clusterId, verification, ...forRetention };
 }
 

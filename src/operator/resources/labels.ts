@@ -199,3 +199,5 @@ export const RESTORE_REVISION = 'raftsman.dev/restore-revision';
 export const BEFORE_VERSION = 'raftsman.dev/before-version';
 /** On a RaftSnapshot that was created for an existing archive: the UID of the RaftSnapshotStore that had it. */
 export const FOUND_BY = 'raftsman.dev/found-by-store';
+/** On a RaftSnapshot that takes the place of the lost object that wrote its archive: the UID of its RaftSnapshotStore. */
+export const INHERITED_IN = 'raftsman.dev/inherited-in-store';

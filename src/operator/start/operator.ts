@@ -69,6 +69,7 @@ import {
   parseOperatorFlags,
   RELEASED_LEASE,
 } from './operator-flags.ts';
+import { readAccountUid } from './own-account.ts';
 
 export interface OperatorOptions {
   readonly client: KubeClient;
@@ -356,10 +357,11 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
     const namespace = env['POD_NAMESPACE'] || client.namespace;
     const identity = `${env['POD_NAME'] || hostname()}-${randomBytes(4).toString('hex')}`;
     const installation = `${namespace}/${given.name ?? 'raftsman'}`;
+    const accountUid = await readAccountUid(client, log);
     const operator = await createOperator({
       client,
       log,
-      settings: { clusterDomain: ownDomain(), ...given.settings, operator: installation },
+      settings: { clusterDomain: ownDomain(), ...given.settings, operator: installation, accountUid },
       workers: given.workers,
       clustersAtOnce: given.clustersAtOnce,
       storeSecrets: given.storeSecrets,

@@ -3,6 +3,7 @@ import { isProduct } from '../../api/external.ts';
 import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/contract/job-result.ts';
 import { inHex } from '../../archives/format/checksum.ts';
 import { type ArchiveFacts, readFacts, readFactsOfKey, writeFacts } from '../../archives/stores/archive-facts.ts';
+import { parseRecordNote } from '../../archives/stores/record-note.ts';
 import type { Log } from '../../base/log.ts';
 import type { ArchiveWork } from './job.ts';
 
@@ -11,18 +12,23 @@ export async function noteFacts(
   { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   { key, ...result }: ArchiveResult,
   log: Log,
-  more: Pick<ArchiveFacts, 'verification' | 'descent' | 'kubernetesId'> = {},
+  more: Pick<ArchiveFacts, 'verification' | 'descent' | 'kubernetesId' | 'record'> = {},
 ): Promise<void> {
   const facts = { ...result, ...more, checksum: inHex(result.checksum) };
   const write = async () => {
-    // The archive does not say that a restore gave it up, that it is outvoted or held, or what it descends from. So a proof must keep those notes.
+    // The archive does not say that a restore gave it up, that it is outvoted, held or kept, or where it comes from. So a proof must keep those notes.
     const onCold = (error: Error) => {
       throw error;
     };
     const before =
       more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold }));
-    const { descent, kubernetesId, givenUpBy, outvoted, heldFor } = before ?? {};
-    await writeFacts(store, key, { descent, kubernetesId, ...facts, givenUpBy, outvoted, heldFor }, { signal });
+    const { descent, kubernetesId, givenUpBy, outvoted, heldFor, record, kept } = before ?? {};
+    await writeFacts(
+      store,
+      key,
+      { descent, kubernetesId, record, ...facts, givenUpBy, outvoted, heldFor, kept },
+      { signal },
+    );
   };
   await write().catch((error: unknown) => {
     if (!signal.aborted) log.warn('the archive is there, but the facts beside it cannot be written', { key, error });
@@ -41,6 +47,12 @@ export async function withNoted<R extends ArchiveResult | DeleteResult>(
   if (facts?.index !== result.index) return result;
   const { engineVersion = result.engineVersion, clusterId = result.clusterId, cluster, createdAt } = facts;
   return { ...result, engineVersion, clusterId, cluster, createdAt };
+}
+
+/** `flag`: the value of `--record`. */
+export function readRecord(flag: string | undefined, { lockedUntil }: ArchiveResult): Pick<ArchiveFacts, 'record'> {
+  const record = parseRecordNote(flag);
+  return record ? { record: { ...record, lockedUntil } } : {};
 }
 
 /** For the copy of an archive. */

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "78"
+    raftsman.dev/extent: "79"
 spec:
   group: raftsman.dev
   names:
@@ -453,6 +453,10 @@ spec:
                 damaged:
                   description: Whether the store has a note that a verification could not restore the archive. No offered moment then
                     builds on it.
+                  type: boolean
+                kept:
+                  description: Whether the store has a note that a user keeps the archive. It then stays even if a restore of Kubernetes
+                    loses the annotation raftsman.dev/keep-archive.
                   type: boolean
                 lockedUntil:
                   description: "The time until which the archive is locked: it cannot be deleted or replaced before."

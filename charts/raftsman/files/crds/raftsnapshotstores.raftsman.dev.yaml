@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "490"
+    raftsman.dev/extent: "498"
 spec:
   group: raftsman.dev
   names:
@@ -2317,6 +2317,44 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                records:
+                  description: The list by which the operator notices that RaftSnapshots were restored to an earlier time.
+                  type: object
+                  required:
+                    - since
+                  properties:
+                    since:
+                      description: The list has every RaftSnapshot that was created at this time or later.
+                      type: string
+                      format: date-time
+                    seen:
+                      description: The recent RaftSnapshots of this store, including deleted ones.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A RaftSnapshot.
+                        type: object
+                        required:
+                          - id
+                          - time
+                        properties:
+                          id:
+                            description: The eight digits that end the key of its archive.
+                            type: string
+                            maxLength: 8
+                          time:
+                            description: When it was created.
+                            type: string
+                            format: date-time
+                    doubted:
+                      description: The RaftSnapshots that a restore has brought back, and whose archives have not been seen since.
+                      type: array
+                      maxItems: 2000
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 8
                 unrecorded:
                   description: Archives without a RaftSnapshot, as of the last count, for up to 20 clusters.
                   type: array

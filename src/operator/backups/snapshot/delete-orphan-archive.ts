@@ -1,6 +1,6 @@
 /**
  * Deletes the archives of snapshots that a user has deleted, where they have no finalizer (see `isHeldBack`). If the operator is not running
- * then, the archive stays in the store.
+ * then, the archive stays in the store. If the user keeps the archive, the store gets a note of that instead.
  */
 
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -9,7 +9,7 @@ import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import { type Job, jobs } from '../../../kube/kinds.ts';
-import { type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
+import { type Key, keyBeside, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
 import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { isAtWork } from '../../resources/jobs/job-state.ts';
@@ -18,17 +18,21 @@ import { isApiRefusal } from '../../runtime/refusals.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
 import { isArchiveKept, isHeldBack, ownsArchive } from '../store/archive-ownership.ts';
+import { isDoubted } from '../store/record-ledger.ts';
 import { copiedBy } from './archive-readers.ts';
 import { askEnding, type Ending } from './ask-ending.ts';
-import { deleteJob } from './snapshot-jobs.ts';
+import { deleteJob, keepJob } from './snapshot-jobs.ts';
 
 const LOOK_AGAIN_MS = 60_000;
 /** How long the Job and its log can still be read. */
 const KEEP_SECONDS = 600;
 
+type Task = 'delete' | 'keep';
+
 interface Left {
   /** As it was last seen. */
   readonly snapshot: Live<RaftSnapshot>;
+  readonly task: Task;
   /** Asked at once: later, the namespace or the CRD may have been created again. */
   readonly ending: Promise<Ending>;
 }
@@ -43,20 +47,18 @@ export class Departed {
     this.#deps = deps;
     // A snapshot that is only missing from a list may have gone with its namespace, or in a restore of Kubernetes.
     this.close = deps.views.snapshots.cache.subscribe((snapshot, _after, isWitnessed) => {
-      if (!snapshot || !isWitnessed || snapshot.spec.deletionPolicy !== 'Delete') return;
-      // If the snapshot had the finalizer, its archive was deleted first, or a user has removed the finalizer on purpose.
-      if (isHeldBack(snapshot, deps.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER)) return;
-      if (isArchiveKept(snapshot) || isMarkedMissing(snapshot)) return;
+      const task = snapshot && isWitnessed && chooseTask(snapshot, deps);
+      if (!task) return;
       const [key, ending] = [keyOf(snapshot), askEnding(deps.client, snapshot.metadata.namespace)];
-      this.#left.set(key, [...(this.#left.get(key) ?? []), { snapshot, ending }]);
+      this.#left.set(key, [...(this.#left.get(key) ?? []), { snapshot, task, ending }]);
     });
   }
 
-  /** Deletes the archive of a deleted snapshot of this name. */
+  /** Tends the archive of a deleted snapshot of this name. */
   async tend(key: Key, log: Log): Promise<ReconcileResult> {
     const [first, ...others] = this.#left.get(key) ?? [];
     if (!first) return {};
-    const [{ snapshot }, ending] = [first, await first.ending];
+    const [{ snapshot, task }, ending] = [first, await first.ending];
     const { client, views, settings } = this.#deps;
     const next = (): ReconcileResult => {
       if (others.length > 0) this.#left.set(key, others);
@@ -65,7 +67,7 @@ export class Departed {
     };
     const { namespace = '' } = refOf(key);
     const store = views.stores.get(keyOf({ namespace, name: snapshot.spec.storeName }));
-    const why = ending.answer === 'no' ? findWhyItStays(snapshot, store, this.#deps.clock.now()) : ending.why;
+    const why = ending.answer === 'no' ? findWhyItStays(first, store, this.#deps.clock.now()) : ending.why;
     if (why !== undefined || !store) {
       log.info(`an archive stays: ${why}`, { archive: snapshot.status?.key });
       return next();
@@ -77,10 +79,14 @@ export class Departed {
       return { requeueAfterMs: LOOK_AGAIN_MS };
     try {
       const cluster = anyCluster(views, keyOf({ namespace, name: snapshot.spec.clusterName }));
-      const { spec, ...job } = deleteJob({ snapshot, cluster, jobs: [], pods: [], settings }, store, {
-        ...ownedBy(store),
-        blockOwnerDeletion: false,
-      });
+      const { spec, ...job } = (task === 'keep' ? keepJob : deleteJob)(
+        { snapshot, cluster, jobs: [], pods: [], settings },
+        store,
+        {
+          ...ownedBy(store),
+          blockOwnerDeletion: false,
+        },
+      );
       // No object is left to record the Job's result, so the Job expires by itself.
       const ends: Job = { ...job, spec: { ...spec, ttlSecondsAfterFinished: KEEP_SECONDS } };
       views.jobs.wrote(await client.create<Job>(jobs, ends));
@@ -88,7 +94,7 @@ export class Departed {
       // The Job of an earlier snapshot of this name still exists. It expires.
       if (isAlreadyExists(error)) return { requeueAfterMs: LOOK_AGAIN_MS };
       if (!isApiRefusal(error)) throw error;
-      log.warn('an archive stays: Kubernetes refuses the Job that would delete it', {
+      log.warn('an archive stays: Kubernetes refuses the Job that would delete it, or note that it is kept', {
         archive: snapshot.status?.key,
         error,
       });
@@ -97,14 +103,27 @@ export class Departed {
   }
 }
 
+function chooseTask(snapshot: Live<RaftSnapshot>, { settings, views }: Dependencies): Task | undefined {
+  const { metadata, spec, status } = snapshot;
+  if (spec.deletionPolicy !== 'Delete' || isMarkedMissing(snapshot)) return undefined;
+  if (isDoubted(views.stores.get(keyBeside(snapshot, spec.storeName)), snapshot)) return undefined;
+  const [isHeld, hasIt] = [isHeldBack(snapshot, settings), hasFinalizer(snapshot, ARCHIVE_FINALIZER)];
+  // A user who removes the finalizer before the deletion keeps the archive too.
+  const isKept = isArchiveKept(snapshot) || (isHeld && !hasIt && metadata.deletionTimestamp === undefined);
+  if (isKept) return status?.sizeBytes === undefined || status.kept ? undefined : 'keep';
+  // If the snapshot had the finalizer, its archive was deleted first.
+  return isHeld || hasIt ? undefined : 'delete';
+}
+
 function findWhyItStays(
-  snapshot: Live<RaftSnapshot>,
+  { snapshot, task }: Left,
   store: Live<RaftSnapshotStore> | undefined,
   now: number,
 ): string | undefined {
   if (!store || store.metadata.deletionTimestamp !== undefined) return 'its RaftSnapshotStore is gone';
   if (store.spec.readOnly) return 'its RaftSnapshotStore is read-only';
   if (!ownsArchive(snapshot, store)) return 'its RaftSnapshot has not written it';
+  if (task === 'keep') return undefined;
   if (snapshot.metadata.unknownFields ?? store.metadata.unknownFields)
     return 'a field of a newer version may protect it';
   // The store would refuse the deletion until the lock ends, and nothing remembers the archive for that long.

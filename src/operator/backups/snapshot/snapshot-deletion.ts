@@ -20,6 +20,7 @@ import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { isArchiveKept, ownsArchive } from '../store/archive-ownership.ts';
+import { isDoubted } from '../store/record-ledger.ts';
 import { deleteJob } from './snapshot-jobs.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
@@ -44,6 +45,8 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
   // A user who accepts a loss does not mean to delete an archive that has come back since.
   if (key === undefined || isMarkedMissing(snapshot) || isArchiveKept(snapshot))
     return { actions: [{ kind: 'removeFinalizer' }] };
+  // The record has come back from the past, and its archive is gone or has not been seen yet.
+  if (isDoubted(store, snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
   const unknown = snapshot.metadata.unknownFields ?? store?.metadata.unknownFields;
   if (unknown !== undefined) {
     const message = `archive "${key}" stays until this operator knows all fields that may protect it: ${unknown}. ${wayOut(observed)}`;

@@ -6,7 +6,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { type ArchiveFacts, factsText, parseFacts } from '../../../archives/stores/archive-facts.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { keyFlag, timesFlag } from '../../../engines/member-containers.ts';
+import { keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { type Live, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
@@ -20,7 +20,8 @@ import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
 import { pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
-import { keyOfArchive } from '../store/archive-ownership.ts';
+import { isArchiveKept, keyOfArchive } from '../store/archive-ownership.ts';
+import { describeRecord } from './describe-record.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
@@ -59,6 +60,9 @@ function descentArguments({ cluster, restores = [] }: SnapshotObserved): string[
   ];
 }
 
+const recordFlag = (observed: SnapshotObserved, store: Live<RaftSnapshotStore>): string =>
+  literal(`--record=${JSON.stringify(describeRecord(observed, store))}`);
+
 export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { snapshot, cluster } = observed;
   const { clusterName } = snapshot.spec;
@@ -71,6 +75,7 @@ export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     ...timesFlag(observed.revisions),
     ...descentArguments(observed),
     ...lockArguments(snapshot),
+    recordFlag(observed, store),
     // A snapshot that its policy has just made is certainly new, even if two Kubernetes clusters share a store and have the same schedules.
     ...(isAsMade(snapshot) ? [] : [`--refuse-others=${prefixOfArchives(snapshot)}`]),
   ]);
@@ -90,6 +95,7 @@ export function copyJob(
     ...(checksum === undefined ? [] : [`--checksum=${checksum}`]),
     ...(sizeBytes === undefined ? [] : [`--size=${sizeBytes}`]),
     ...lockArguments(snapshot),
+    recordFlag({ ...observed, first }, store),
   ];
   return job(observed, store, jobNames.save(snapshot.metadata.name), 'copy', args, { source: source.spec });
 }
@@ -123,7 +129,11 @@ export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
 }
 
-/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted, damaged or held. */
+/** Whether the store should note that a user keeps the archive. With `Retain`, the annotation means nothing, and an earlier note stays. */
+export const wantsKeptNote = (snapshot: RaftSnapshot): true | undefined =>
+  (snapshot.spec.deletionPolicy === 'Delete' ? isArchiveKept(snapshot) : snapshot.status?.kept) || undefined;
+
+/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted, damaged, held or kept. */
 export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
   const heldFor = readHold(observed.snapshot);
@@ -133,17 +143,37 @@ export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     givenUpBy,
     outvoted: isOutvoted(observed.snapshot) || undefined,
     damaged: isDamaged(observed.snapshot) || (known.damaged ? false : undefined),
+    kept: wantsKeptNote(observed.snapshot) ?? (known.kept ? false : undefined),
     heldFor,
     endsHold: known.heldFor && !heldFor ? true : undefined,
   }).trimEnd();
   return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
 }
 
+/** Notes that the archive of a deleted snapshot is kept. */
+export function keepJob(
+  observed: SnapshotObserved,
+  store: Live<RaftSnapshotStore>,
+  owner: OwnerReference,
+): JobManifest {
+  const { metadata, status: { key = '', sizeBytes = 0 } = {} } = observed.snapshot;
+  const args = [keyFlag(key), `--facts=${factsText({ sizeBytes, kept: true }).trimEnd()}`];
+  return job(observed, store, jobNames.remove(metadata.name), 'note', args, { owner });
+}
+
 /** What a Job of `noteJob` writes. */
-export function readNotes(noting: Live<Job>): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged' | 'heldFor'> {
+export function readNotes(
+  noting: Live<Job>,
+): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged' | 'heldFor' | 'kept'> {
   const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
-  const { givenUpBy, outvoted, damaged, heldFor } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
-  return { givenUpBy: givenUpBy || undefined, outvoted, damaged: damaged || undefined, heldFor };
+  const { givenUpBy, outvoted, damaged, heldFor, kept } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
+  return {
+    givenUpBy: givenUpBy || undefined,
+    outvoted,
+    damaged: damaged || undefined,
+    heldFor,
+    kept: kept || undefined,
+  };
 }
 
 /** `owner`: the snapshot, unless that is deleted. */
@@ -154,6 +184,8 @@ export function deleteJob(
 ): JobManifest {
   const { snapshot } = observed;
   const args = [`--key=${snapshot.status?.key ?? keyOfArchive(snapshot)}`];
+  // The object knows of the note, so a user has removed the annotation since.
+  if (snapshot.status?.kept) args.push('--also-kept');
   return job(observed, store, jobNames.remove(snapshot.metadata.name), 'delete', args, { owner });
 }
 

@@ -12,7 +12,7 @@ import type { JobManifest } from '../../../kube/shapes.ts';
 import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { readHold } from '../../resources/holds.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
-import { FOUND_BY, TAKEN_AT } from '../../resources/labels.ts';
+import { FOUND_BY, INHERITED_IN, TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { pastOf, type RunPast } from '../../resources/outcome.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
@@ -24,7 +24,7 @@ import { nextTry } from '../../runtime/retry.ts';
 import { isHeldBack, isOfOriginal, keyOfArchive } from '../store/archive-ownership.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
-import { copyJob, noteJob, readAgainJob, readNotes, saveJob } from './snapshot-jobs.ts';
+import { copyJob, noteJob, readAgainJob, readNotes, saveJob, wantsKeptNote } from './snapshot-jobs.ts';
 import { copySource, findSnapshotObstacle, type Missing, storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
@@ -112,7 +112,7 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
   // Earlier versions add the finalizer in more namespaces.
   if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
     actions.push({ kind: 'removeFinalizer' });
-  const isFound = snapshot.metadata.annotations?.[FOUND_BY] !== undefined;
+  const isFound = [FOUND_BY, INHERITED_IN].some((one) => snapshot.metadata.annotations?.[one] !== undefined);
   if (past.kind === 'returned' && past.write.key !== keyOfArchive(snapshot) && !isFound) {
     const stays =
       snapshot.spec.deletionPolicy === 'Delete'
@@ -126,7 +126,7 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
 }
 
 /**
- * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted, damaged or held. A Job writes that beside the
+ * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted, damaged, held or kept. A Job writes that beside the
  * archive, since the store may be all that is left one day. The status follows, and so says what the store has.
  */
 function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
@@ -137,12 +137,14 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
     outvoted: status.outvoted,
     damaged: status.damaged,
     heldFor: status.heldFor,
+    kept: status.kept,
   };
   const wanted = {
     givenUpBy: givenUpBy(restoresOf(cluster), { ...status, createdAt: takenAt(observed) }),
     outvoted: isOutvoted(snapshot) || undefined,
     damaged: isDamaged(snapshot) || undefined,
     heldFor: readHold(snapshot),
+    kept: wantsKeptNote(snapshot),
   };
   const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
   const mayNote = isTrue(status.conditions, 'Complete') && !isOfOriginal(snapshot);
@@ -169,6 +171,7 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
 function describeNote(wanted: Notes, noted: Notes): string {
   if (wanted.damaged !== noted.damaged) return 'whether this archive is damaged';
   if (!same(wanted.heldFor, noted.heldFor)) return 'whether this archive is held';
+  if (wanted.kept !== noted.kept) return 'whether this archive is kept';
   return wanted.outvoted ? 'that this archive is outvoted' : 'whether a restore gave up this archive';
 }
 

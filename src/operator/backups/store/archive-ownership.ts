@@ -1,15 +1,16 @@
 /** Whether an archive belongs to a RaftSnapshot. It is deleted with the object only if no other object can need it. */
 import { raftSnapshot } from '../../../api/kinds.ts';
-import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { heldAs } from '../../../archives/stores/survey-archives.ts';
+import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
 import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { ARCHIVE_FINALIZER, EXPIRED } from '../../resources/expired-snapshots.ts';
-import { BROUGHT_BACK, FOUND_BY, KEEP_ARCHIVE } from '../../resources/labels.ts';
+import { BROUGHT_BACK, FOUND_BY, INHERITED_IN, KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
+import { provenOutcome } from '../../resources/outcome.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 
 /** The key under which a snapshot writes its archive. */
@@ -18,9 +19,24 @@ export function keyOfArchive({ metadata, spec }: Live<RaftSnapshot>): string {
   return archiveKey({ namespace, cluster: spec.clusterName, name, uid });
 }
 
+/** The key of the archive that a snapshot has or will have, even before it has its status back. */
+export const keyInRecord = (snapshot: Live<RaftSnapshot>): string =>
+  snapshot.status?.key ?? provenOutcome(snapshot)?.key ?? keyOfArchive(snapshot);
+
+/** The part of a key that comes from the UID of the snapshot that wrote it. */
+export const idOfArchive = (key: string): string => key.slice(-'12345678.snap'.length, -'.snap'.length);
+
+/** The name for the record of an archive, if another snapshot has the name in its key. */
+export const spareName = ({ key, snapshot }: HeldArchive): string =>
+  `${snapshot.slice(0, maxRunName - '-12345678'.length)}-${idOfArchive(key)}`;
+
+/** Whether Velero has created this object for an archive that another one wrote. It also labels objects that it only updates. */
+export const isBroughtBack = (snapshot: Live<RaftSnapshot>): boolean =>
+  snapshot.metadata.labels?.[BROUGHT_BACK] !== undefined && keyInRecord(snapshot) !== keyOfArchive(snapshot);
+
 /**
- * Whether the archive may be deleted with this object. Either the object has written it. Or the object was created for an
- * archive in the store, and the store's owner says that the object that wrote it is gone (`earlierArchives: Owned`). A copy
+ * Whether the archive may be deleted with this object. Either the object has written it. Or the object that wrote it is gone:
+ * the operator has proof of that (`lost-archives.ts`), or the store's owner says so (`earlierArchives: Owned`). A copy
  * of such an object in another Kubernetes cluster has the UID of a store that does not exist there.
  */
 export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore> | undefined): boolean {
@@ -28,11 +44,12 @@ export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapsh
   const key = status?.key;
   if (key === undefined || store?.spec.readOnly) return false;
   if (key === keyOfArchive(snapshot)) return true;
-  if (store?.spec.earlierArchives !== 'Owned' || metadata.annotations?.[FOUND_BY] !== store.metadata.uid) return false;
+  if (store === undefined) return false;
+  const isMarked = (annotation: string) => metadata.annotations?.[annotation] === store.metadata.uid;
+  if (!isMarked(INHERITED_IN) && !(store.spec.earlierArchives === 'Owned' && isMarked(FOUND_BY))) return false;
   const held = heldAs({ key, sizeBytes: 0 });
-  return (
-    held?.namespace === metadata.namespace && held?.cluster === spec.clusterName && held?.snapshot === metadata.name
-  );
+  if (held === undefined || held.namespace !== metadata.namespace || held.cluster !== spec.clusterName) return false;
+  return [held.snapshot, spareName(held)].includes(metadata.name);
 }
 
 /** Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be written beside it. */
@@ -57,9 +74,11 @@ export function isHeldBack(
 export const isArchiveKept = ({ metadata }: RaftSnapshot): boolean =>
   (metadata.annotations?.[KEEP_ARCHIVE] ?? 'false') !== 'false';
 
-/** Whether the archive is deleted with the snapshot: only if this very object wrote it. */
+/** Whether the archive is deleted with the snapshot: only if this very object wrote it, or has inherited it. */
 function owesDeletion(snapshot: Live<RaftSnapshot>): boolean {
-  return snapshot.spec.deletionPolicy === 'Delete' && snapshot.status?.key === keyOfArchive(snapshot);
+  const isOwn =
+    snapshot.status?.key === keyOfArchive(snapshot) || INHERITED_IN in (snapshot.metadata.annotations ?? {});
+  return snapshot.spec.deletionPolicy === 'Delete' && isOwn;
 }
 
 /**

@@ -12,7 +12,7 @@ import { hashOf } from '../../runtime/manifests.ts';
 type SearchStatus = Pick<RaftSnapshotStoreStatus, 'earlierArchives' | 'earlierSearch' | 'earlierChanges'>;
 
 /** Whether no operator has checked the store yet: the API server fills in generation 0. */
-const isNew = ({ status }: RaftSnapshotStore): boolean =>
+export const isNewStore = ({ status }: RaftSnapshotStore): boolean =>
   status?.conditions === undefined && (status?.observedGeneration ?? 0) === 0;
 
 function describeSearch(store: RaftSnapshotStore) {
@@ -33,7 +33,7 @@ export function planSearch(store: RaftSnapshotStore): SearchStatus {
   const { earlierArchives, earlierSearch: last = { ...wanted, request: undefined } } = store.status ?? {};
   const isAsked = (wanted.request !== undefined && wanted.request !== last.request) || (wanted.owned && !last.owned);
   const hasMoved = wanted.place !== last.place;
-  if (!isNew(store) && !isAsked && !hasMoved) return { earlierArchives, earlierSearch: { ...last, ...wanted } };
+  if (!isNewStore(store) && !isAsked && !hasMoved) return { earlierArchives, earlierSearch: { ...last, ...wanted } };
   // The user has said Owned of the archives in the former place.
   const moved = (hasMoved && !isAsked && wanted.owned) || undefined;
   return { earlierArchives: 'Awaited', earlierSearch: { ...wanted, moved }, earlierChanges: undefined };

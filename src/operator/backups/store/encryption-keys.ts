@@ -4,7 +4,7 @@ import { isKey, newKeyIn } from '../../../engines/archive-keys.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { secrets } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import type { Reference } from './secret-references.ts';
+import type { Reference } from '../../resources/stores/secret-references.ts';
 import type { StoreFinding } from './store-plan.ts';
 
 export function keysReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {

@@ -10,7 +10,6 @@ import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { MAX_EARLIER_CHANGES, type RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
 import type { Earlier } from '../../../archives/stores/namespace-contents.ts';
 import { dueAt, type KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Log } from '../../../base/log.ts';
@@ -45,48 +44,64 @@ export function listEarlierChanges(earlier: readonly Earlier[]) {
 
 const atOnce = 8;
 
-/** Resolves to the number of RaftSnapshots that were created. An existing object of the same name stays as it is. */
+/** Resolves to the number of RaftSnapshots that were created. */
 export async function returnRecords(
-  { client, views, settings }: Dependencies,
+  deps: Dependencies,
   store: Live<RaftSnapshotStore>,
   earlier: readonly KnownArchive[],
   log: Log,
 ): Promise<number> {
   const { namespace = '' } = store.metadata;
-  const policies = views.policies.cache
+  const policies = deps.views.policies.cache
     .list()
     .filter(({ metadata }) => metadata.namespace === namespace)
     .map(({ metadata }) => metadata.name);
-  let made = 0;
+  const records = earlier.map((known) => buildSnapshotRecord(store, known, policies));
+  return (await createRecords(deps, records, log)).keys.length;
+}
+
+interface Created {
+  /** The keys of the archives that have got a record. */
+  readonly keys: string[];
+  /** How many names existed already. Those objects stay as they are. */
+  taken: number;
+}
+
+/** `records`: the oldest first. */
+export async function createRecords(
+  { client, views, settings }: Dependencies,
+  records: readonly Live<RaftSnapshot>[],
+  log: Log,
+): Promise<Created> {
+  const created: Created = { keys: [], taken: 0 };
   // The newest first: they matter most to a user who is already looking.
-  const left = earlier.toReversed();
+  const left = records.toReversed();
   while (left.length > 0)
     await Promise.all(
-      left.splice(0, atOnce).map(async (known) => {
-        const record = buildSnapshotRecord(store, known, policies);
-        const { metadata } = record;
+      left.splice(0, atOnce).map(async (record) => {
+        const [{ metadata }, key] = [record, provenOutcome(record)?.key ?? ''];
         const held = isHeldBack(record, settings) ? { ...metadata, finalizers: [ARCHIVE_FINALIZER] } : metadata;
         try {
           views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, { ...record, metadata: held }));
-          made += 1;
+          created.keys.push(key);
         } catch (error) {
-          if (isAlreadyExists(error)) return;
+          if (isAlreadyExists(error)) created.taken += 1;
           // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's archives.
-          if (!isInvalid(error)) throw error;
-          log.warn('cannot create a RaftSnapshot for an archive', { key: known.held.key, error });
+          else if (isInvalid(error)) log.warn('cannot create a RaftSnapshot for an archive', { key, error });
+          else throw error;
         }
       }),
     );
-  return made;
+  return created;
 }
 
 /** `policies`: the names of the existing ones. A long name is cut in the names of its snapshots. */
 export function buildSnapshotRecord(
   store: Live<RaftSnapshotStore>,
-  { held, facts }: KnownArchive,
+  known: KnownArchive,
   policies: readonly string[],
 ): Live<RaftSnapshot> {
-  const { cluster, snapshot: name, takenAt } = held;
+  const { cluster, snapshot: name } = known.held;
   const due = dueAt(name);
   const policy = due && (policies.find((one) => runName(one, due) === name) ?? name.slice(0, name.lastIndexOf('-')));
   const scheduled = due && timestamp(due);
@@ -102,48 +117,62 @@ export function buildSnapshotRecord(
         ...(scheduled ? { [SCHEDULED_AT]: scheduled, [MADE_AT]: scheduled } : {}),
       },
     },
-    // Unless it has moved, the store decides whether the archive is deleted with this object, at the time of the deletion.
+    // Unless it has moved or a user keeps the archive, the store decides whether the archive is deleted with this object, at the time of the deletion.
     spec: {
       clusterName: cluster,
       storeName: store.metadata.name,
-      deletionPolicy: store.status?.earlierSearch?.moved ? 'Retain' : 'Delete',
+      deletionPolicy: store.status?.earlierSearch?.moved || known.facts?.kept ? 'Retain' : 'Delete',
     },
   } as unknown as Live<RaftSnapshot>;
-  const known = withOutcome(bare, statusOf(store, held, facts));
-  // Facts that fit into no status were written by another program.
-  return provenOutcome(known) ? known : withOutcome(bare, statusOf(store, held, undefined));
+  return withOutcomeOf(bare, store, known, 'before this Kubernetes cluster knew the store');
+}
 
-  function withOutcome(record: Live<RaftSnapshot>, status: RaftSnapshotStatus): Live<RaftSnapshot> {
-    const annotations = { ...record.metadata.annotations, [OUTCOME]: outcomeOf(record, status) };
-    return { ...record, metadata: { ...record.metadata, annotations } };
-  }
-
-  function statusOf(
-    { metadata }: Live<RaftSnapshotStore>,
-    { key, sizeBytes }: KnownArchive['held'],
-    noted: ArchiveFacts | undefined,
-  ): RaftSnapshotStatus {
-    // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.
-    const {
-      cluster: _,
-      createdAt: _createdAt,
-      stateBytes: _stateBytes,
-      verification: _proof,
-      descent: _descent,
-      ...ours
-    } = noted ?? {};
-    const revision = noted?.revision === undefined ? '' : ` at revision ${noted.revision}`;
-    const keys = noted?.keys === undefined ? '' : ` with ${counted(noted.keys, 'key')}`;
-    const message = `${cluster}${revision}${keys} is stored in RaftSnapshotStore "${metadata.name}" as ${key}. It was taken at ${timestamp(takenAt)}, before this Kubernetes cluster knew the store`;
-    const complete = { status: 'True', reason: 'Succeeded', message } as const;
+/** Adds the annotation from which the record gets its status. `circumstance` ends the message. */
+export function withOutcomeOf(
+  bare: Live<RaftSnapshot>,
+  store: Live<RaftSnapshotStore>,
+  known: KnownArchive,
+  circumstance: string,
+): Live<RaftSnapshot> {
+  const annotate = (one: KnownArchive): Live<RaftSnapshot> => {
+    const outcome = outcomeOf(bare, statusOf(store, one, circumstance));
     return {
-      ...ours,
-      conditions: setRun(undefined, complete, true, takenAt) as NonNullable<RaftSnapshotStatus['conditions']>,
-      startTime: timestamp(takenAt),
-      completionTime: timestamp(takenAt),
-      progress: { percent: 100, bytes: sizeBytes, totalBytes: sizeBytes },
-      key,
-      sizeBytes,
+      ...bare,
+      metadata: { ...bare.metadata, annotations: { ...bare.metadata.annotations, [OUTCOME]: outcome } },
     };
-  }
+  };
+  const record = annotate(known);
+  // Facts that fit into no status were written by another program.
+  return provenOutcome(record) ? record : annotate({ held: known.held });
+}
+
+function statusOf(
+  { metadata }: Live<RaftSnapshotStore>,
+  { held: { cluster, key, sizeBytes, takenAt }, facts: noted }: KnownArchive,
+  circumstance: string,
+): RaftSnapshotStatus {
+  // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.
+  const {
+    cluster: _,
+    createdAt: _createdAt,
+    stateBytes: _stateBytes,
+    verification: _proof,
+    descent: _descent,
+    record,
+    ...ours
+  } = noted ?? {};
+  const revision = noted?.revision === undefined ? '' : ` at revision ${noted.revision}`;
+  const keys = noted?.keys === undefined ? '' : ` with ${counted(noted.keys, 'key')}`;
+  const message = `${cluster}${revision}${keys} is stored in RaftSnapshotStore "${metadata.name}" as ${key}. It was taken at ${timestamp(takenAt)}, ${circumstance}`;
+  const complete = { status: 'True', reason: 'Succeeded', message } as const;
+  return {
+    ...ours,
+    conditions: setRun(undefined, complete, true, takenAt) as NonNullable<RaftSnapshotStatus['conditions']>,
+    startTime: timestamp(takenAt),
+    completionTime: timestamp(takenAt),
+    progress: { percent: 100, bytes: sizeBytes, totalBytes: sizeBytes },
+    key,
+    sizeBytes,
+    ...(record?.lockedUntil && { lockedUntil: record.lockedUntil }),
+  };
 }

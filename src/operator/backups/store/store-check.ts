@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import { packKeys, unpacked, unpackKeys, unpackPresence } from '../../../archives/stores/packed-archives.ts';
+import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, JobSpec } from '../../../kube/shapes.ts';
@@ -59,11 +60,14 @@ export function checkJob(
   name: string,
   settings: PodSettings,
   snapshots: readonly RaftSnapshot[] = [],
+  recent?: RecentQuestion,
 ): JobManifest {
   const keys = listExpected(snapshots).map(({ key }) => key);
   const before = awaitedSince(store);
   const left = before && planSearch(store).earlierSearch?.left;
   const packed = packKeys(keys);
+  // Only a Job that knows all records can tell which archives have none.
+  const knowsAll = unpackKeys(packed).length === keys.length;
   const manifest = jobManifest({
     name,
     namespace: store.metadata.namespace ?? 'default',
@@ -77,8 +81,8 @@ export function checkJob(
       ...(before ? [`--earlier-than=${before.toISOString()}`] : []),
       ...(left ? [`--oldest=${left}`] : []),
       ...(keys.length > 0 ? [ARCHIVES_FLAG + packed] : []),
-      // Only a Job that knows all records can tell which archives have none.
-      ...(unpackKeys(packed).length === keys.length ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
+      ...(knowsAll ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
+      ...(knowsAll && recent ? [`--recent-of=${recent.store}`, `--recent-since=${recent.since.toISOString()}`] : []),
       ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
     ],
     store: store.spec,
@@ -114,6 +118,7 @@ export function readCheck(job: Live<Job>, state: JobState, location: string): St
         trial: 'trial' in state.result ? { ...state.result.trial, id: hashIn(metadata.name) } : undefined,
         sightings: 'presence' in state.result ? readSightings(job, state.result.presence) : undefined,
         contents: 'contents' in state.result ? unpacked(state.result.contents) : undefined,
+        lookedAt: Date.parse(metadata.creationTimestamp),
       };
     case 'lost':
       return { kind: 'ready', location, notes: [] };

@@ -5,6 +5,7 @@
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import { type Contents, measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
+import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
 import { backoffMs } from '../../../base/backoff.ts';
@@ -35,6 +36,8 @@ export interface Count {
   /** Absent if the credentials may not list. */
   readonly counted?: Counted & { readonly contents: Contents & { readonly elsewhere?: readonly string[] } };
   readonly sightings: Sightings;
+  /** When it began, on the wall clock. */
+  readonly lookedAt?: number;
 }
 
 export class ContentsPolls {
@@ -63,7 +66,7 @@ export class ContentsPolls {
   }
 
   /** The archives of a store as last counted. `version`: that of its Secret. */
-  of(key: Key, store: Live<RaftSnapshotStore>, version: string): Count | undefined {
+  of(key: Key, store: Live<RaftSnapshotStore>, version: string, recent?: RecentQuestion): Count | undefined {
     const { uid, generation } = store.metadata;
     const before = awaitedSince(store);
     this.#polls.ask(key, [
@@ -71,7 +74,7 @@ export class ContentsPolls {
         id: 'contents',
         of: `${uid} ${generation} ${before !== undefined}`,
         again: version,
-        ask: (signal) => this.#count(key, store, before, signal),
+        ask: (signal) => this.#count(key, store, { before, recent }, signal),
       },
     ]);
     return this.#polls.answers(key).get('contents')?.value;
@@ -80,17 +83,19 @@ export class ContentsPolls {
   async #count(
     key: Key,
     store: Live<RaftSnapshotStore>,
-    before: Date | undefined,
+    { before, recent }: { readonly before: Date | undefined; readonly recent: RecentQuestion | undefined },
     signal: AbortSignal,
   ): Promise<Count | undefined> {
     const opened = await openBucket(this.#deps, store, this.#secrets, signal);
     if (!opened) return undefined;
     try {
+      const lookedAt = this.#deps.clock.now();
       const own = this.#held.own(key, store);
       const only = (archive: HeldArchive) => !this.#isUnsettled(archive, store, own);
       const expected = listExpected(this.#deps.views.snapshots.byIndex('store', key));
       const { contents, presence } = await takeInventory(opened, store.metadata.namespace ?? '', expected, {
         before,
+        recent,
         storeCreatedAt: new Date(store.metadata.creationTimestamp),
         only,
         signal,
@@ -101,7 +106,7 @@ export class ContentsPolls {
       const changesBytes = await this.#measureChanges(store, opened, signal);
       const isEmpty = before !== undefined && sums.count === 0;
       const elsewhere = isEmpty ? await otherNamespaces(store, opened, signal) : [];
-      return { counted: { contents: { ...sums, changesBytes, elsewhere }, sums, own }, sightings };
+      return { counted: { contents: { ...sums, changesBytes, elsewhere }, sums, own }, sightings, lookedAt };
     } finally {
       opened.close();
     }

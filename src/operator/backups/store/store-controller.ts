@@ -11,6 +11,7 @@ import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts'
 import { anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CHECK } from '../../resources/labels.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
+import { type Reference, References } from '../../resources/stores/secret-references.ts';
 import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
 import { isUsable } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
@@ -31,7 +32,7 @@ import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { planUnrecorded } from './other-writers.ts';
 import { type Counted, HeldByStores } from './own-archives.ts';
-import { type Reference, References } from './secret-references.ts';
+import { Rewinds } from './rewinds.ts';
 import { checkedStore, hashStore } from './store-check.ts';
 import { ContentsPolls } from './store-contents.ts';
 import type { StoreSecrets } from './store-credentials.ts';
@@ -80,6 +81,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const held = new HeldByStores(views);
   const contents = new ContentsPolls(deps, secrets, held, wake);
   const byJob = new LooksByJob(deps, STORE_CONTROLLER, awaited, reportJob);
+  const rewinds = new Rewinds(deps, (key) => {
+    byJob.doubt(key);
+    contents.forget(key);
+  });
   /** The version of each store, and of the objects that it names, at the last check. After a change, earlier results do not count. */
   const lookedAt = new Map<Key, string>();
   const countedByJob = new WeakMap<object, Counted>();
@@ -89,11 +94,12 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const requests = new Map<Key, string>();
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
-    const store = views.stores.get(key);
-    if (!store || store.metadata.deletionTimestamp !== undefined) {
+    const cached = views.stores.get(key);
+    if (!cached || cached.metadata.deletionTimestamp !== undefined) {
       forget(key);
       return {};
     }
+    const store = await rewinds.keepLedger(cached);
     followRequests(key, store);
     const reference = referenceOf(store);
     const version = references.follow(
@@ -123,9 +129,9 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       return lookByJob(key, store, context, { volume: looked.finding.volume });
     byJob.leave(key);
     if (looked.finding.kind === 'ready') {
-      const { counted, sightings } = contents.of(key, store, version) ?? {};
+      const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(key)) ?? {};
       const sums = held.now(key, store, counted);
-      const finding = { ...looked.finding, sightings, contents: sums && { ...counted?.contents, ...sums } };
+      const finding = { ...looked.finding, ...seen, contents: sums && { ...counted?.contents, ...sums } };
       await report(store, finding, looked, context);
       return {};
     }
@@ -162,7 +168,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     context: ReconcileContext,
     found: JobInputs,
   ): Promise<ReconcileResult> {
-    const result = await byJob.reconcile(key, store, context, found);
+    const result = await byJob.reconcile(key, store, context, { ...found, recent: rewinds.ask(key) });
     const now = views.stores.get(key);
     const sums = now && held.now(key, now);
     const status: RaftSnapshotStoreStatus | undefined = now &&
@@ -196,12 +202,13 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
         written = await writeStatus(client, raftSnapshotStore, views.stores, written, action.status);
       else deps.events.record(written, action.event);
     }
-    await markSnapshots(store, finding, new Date(now));
-    if (finding.kind !== 'ready' || finding.contents === undefined) return;
+    const settled = finding.kind === 'ready' ? await rewinds.settle(written, finding, log) : undefined;
+    await markSnapshots(store, finding, new Date(now), settled?.dropped);
+    if (!settled || finding.kind !== 'ready' || finding.contents === undefined) return;
     await reportEarlier(
-      await reportUnrecorded(written, finding.contents),
+      await reportUnrecorded(settled.store, finding.contents),
       finding.contents,
-      new Set(finding.sightings?.keys),
+      new Set([...(finding.sightings?.keys ?? []), ...settled.returned]),
       log,
     );
   }
@@ -255,8 +262,15 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     await writeStatus(client, raftSnapshotStore, views.stores, written, status);
   }
 
-  async function markSnapshots(store: Live<RaftSnapshotStore>, finding: StoreFinding, now: Date): Promise<void> {
-    const snapshots = views.snapshots.byIndex('store', keyOf(store));
+  async function markSnapshots(
+    store: Live<RaftSnapshotStore>,
+    finding: StoreFinding,
+    now: Date,
+    dropped?: ReadonlySet<string>,
+  ): Promise<void> {
+    const snapshots = views.snapshots
+      .byIndex('store', keyOf(store))
+      .filter(({ metadata }) => !dropped?.has(metadata.uid));
     const sightings = readSightings(finding, snapshots);
     if (sightings === undefined) return;
     for (const { snapshot, status, event } of planMarks(store, snapshots, sightings, now))
@@ -282,7 +296,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   function forget(key: Key): void {
     references.forget(key);
     statusPolls.ask(key, []);
-    for (const memory of [byJob, awaited, contents, held]) memory.forget(key);
+    for (const memory of [byJob, awaited, contents, held, rewinds]) memory.forget(key);
     for (const memory of [lookedAt, doubted, requests]) memory.delete(key);
   }
 

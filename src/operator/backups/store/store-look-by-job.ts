@@ -2,6 +2,7 @@
 
 import { findCondition } from '../../../api/conditions.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
+import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
@@ -52,6 +53,8 @@ export type Report = (
 export interface JobInputs {
   readonly volume?: Volume;
   readonly trust?: string;
+  /** Only for a Job that is created now. */
+  readonly recent?: RecentQuestion | undefined;
 }
 
 export class LooksByJob {
@@ -74,7 +77,7 @@ export class LooksByJob {
     key: Key,
     store: Live<RaftSnapshotStore>,
     context: ReconcileContext,
-    { volume, trust = '' }: JobInputs,
+    { volume, trust = '', recent }: JobInputs,
   ): Promise<ReconcileResult> {
     const { client, views, clock, settings } = this.#deps;
     const of = checkName(store, trust);
@@ -107,7 +110,7 @@ export class LooksByJob {
           jobs,
           views.jobs,
           store,
-          checkJob(store, of, settings, views.snapshots.byIndex('store', key)),
+          checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent),
         );
       } catch (error) {
         if (!isApiRefusal(error)) throw error;

@@ -43,6 +43,8 @@ export type StoreFinding =
       /** Set if this check has tried how the server behaves. */
       readonly trial?: StoreTrial | undefined;
       readonly sightings?: Sightings | undefined;
+      /** The count began no earlier than this. On the wall clock. */
+      readonly lookedAt?: number | undefined;
       /** What the store holds, if it has been counted. */
       readonly contents?: Omit<Contents, 'pages'> & {
         /** Other namespaces with archives in the store, if this one has none. */

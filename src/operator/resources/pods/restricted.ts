@@ -23,6 +23,8 @@ export interface PodSettings extends EngineSettings {
   readonly hasRoles?: true;
   /** This installation of the operator, as `namespace/release`, for users to read in a status; absent outside of Kubernetes. */
   readonly operator?: string;
+  /** The UID of the operator's ServiceAccount. No other Kubernetes cluster has it, even if Velero has copied all objects there. */
+  readonly accountUid?: string | undefined;
   /** The defaults for all pods. Clusters and stores can override them. */
   readonly pods?: PodTemplate;
   /** Assigned: the platform assigns the user IDs of pods, as OpenShift does, and refuses all others. */

@@ -4,6 +4,7 @@ import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
 import { packContents, packPresence, unpackKeys } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import { tryStore } from '../../../archives/stores/store-trial.ts';
 import type { Log } from '../../../base/log.ts';
@@ -18,6 +19,7 @@ export const run: RunVerb = (job) =>
     });
     const { prefix = '' } = given;
     const archives = unpackKeys(given.archives ?? '');
+    const [store, since] = [given['recent-of'], timeOf(given['recent-since'])];
     const result = await check({
       ...work,
       prefix,
@@ -25,6 +27,7 @@ export const run: RunVerb = (job) =>
       before: timeOf(given['earlier-than']),
       oldest: given.oldest === undefined ? undefined : Number(given.oldest),
       storeCreatedAt: timeOf(given['created-at']),
+      recent: store !== undefined && since ? { store, since } : undefined,
       log,
     });
     const trial = given.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), given.trial, work.signal));
@@ -38,6 +41,7 @@ interface CheckWork extends Omit<ArchiveWork, 'key'> {
   readonly before: Date | undefined;
   readonly oldest: number | undefined;
   readonly storeCreatedAt: Date | undefined;
+  readonly recent: RecentQuestion | undefined;
   readonly log: Log;
 }
 
@@ -55,11 +59,11 @@ async function check(work: CheckWork): Promise<DeleteResult> {
 }
 
 async function count(
-  { store, archives, before, oldest, storeCreatedAt, signal }: CheckWork,
+  { store, archives, before, oldest, storeCreatedAt, recent, signal }: CheckWork,
   namespace: string,
 ): Promise<Pick<DeleteResult, 'contents' | 'presence'>> {
   const expected = archives.map((key) => ({ key }));
-  const found = await takeInventory(store, namespace, expected, { before, storeCreatedAt, signal });
+  const found = await takeInventory(store, namespace, expected, { before, storeCreatedAt, recent, signal });
   const presence = archives.length === 0 ? undefined : packPresence(found.presence);
   if (found.contents === undefined) return { presence };
   const contents = await addEarlierChanges(store, found.contents, { signal });

@@ -9,7 +9,7 @@ import { expectStored } from '../../../archives/stores/expect-stored.ts';
 import { environmentOf } from '../../../archives/stores/source-and-target.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
-import { noteFacts, readDescent, withNoted } from '../note-facts.ts';
+import { noteFacts, readDescent, readRecord, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { verifyStored } from '../verify-stored.ts';
 import { writeOnce } from '../write-once.ts';
@@ -35,7 +35,10 @@ export const run: RunVerb = (job) => {
       const { key: sealWith } = await packingFrom(targetEnv);
       const copied = await copy({ ...target, source: source.store, sourceKeys: source.keys, from, expected, sealWith });
       const result = await withNoted(source, copied, from);
-      await noteFacts(target, result, log, await readDescent(source, from));
+      await noteFacts(target, result, log, {
+        ...(await readDescent(source, from)),
+        ...readRecord(given.record, result),
+      });
       return result;
     }),
   );

@@ -42,7 +42,7 @@ async function note({ store, key, signal, tracker }: ArchiveWork, json: string):
   await writeFacts(
     store,
     key,
-    { ...all, givenUpBy: all.givenUpBy || undefined, damaged: all.damaged || undefined },
+    { ...all, givenUpBy: all.givenUpBy || undefined, damaged: all.damaged || undefined, kept: all.kept || undefined },
     { signal },
   );
   return { key };

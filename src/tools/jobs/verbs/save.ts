@@ -25,7 +25,7 @@ import type { Env } from '../command-io.ts';
 import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
 import type { JobFlags } from '../job-flags.ts';
 import { parseTimes } from '../job-flags.ts';
-import { noteFacts, withNoted } from '../note-facts.ts';
+import { noteFacts, readRecord, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { writeOnce } from '../write-once.ts';
 
@@ -67,12 +67,10 @@ async function save(
   const result = written.createdAt === undefined ? await withNoted(work, written) : written;
   const { 'created-at': since, restored: isRestored = false } = given;
   const fork = parseFork(given.fork ?? '');
-  await noteFacts(
-    work,
-    result,
-    log,
-    since === undefined ? {} : { descent: { since, isRestored, ...(fork && { fork }) } },
-  );
+  await noteFacts(work, result, log, {
+    ...readRecord(given.record, result),
+    ...(since !== undefined && { descent: { since, isRestored, ...(fork && { fork }) } }),
+  });
   // That it holds no Kubernetes only saves readers of the store a download.
   return { ...result, kubernetesId: result.kubernetesId || undefined };
 }

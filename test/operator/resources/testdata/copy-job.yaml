@@ -75,6 +75,7 @@ spec:
             - --key=default/c/n-uid-of-n.snap
             - --checksum=abababababababababababababababababababababababababababababababab
             - --size=4096
+            - --record={"store":"uid-of-away","time":"2026-11-22T00:00:00Z","copyOf":"default/c/first-uid-of-f.snap"}
           env:
             - name: SOURCE_RAFTSMAN_STORE_ROOT
               value: /source

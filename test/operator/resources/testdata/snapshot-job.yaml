@@ -76,6 +76,7 @@ spec:
             - --cluster=c
             - --key=default/c/n-uid-of-n.snap
             - --once
+            - --record={"store":"uid-of-s","time":"2026-11-22T00:00:00Z"}
             - --refuse-others=default/c/n-
             - --root-password-file=/etc/raftsman/tls/0/password
           env:

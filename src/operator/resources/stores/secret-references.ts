@@ -1,13 +1,13 @@
 /**
  * Watches the objects that each store names (Secrets, ConfigMaps, a claim) one by one. So the operator sees a change at once,
- * and never reads any other Secret. It keeps only the versions.
+ * and never reads any other Secret. It keeps only what `describe` makes of each, by default its version.
  */
 
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds.ts';
-import type { Key, ResourceType } from '../../../kube/objects.ts';
+import type { Key, Live, ResourceType } from '../../../kube/objects.ts';
 import { createReflector } from '../../../kube/reflector.ts';
 
 const types: Readonly<Record<'Secret' | 'ConfigMap' | 'PersistentVolumeClaim', ResourceType>> = {
@@ -33,9 +33,11 @@ export class References {
   readonly #client: KubeClient;
   readonly #clock: Clock;
   readonly #wake: (key: Key) => void;
+  readonly #describe: (object: Live) => string;
   readonly #followed = new Map<Key, Followed>();
 
-  constructor(client: KubeClient, clock: Clock, wake: (key: Key) => void) {
+  constructor(client: KubeClient, clock: Clock, wake: (key: Key) => void, describe = ({ metadata }: Live) => metadata.resourceVersion) {
+    this.#describe = describe;
     this.#client = client;
     this.#clock = clock;
     this.#wake = wake;
@@ -66,8 +68,8 @@ export class References {
       type: types[kind],
       selection: { namespace, fieldSelector: `metadata.name=${name}` },
       sink: {
-        replace: ([object]) => at(object?.metadata.resourceVersion ?? ''),
-        upsert: ({ metadata }) => at(metadata.resourceVersion),
+        replace: ([object]) => at(object ? this.#describe(object) : ''),
+        upsert: (object) => at(this.#describe(object)),
         remove: () => at(''),
       },
       log,

@@ -1,0 +1,97 @@
+/** Plans what a look at a store means for RaftSnapshots that went back in time: the store is the truth. Pure. */
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
+import { judgeNotes } from '../../../archives/stores/archive-facts.ts';
+import type { Presence } from '../../../archives/stores/archive-presence.ts';
+import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { TAKEN_AT } from '../../resources/labels.ts';
+import { isMarkedMissing, isSound } from '../../resources/restorable.ts';
+import type { Sightings } from './archive-marks.ts';
+import { idOfArchive } from './archive-ownership.ts';
+import { findInheritance, listRolledBack, listUnknown } from './lost-archives.ts';
+import { buildLostRecords, type Namespace } from './lost-records.ts';
+import { idOfRecord, withDoubted, withEntries } from './record-ledger.ts';
+
+type Snapshot = Live<RaftSnapshot>;
+
+export interface RewindObserved extends Namespace {
+  readonly store: Live<RaftSnapshotStore>;
+  readonly ledger: RecordLedger;
+  readonly sightings: Sightings | undefined;
+  /** The recent archives of this RaftSnapshotStore that had no record at the look. */
+  readonly recent: readonly KnownArchive[];
+  /** The result of a search for archives that are older than the store. */
+  readonly earlier: readonly KnownArchive[];
+  /** This operator has seen every RaftSnapshot that was created after this time. */
+  readonly watchedSince: number;
+  /** The UID of the operator's ServiceAccount. */
+  readonly account: string | undefined;
+}
+
+/** In the order in which it must be carried out. The new records erase the proof of the rewind, so the doubts are written first. */
+export interface RewindPlan {
+  readonly withDoubts: RecordLedger;
+  readonly heirs: readonly Snapshot[];
+  readonly returned: readonly Snapshot[];
+  /** Records whose archives were deleted in the time that is lost. */
+  readonly dropped: readonly Snapshot[];
+  readonly ledger: RecordLedger;
+}
+
+export function planRewind(observed: RewindObserved): RewindPlan {
+  const { store, ledger, snapshots, recent, earlier, sightings } = observed;
+  const own = snapshots.filter(({ spec }) => spec.storeName === store.metadata.name);
+  const seen = new Map(sightings?.keys.map((key, at) => [key, sightings.presence[at]]));
+  const presenceOf = (one: Snapshot) => seen.get(one.status?.key ?? '');
+  const unknown = listUnknown(ledger, recent, snapshots);
+  const rolledBack = listRolledBack(unknown, snapshots, observed.watchedSince);
+  const { lost, heirs } = findInheritance(store, earlier, snapshots, observed.account);
+  const doubted = listDoubted(ledger, own, presenceOf, rolledBack.length > 0);
+  const good = [
+    ...own.filter((one) => isSound(one) && presenceOf(one) === 'Stored').map(describeRecord),
+    ...[...rolledBack, ...earlier].filter(isGood).map(describeArchive),
+  ];
+  const isSuperseded = ({ cluster, time }: Dated) => good.some((one) => one.cluster === cluster && one.time > time);
+  const withDoubts = withDoubted(ledger, doubted.map(idOfRecord));
+  const entries = unknown.map(({ held, facts }) => ({ id: idOfArchive(held.key), time: facts!.record!.time }));
+  return {
+    withDoubts,
+    heirs,
+    returned: buildLostRecords(store, [...rolledBack, ...lost], observed),
+    dropped: doubted.filter(
+      (one) =>
+        one.metadata.deletionTimestamp === undefined &&
+        (presenceOf(one) === 'Missing' || isMarkedMissing(one)) &&
+        isSuperseded(describeRecord(one)),
+    ),
+    ledger: withEntries(withDoubts, entries),
+  };
+}
+
+/** The doubt ends once the archive is seen, so that a later loss is reported. */
+function listDoubted(
+  ledger: RecordLedger,
+  own: readonly Snapshot[],
+  presenceOf: (one: Snapshot) => Presence | undefined,
+  isRolledBack: boolean,
+): Snapshot[] {
+  const before = new Set(ledger.doubted);
+  return own.filter((one) => {
+    const presence = presenceOf(one);
+    if (presence === 'Stored' || presence === 'Cold') return false;
+    return before.has(idOfRecord(one)) || (isRolledBack && presence === 'Missing');
+  });
+}
+
+interface Dated {
+  readonly cluster: string;
+  readonly time: number;
+}
+
+const isGood = ({ held, facts }: KnownArchive): boolean => !held.isCold && judgeNotes(facts) === undefined;
+const describeArchive = ({ held }: KnownArchive): Dated => ({ cluster: held.cluster, time: held.takenAt.getTime() });
+const describeRecord = (one: Snapshot): Dated => ({
+  cluster: one.spec.clusterName,
+  time: Date.parse(one.metadata.annotations?.[TAKEN_AT] ?? one.status?.completionTime ?? ''),
+});
