@@ -6,10 +6,11 @@ import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapsho
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { type FollowReport, parseFollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
+import { secretOf } from '../../archives/stores/store-secret.ts';
 import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import { isConflict, isNotFound, namespaceEnds } from '../../kube/errors.ts';
-import { type Job, jobs, networkPolicies, type Pod, pods } from '../../kube/kinds.ts';
+import { type Job, jobs, networkPolicies, type Pod, pods, type Secret } from '../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type Manifest, refOf } from '../../kube/objects.ts';
 import { anyCluster, byLabel, type Dependencies, selections } from '../resources/dependencies.ts';
 import { runningPods } from '../resources/jobs/job-state.ts';
@@ -17,6 +18,7 @@ import { deleteLeftWork } from '../resources/jobs/left-work.ts';
 import { CHANGES, isMember } from '../resources/labels.ts';
 import { PodRefusals, withoutPods } from '../resources/refused-pods.ts';
 import { usesOf } from '../resources/restorable.ts';
+import { type Reference, References } from '../resources/stores/secret-references.ts';
 import { carryOut } from '../runtime/carry-out.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
@@ -58,6 +60,7 @@ export function changesController(deps: Dependencies): ChangesController {
     concurrency: 32,
     wake: (key) => manager.enqueue(NAME, key),
   });
+  const secrets = new References(client, clock, (key) => manager.enqueue(NAME, key), hashContent);
   const refusals = new Refusals(clock);
   const refusedPods = new PodRefusals(deps, NAME);
   /** By store: the Job or NetworkPolicy that Kubernetes has refused, and when to try it again, on the monotonic clock. */
@@ -124,7 +127,13 @@ export function changesController(deps: Dependencies): ChangesController {
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const now = new Date(context.now);
     await deleteLeftWork(deps, 'changes', key, [prefixOfJobs(refOf(key).name)], context.signal);
-    const observed = observe(key, now);
+    const seen = observe(key, now);
+    const named = seen.policies.some(({ spec }) => spec.changes) ? listSecrets(seen) : [];
+    const contents = secrets.follow(key, named, context.log);
+    // Their first answer wakes the store.
+    if (contents === undefined) return {};
+    if (named.length === 0) secrets.forget(key);
+    const observed = { ...seen, credentials: named.length === 0 ? undefined : hashOf(contents) };
     const { actions, recorded, requeueAfterMs } = planChanges(observed, now);
     deps.changes.record(key, recorded);
     if (!actions.some(({ kind }) => kind === 'createJob')) refusals.forget(key);
@@ -200,10 +209,20 @@ export function changesController(deps: Dependencies): ChangesController {
     },
     close() {
       reports.close();
+      secrets.close();
       refusedPods.close();
     },
   };
 }
+
+const listSecrets = ({ namespace, stores }: ChangesObserved): Reference[] =>
+  [...stores.values()]
+    .flatMap(({ spec }) => secretOf(spec)?.name ?? [])
+    .sort()
+    .map((name) => ({ kind: 'Secret', namespace, name }));
+
+/** With its uid, so that the hash on a Job helps no one to guess a key. */
+const hashContent = (secret: Live): string => hashOf([secret.metadata.uid, (secret as Live<Secret>).data]);
 
 /** The report was made between `from` and `until`. A pod that cannot reach the API server dates changes by its node's clock. */
 function compareClocks({ clusters, now }: FollowReport, from: number, until: number): FollowReport {

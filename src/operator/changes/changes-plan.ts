@@ -9,7 +9,8 @@ import { planRemoval, planStatus } from './changes-status.ts';
 import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
 import { judgeCluster } from './changes-verdict.ts';
 import { makeFollowJob, makeNetworkPolicy, readClusterNames, readCopyStoreNames } from './follow-job.ts';
-import { type Follower, listFollowers, needsNewCredentials, planJobs } from './followers.ts';
+import { type Follower, listFollowers, planJobs } from './followers.ts';
+import { planRenewal } from './renew-job.ts';
 import { findReasonToRest, listWanted, type WantedArchiving } from './wanted-changes.ts';
 
 /** No watch reports that a pod is still silent, or that a Job is old enough to be created again. */
@@ -23,12 +24,11 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
   const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
   const possible = found.reason === 'StoreNotFound' ? [] : wanted.filter(({ obstacle }) => obstacle === undefined);
   const all = listFollowers(observed, now);
-  const denied = all.filter((one) => needsNewCredentials(observed, one, now)).map((one) => one.job);
   // Only a Job with a lower `keepDays` can make room in a full store.
   const isOnlyFull = 'store' in found && isFull(found.store) && whyUnprotected(found.store) === undefined;
   const job =
     'store' in found && (found.reason === undefined || isOnlyFull) && possible.length > 0
-      ? makeFollowJob(observed, found.store, possible, denied)
+      ? makeFollowJob(observed, found.store, possible, planRenewal(observed, all, now))
       : undefined;
   const isWanted = (one: Follower) => Number(one.job.metadata.name === job?.metadata.name);
   const followers = all.toSorted((a, b) => isWanted(b) - isWanted(a));

@@ -6,8 +6,10 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import type { FollowReport } from '../../archives/contract/follow-report.ts';
 import type { EventInput } from '../../kube/contract.ts';
+import type { Job } from '../../kube/kinds.ts';
 import type { Key, Live, Manifest } from '../../kube/objects.ts';
 import type { JobsObserved } from '../resources/jobs/job-state.ts';
+import type { Labels } from '../resources/labels.ts';
 import type { Recorded } from '../resources/stores/archived-changes.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 import type { PollAnswer } from '../runtime/polls.ts';
@@ -17,6 +19,8 @@ export interface ChangesObserved extends JobsObserved {
   readonly storeName: string;
   /** This store and the stores of copies, by their names, as far as they exist. */
   readonly stores: ReadonlyMap<string, Live<RaftSnapshotStore>>;
+  /** A hash of what the Secrets of these stores hold. Absent if they have none. */
+  readonly credentials?: string | undefined;
   /** The policies of this store that have `spec.changes`, or had it. */
   readonly policies: readonly Live<RaftSnapshotPolicy>[];
   /** The clusters of these policies, by their names, as far as they exist. */
@@ -42,6 +46,13 @@ export interface ObservedCluster {
   readonly missingSecrets: readonly string[];
   /** All stores into which policies archive its changes. */
   readonly storeNames: readonly string[];
+}
+
+export interface Renewal {
+  /** The Jobs that need a successor. */
+  readonly due: readonly Live<Job>[];
+  /** For a Job that is created now. */
+  readonly annotations: Labels;
 }
 
 export type ChangesAction =

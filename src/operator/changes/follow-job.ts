@@ -20,7 +20,7 @@ import { listHeldFolders } from '../resources/stores/held-changes.ts';
 import { describeStoreAccess } from '../resources/stores/store-access.ts';
 import { isUsable } from '../resources/stores/store-readiness.ts';
 import { hashOf } from '../runtime/manifests.ts';
-import type { ChangesObserved } from './changes-types.ts';
+import type { ChangesObserved, Renewal } from './changes-types.ts';
 import type { WantedArchiving } from './wanted-changes.ts';
 
 type Store = Live<RaftSnapshotStore>;
@@ -29,7 +29,7 @@ type Store = Live<RaftSnapshotStore>;
 const CLUSTERS = 'raftsman.dev/clusters';
 /** On the Job: its stores for copies as `name/generation`, separated by commas, in the order of their numbers. */
 const COPIES = 'raftsman.dev/copies';
-/** On the Job: how many Jobs like it were replaced, because a store had refused their credentials. */
+/** On the Job: how many Jobs like it there were before it (renew-job.ts). */
 const ATTEMPT = 'raftsman.dev/attempt';
 const SPOOL = '/spool';
 /** Linux starts no program with an argument of more than 128 KiB. */
@@ -51,20 +51,18 @@ export const readClusterNames = (job: Pick<Job, 'metadata'>): readonly string[] 
 export const readCopyStoreNames = (job: Pick<Job, 'metadata'>): readonly string[] =>
   readList(job, COPIES).map((one) => one.split('/')[0]!);
 
-export const readAttempt = ({ metadata }: Pick<Job, 'metadata'>): number =>
-  Number(metadata.annotations?.[ATTEMPT]) || 0;
+const readAttempt = ({ metadata }: Pick<Job, 'metadata'>): number => Number(metadata.annotations?.[ATTEMPT]) || 0;
 
 const formatVersion = ({ metadata }: Store): string => `${metadata.name}/${metadata.generation}`;
 
 /**
  * Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the newest are left out.
- * `denied`: Jobs that are to be followed by one that is just like them.
  */
 export function makeFollowJob(
   observed: ChangesObserved,
   store: Store,
   wanted: readonly WantedArchiving[],
-  denied: readonly Live<Job>[],
+  renewal: Renewal,
 ): JobManifest {
   const { namespace, storeName, settings } = observed;
   const copies = listCopyStores(observed, wanted);
@@ -115,10 +113,11 @@ export function makeFollowJob(
   const hash = hashOf([store.metadata.uid, spec]);
   const attempts = observed.jobs
     .filter((job) => job.metadata.name === nameJob(storeName, hash, readAttempt(job)))
-    .map((job) => readAttempt(job) + Number(denied.includes(job)));
+    .map((job) => readAttempt(job) + Number(renewal.due.includes(job)));
   const attempt = Math.max(0, ...attempts);
   const annotations = {
     ...metadata.annotations,
+    ...renewal.annotations,
     [CLUSTERS]: names.join(),
     [COPIES]: copies.map(formatVersion).join(),
     [ATTEMPT]: String(attempt),

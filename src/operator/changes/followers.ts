@@ -1,25 +1,20 @@
 /** The Jobs of a store with what their pods report, and which of these Jobs are still needed. Pure. */
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
-import { backoffMs } from '../../base/backoff.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/jobs/job-state.ts';
 import { obstacleOf, podEnded } from '../resources/pods/pods.ts';
-import { isUsable } from '../resources/stores/store-readiness.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
 import { SILENT_AFTER } from '../runtime/polls.ts';
-import { MAX_RETRY_MS } from '../runtime/retry.ts';
 import { isAhead } from '../schedule/index.ts';
 import type { ChangesAction, ChangesObserved } from './changes-types.ts';
-import { readAttempt, readClusterNames, readCopyStoreNames } from './follow-job.ts';
+import { readClusterNames } from './follow-job.ts';
 import { byAge } from './wanted-changes.ts';
 
 /** A Job that has ended is created again, but not faster than this. */
 const ENDED_JOB_AGE_MS = 15_000;
 /** A Job that loses its pod sooner than this has a fault, and is left to Kubernetes' back-off. */
 const HEALTHY_JOB_AGE_MS = 600_000;
-const DENIED = 'STORE_ACCESS_DENIED';
-const FIRST_RENEWAL_MS = 60_000;
 /** Two pods that both follow are ahead by turns. */
 const CAUGHT_UP_SECONDS = 10;
 /** How long an outdated Job stays for changes that only its pod has, counted from the last time that they were safe. */
@@ -45,24 +40,6 @@ export function listFollowers(observed: ChangesObserved, now: Date): readonly Fo
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .sort((a, b) => byAge(b, a))
     .map((job) => readFollower(observed, job, now));
-}
-
-/**
- * A pod reads the credentials of its stores only when it starts. If a store that the operator finds ready refuses them, its Secret may have
- * newer ones. If it has not, the pauses between new Jobs double.
- */
-export function needsNewCredentials(
-  { stores, storeName }: ChangesObserved,
-  { job, reports }: Follower,
-  now: Date,
-): boolean {
-  const copies = readCopyStoreNames(job);
-  const refusing = [...reports.values()].flatMap((report) => [
-    ...(report.code === DENIED ? [storeName] : []),
-    ...(report.copies ?? []).flatMap(({ store, code }) => (code === DENIED && copies[store - 1]) || []),
-  ]);
-  const pauseMs = backoffMs(FIRST_RENEWAL_MS, MAX_RETRY_MS, readAttempt(job));
-  return refusing.flatMap((name) => stores.get(name) ?? []).some(isUsable) && isOlder(job, pauseMs, now);
 }
 
 function isOlder({ metadata }: Live<Job>, ms: number, now: Date): boolean {

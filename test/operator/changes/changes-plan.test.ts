@@ -183,6 +183,11 @@ describe('an outdated Job', () => {
   });
 });
 
+test('C1: a Job hands over before it is twelve hours old', () => {
+  expect(plan(running(), later(10 * 3600 - 1)).created).toBeUndefined();
+  expect(plan(running(), later(10 * 3600))).toMatchObject({ created: expect.anything(), deleted: [] });
+});
+
 describe('credentials that the store refuses', () => {
   const denied = [{ ...waiting, code: 'STORE_ACCESS_DENIED' }];
 
@@ -192,6 +197,26 @@ describe('credentials that the store refuses', () => {
     expect(plan(start(first, denied, 119))).toMatchObject({ created: undefined, deleted: [] });
     expect(plan(start(first, denied, 120)).created?.metadata.annotations).toMatchObject({
       'raftsman.dev/attempt': '2',
+    });
+  });
+
+  test('B3: a Job that has worked for a while resets the pause', () => {
+    const second = start(start(observe(), denied, 70), denied, 0);
+    const refusalsAt = (seconds: number) =>
+      plan(second, later(seconds)).created?.metadata.annotations?.['raftsman.dev/refusals'];
+    expect([119, 120, 239, 240].map(refusalsAt)).toEqual([undefined, '2', '2', '1']);
+  });
+
+  test('B3: a renewed Secret gets a Job at once, whatever the pause, and the old one works until then', () => {
+    const working = start(observe({ credentials: 'old' }), [report()], 5);
+    expect(plan(working).created).toBeUndefined();
+    expect(plan({ ...working, credentials: 'new' })).toMatchObject({
+      created: { metadata: { annotations: { 'raftsman.dev/refusals': '0' } } },
+      deleted: [],
+    });
+    expect(plan(start({ ...working, credentials: 'new' }, denied, 5))).toMatchObject({
+      created: undefined,
+      deleted: [],
     });
   });
 

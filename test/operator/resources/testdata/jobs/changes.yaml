@@ -18,6 +18,8 @@ metadata:
   annotations:
     raftsman.dev/store: s
     raftsman.dev/runs: c128ec3cda7a35cd
+    raftsman.dev/refusals: "0"
+    raftsman.dev/began: "2026-11-22T02:14:00Z"
     raftsman.dev/clusters: c,d
     raftsman.dev/copies: away/1
     raftsman.dev/attempt: "0"
