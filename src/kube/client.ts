@@ -92,7 +92,8 @@ function clientOver(transport: ApiTransport, namespace: string, fence?: Guard): 
     },
     async create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CreateOptions) {
       const dryRun = options?.dryRun ? 'All' : undefined;
-      const path = pathOf(type, { namespace: object.metadata.namespace }, undefined, { dryRun });
+      const place = options?.subresource ? object.metadata : { namespace: object.metadata.namespace };
+      const path = pathOf(type, place, options?.subresource, { dryRun });
       return (await send({ method: 'POST', path, body: object, repeatable: false }, options)) as Live<T>;
     },
     async replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: PatchOptions) {

@@ -84,12 +84,17 @@ export interface PatchOptions extends KubeCallOptions {
   readonly subresource?: 'status' | 'scale' | (string & {});
 }
 
-export interface CreateOptions extends KubeCallOptions {
+interface DryRunOptions extends KubeCallOptions {
   /** Validates and answers without storing. */
   readonly dryRun?: boolean;
 }
 
-export interface ApplyOptions extends CreateOptions {
+export interface CreateOptions extends DryRunOptions {
+  /** Of the existing object that has the new one's name. */
+  readonly subresource?: 'eviction';
+}
+
+export interface ApplyOptions extends DryRunOptions {
   /** Default: `raftsman`. Two owners inside the operator need two names. */
   readonly fieldManager?: string;
 }

@@ -46,9 +46,14 @@
   resources: [jobs]
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
-  # Members are updated by deleting their pods, one at a time. The pod of a failed Job is deleted if a sidecar keeps it running.
+  # Members are updated by ending their pods, one at a time. The pod of a failed Job is deleted if a sidecar keeps it running.
+  # A member's pod that needs no restart gets the label of its StatefulSet's present revision.
   resources: [pods]
-  verbs: [list, watch, delete]
+  verbs: [list, watch, patch, delete]
+- apiGroups: [""]
+  # A member that serves is evicted, so that an update and a drain never take two at once.
+  resources: [pods/eviction]
+  verbs: [create]
 - apiGroups: [""]
   # Patched to record the cluster and member that the volume belongs to, so that a lost volume is never mistaken for a new cluster.
   # Deleted only if that member was removed from its cluster and another one takes its place.

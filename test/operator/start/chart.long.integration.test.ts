@@ -199,6 +199,9 @@ const rare = [
   // for the disks of a temporary cluster, which Kubernetes may have deleted before, and for pods that the operator does not create
   'delete persistentvolumeclaims.',
   'list events.events.k8s.io',
+  // for an update, and after a restore from a store
+  'create pods/eviction.',
+  'patch pods.',
   // for RaftClients
   'delete secrets.',
   'update raftclients/status.raftsman.dev',

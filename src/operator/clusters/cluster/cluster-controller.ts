@@ -17,7 +17,7 @@ import { isFleet, type RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
-import { isConflict, isNotFound } from '../../../kube/errors.ts';
+import { isConflict, isInvalid, isNotFound } from '../../../kube/errors.ts';
 import {
   configMaps,
   jobs,
@@ -42,7 +42,7 @@ import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { isApiRefusal, Refusals } from '../../runtime/refusals.ts';
-import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import { MAX_REFUSED_MS, REQUEUE_NOW } from '../../runtime/retry.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -61,6 +61,7 @@ import { statusesIn, unreachableIn } from './members/cluster-members.ts';
 import { deleteLeftPods, endPods, performStep, proveSize } from './perform-step.ts';
 import { stopCopy } from './stop-copy.ts';
 import { UpdatingClusters } from './updates/operator-update.ts';
+import type { LabelPod } from './updates/revision-label.ts';
 
 export const CLUSTER_CONTROLLER = 'cluster';
 
@@ -254,10 +255,29 @@ function protectionBy(policy: RaftSnapshotPolicy): unknown {
   ];
 }
 
+/** The label only keeps an alert quiet. So a role from before 0.8.0, which lacks the right, is no trouble of the cluster. */
+async function labelPod(
+  client: Dependencies['client'],
+  memory: Pick<ClusterMemory, 'labelRefusedAt'>,
+  namespace: string,
+  { name, metadata }: LabelPod,
+  now: number,
+): Promise<void> {
+  if (Math.abs(now - (memory.labelRefusedAt ?? 0)) < MAX_REFUSED_MS) return;
+  try {
+    await client.patch(pods, { namespace, name }, { metadata });
+  } catch (error) {
+    // The pod was replaced meanwhile. Another uid is invalid.
+    if (isConflict(error) || isNotFound(error) || isInvalid(error)) return;
+    if (!isApiRefusal(error)) throw error;
+    memory.labelRefusedAt = now;
+  }
+}
+
 /** Carries out the actions. Returns what a postponed step waits for, if there is one. */
 export async function act(
   deps: Dependencies,
-  memory: Pick<ClusterMemory, 'revisionWrittenAt' | 'removed'>,
+  memory: Pick<ClusterMemory, 'revisionWrittenAt' | 'removed' | 'labelRefusedAt'>,
   { cluster, children }: Pick<ClusterObserved, 'cluster' | 'children'>,
   actions: readonly ClusterAction[],
   { log, now, signal }: Pick<ReconcileContext, 'log' | 'now' | 'signal'>,
@@ -314,6 +334,8 @@ export async function act(
         return apply(action.part, action.object);
       case 'endPods':
         return endPods(deps, namespace, action, signal);
+      case 'labelPod':
+        return labelPod(client, memory, namespace, action, now);
       case 'shrink': {
         // Asks the members for their list again, not a cache: Kubernetes may delete disks together with the pods above the new size.
         const proof = await proveSize(deps, cluster, action.replicas, signal);

@@ -121,6 +121,8 @@ export class ClusterMemory {
   asked = false;
   /** When the revision in the status was last written, in milliseconds since 1970. */
   revisionWrittenAt: number | undefined;
+  /** When the API server last refused to label a pod, on the same clock. */
+  labelRefusedAt?: number;
   /** The ID of the last member whose removal the members have confirmed. */
   removed: string | undefined;
   readonly growth = new Growth();

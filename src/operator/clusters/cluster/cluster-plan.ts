@@ -47,6 +47,7 @@ import { buildServedNote } from './objects/served-with.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import { buildVersionNote } from './updates/data-version.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
+import { type LabelPod, planRevisionLabels } from './updates/revision-label.ts';
 
 /**
  * The cluster owns the disks that are deleted with it. The StatefulSet does not, because then all disks would go when a user deletes the
@@ -93,6 +94,7 @@ export type ClusterAction =
   /** `events` are reported once the step is done, besides those of the step itself. */
   | { readonly kind: 'step'; readonly step: ClusterStep; readonly events?: readonly EventInput[] }
   | EndPods
+  | LabelPod
   | AutoRestoreAction
   | { readonly kind: 'status'; readonly status: RaftClusterStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
@@ -145,6 +147,9 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
         isRefused: observed.refused !== undefined,
       }),
       ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
+      ...(isUpToDate(facts, decision) && status.operation === undefined
+        ? planRevisionLabels(observed.pods, observed.children.statefulSet)
+        : []),
     ],
     operatorUpdate: acts ? decision.update.operatorUpdate : undefined,
     healthChangesAt: changesAt,
@@ -159,6 +164,9 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
     ),
   };
 }
+
+const isUpToDate = ({ formed }: ClusterFacts, { acts, update }: Decision): boolean =>
+  acts && formed && update.outdated.length === 0;
 
 interface Unordered {
   readonly owners: readonly ClusterAction[];

@@ -28,6 +28,7 @@ import { admitClients } from '../../resources/replacement/admit-clients.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import type { EndPods } from './cluster-plan.ts';
 import type { ClusterStep, Newcomer } from './cluster-step.ts';
+import { evictMember } from './evict-member.ts';
 import {
   ASK_TIMEOUT_MS,
   askMembers,
@@ -164,6 +165,8 @@ async function replace(
     }
     if (strangers.length > 0 && others.length < quorumOf(voters.length))
       return { waitsFor: strangers.map(strangerWords).join('; ') };
+    const eviction = await evictMember(deps, cluster, { name: pod, uid }, signal);
+    if (eviction !== 'delete') return eviction;
   }
   await deletePod(deps, { namespace: cluster.metadata.namespace ?? '', name: pod }, uid, signal);
   return 'done';

@@ -22,7 +22,8 @@ import type { RefusedPods } from '../refused-pods.ts';
 export const POINTLESS = [2, 3];
 /** How long a Job and its log can still be read after its result is recorded. */
 const KEEP_DONE_SECONDS = 300;
-const KEEP_FAILED_SECONDS = 3600;
+/** The standard alert KubeJobFailed fires after 15 minutes, even if a later Job has done the work. The status keeps the cause. */
+const KEEP_FAILED_SECONDS = 720;
 /** How long after a Job's end its pod may still show up in the watch. */
 const LAST_WORDS_MS = 10_000;
 /** A kubelet that works ends a pod by its deletion time. If the pod is still there this long after that, its node counts as lost. */

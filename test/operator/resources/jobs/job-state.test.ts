@@ -148,7 +148,7 @@ describe('a Job whose pod also has a running sidecar', () => {
     const limits = (status: Job['status']) => expiries([live(made(), status)], now);
     expect(limits(since)).toMatchObject([{ seconds: 300, activeSeconds: 400 }]);
     expect(limits({ ...since, ...completeJob })).toEqual([{ kind: 'expireJob', name: 'n-save', seconds: 300 }]);
-    expect(limits({ ...since, ...failedJob() })).toEqual([{ kind: 'expireJob', name: 'n-save', seconds: 3600 }]);
+    expect(limits({ ...since, ...failedJob() })).toEqual([{ kind: 'expireJob', name: 'n-save', seconds: 720 }]);
   });
 });
 

@@ -19,14 +19,8 @@ import { isAlive, isHopeless, isStuck, LOST_AFTER_MS, quorumLost, type UnfitMemb
 import { type Noted, planFirstVersion } from './data-version.ts';
 import type { OperatorUpdate } from './operator-update.ts';
 import { endOf, hasBegun, progressOf, type TurnInput, turnOf } from './operator-update.ts';
-import {
-  imageOf,
-  isOfOtherRevision,
-  isUnasked,
-  outdated,
-  templateAnnotations,
-  type WantedTemplate,
-} from './template-revision.ts';
+import { isOfOtherRevision } from './revision-label.ts';
+import { imageOf, isUnasked, outdated, templateAnnotations, type WantedTemplate } from './template-revision.ts';
 import { planVersion, type VersionPlan, type VersionRules } from './version-change.ts';
 
 export interface UpdateInput extends TurnInput {

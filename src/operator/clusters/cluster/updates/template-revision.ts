@@ -138,10 +138,3 @@ export function imageOf({
 export function templateAnnotations(statefulSet: Live<StatefulSet> | undefined): Labels {
   return statefulSet?.spec.template?.metadata?.annotations ?? {};
 }
-
-/** Whether the pod was made from another template than the StatefulSet has. That matters only if the pod cannot start. */
-export function isOfOtherRevision({ metadata }: Live<Pod>, statefulSet: Live<StatefulSet> | undefined): boolean {
-  const { observedGeneration, updateRevision } = statefulSet?.status ?? {};
-  const known = updateRevision !== undefined && observedGeneration === statefulSet?.metadata.generation;
-  return known && metadata.labels?.['controller-revision-hash'] !== updateRevision;
-}
