@@ -76,6 +76,17 @@ const expectations: Readonly<Record<Situation, Expectation>> = {
   denied: failsEveryCall({ code: 'STORE_ACCESS_DENIED', lacksRight: true }),
   throttled: failsEveryCall({ code: 'STORE_UNREACHABLE', retryAfterMs: expect.any(Number) }),
   'expired token': failsEveryCall({ code: 'STORE_ACCESS_DENIED', lacksRight: false }),
+  async 'bucket in the path'(service, answer) {
+    const store = await openAt(service, () => answer);
+    const reason = { lacksRight: false, message: expect.stringContaining('forcePathStyle to false') };
+    expect(await Promise.allSettled([store.check(), create(store)])).toMatchObject([{ reason }, { reason }]);
+  },
+  async 'full bucket'(service, answer) {
+    await expect(create(await openEmpty(service, answer))).rejects.toMatchObject({
+      code: 'STORE_FULL',
+      lacksRight: false,
+    });
+  },
   async 'failed condition'(service, answer) {
     const store = await openAt(service, ({ method }) => (method === 'PUT' || method === 'POST' ? answer : existing));
     await expect(create(store)).rejects.toMatchObject({ code: 'STORE_KEY_TAKEN', cause: { code: 'STORE_FAILED' } });

@@ -6,7 +6,7 @@
  * Rows are absent where we know no source: an empty list of Ceph, B2 and R2, an expired token of Ceph and B2, and a missing bucket of B2.
  */
 
-export type Service = 'S3' | 'Ceph' | 'B2' | 'R2' | 'Google' | 'Azure';
+export type Service = 'S3' | 'Ceph' | 'B2' | 'R2' | 'Garage' | 'Alibaba' | 'Tencent' | 'Google' | 'Azure';
 
 export type Situation =
   | 'missing object'
@@ -17,6 +17,8 @@ export type Situation =
   | 'failed condition'
   | 'unknown condition'
   | 'expired token'
+  | 'full bucket'
+  | 'bucket in the path'
   | 'empty list';
 
 export interface Recorded {
@@ -93,6 +95,11 @@ export const recordedAnswers: readonly (readonly [Service, Situation, Recorded, 
   ['S3', 'failed condition', s3(412, 'PreconditionFailed'), replay('s3', 'TestIfNotExist')],
   ['S3', 'expired token', s3(400, 'ExpiredToken', { connection: 'close' }), 'recording: github.com/romange/helio/issues/15'],
   ['S3', 'empty list', emptyLists.s3, replay('s3', 'TestList/no_objects')],
+
+  // Only the message distinguishes it from a missing right.
+  ['Garage', 'full bucket', s3Xml(403, '<Error><Code>AccessDenied</Code><Message>Forbidden: Bucket size quota is reached</Message></Error>'), 'report: github.com/ionfury/homelab/issues/1573'],
+  ['Alibaba', 'bucket in the path', s3(403, 'SecondLevelDomainForbidden'), 'report: github.com/treeverse/lakeFS/issues/3613'],
+  ['Tencent', 'bucket in the path', s3(403, 'PathStyleDomainForbidden'), 'report: github.com/zimly/zimly-backup/issues/39'],
 
   ['Ceph', 'missing object', ceph(404, 'NoSuchKey'), cephSource],
   // If the right to list has a condition on the prefix.

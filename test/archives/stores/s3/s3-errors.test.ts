@@ -52,30 +52,6 @@ const said = (failure: object, spec: S3Spec = minio, key = '') =>
     spec,
   });
 
-test.each([
-  [
-    'AccessDenied',
-    'Forbidden: Bucket size quota is reached, maximum total size of objects for this bucket: 1000',
-    'STORE_FULL',
-    'no room left',
-  ],
-  [
-    'SecondLevelDomainForbidden',
-    'Please use virtual hosted style to access.',
-    'STORE_FAILED',
-    'forcePathStyle to false',
-  ],
-  [
-    'PathStyleDomainForbidden',
-    'The bucket you are attempting to access must be addressed using COS virtual-styled domain.',
-    'STORE_FAILED',
-    'forcePathStyle to false',
-  ],
-])('B5 U5: %s with "%s" is no missing right', (name, message, code, words) => {
-  const error = said({ name, message, $metadata: { httpStatusCode: 403 } }, minio, 'key');
-  expect(error).toMatchObject({ code, lacksRight: false, message: expect.stringContaining(words) });
-});
-
 describe('if there is no answer, or one without a message, the wrong field is named', () => {
   test.each<[string, object, S3Spec, string]>([
     ['no such region', { code: 'ENOTFOUND' }, aws, 'there is no region eu-west-1: check spec.s3.region'],
