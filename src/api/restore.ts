@@ -255,6 +255,7 @@ export const lineage = Type.Object(
     revision: revision('The revision at which the new data begin.'),
     index: revision('The index at which the log of a new etcd begins.'),
     endsLeases: Type.Optional(flag('Whether all leases in the new data end (spec.endLeasesOnRestore).')),
+    salt: Type.Optional(text('A text that gives the new data other IDs than any earlier lineage of this number.', 8)),
     members: Type.Optional(
       listOf(text('The name of a member.', 253), {
         description: 'The members that begin with the new data. Others join them.',

@@ -23,6 +23,8 @@ export interface Lineage {
    * Version 0.6 does not know this field: see `beginnersTokenOf`.
    */
   readonly endsLeases?: boolean;
+  /** It goes into the ids, where the operator may have forgotten that the number was used before. Version 0.7 does not know it. */
+  readonly salt?: string;
 }
 
 export type LineageOrigin =
@@ -95,6 +97,7 @@ export function lineageFrom(text: string): Lineage | undefined {
       members,
       origin: from,
       ...(record['endsLeases'] === true && { endsLeases: true }),
+      ...(isText(record['salt']) && { salt: record['salt'] }),
     }
   );
 }
@@ -257,8 +260,8 @@ export const tokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefi
  * The token from which a member that begins a lineage derives its ids. A member or an operator of version 0.6 drops `endsLeases`. Such a
  * member keeps keys that the others have deleted, and no hash at the first revision shows that. With other ids it never becomes their peer.
  */
-export const beginnersTokenOf = (token: string, { endsLeases }: Lineage): string =>
-  endsLeases ? `${token}/without-leases` : token;
+export const beginnersTokenOf = (token: string, { endsLeases, salt }: Lineage): string =>
+  [token, ...(salt === undefined ? [] : [salt]), ...(endsLeases ? ['without-leases'] : [])].join('/');
 
 /** Undoes `tokenOf`. */
 export const firstTokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefined): string =>

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
+  beginnersTokenOf,
   describeVolume,
   formatDisarmed,
   formatLastWords,
@@ -63,6 +64,17 @@ describe('the record of a lineage', () => {
     expect([tokenOf('prod/demo/uid', undefined), tokenOf('prod/demo/uid', { number: 3 })]).toEqual([
       'prod/demo/uid',
       'prod/demo/uid/3',
+    ]);
+  });
+
+  test('members that begin a lineage take its salt into their token, and without one the token stays as it was', () => {
+    const tokenFor = (more: object) =>
+      beginnersTokenOf('t/2', lineageFrom(JSON.stringify({ number: 2, origin: { survivor: 'c-0' }, ...more }))!);
+    expect([{}, { endsLeases: true }, { salt: 'a' }, { salt: 'a', endsLeases: true }].map(tokenFor)).toEqual([
+      't/2',
+      't/2/without-leases',
+      't/2/a',
+      't/2/a/without-leases',
     ]);
   });
 });

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "725"
+    raftsman.dev/extent: "726"
 spec:
   group: raftsman.dev
   names:
@@ -3254,6 +3254,10 @@ spec:
                         endsLeases:
                           description: Whether all leases in the new data end (spec.endLeasesOnRestore).
                           type: boolean
+                        salt:
+                          description: A text that gives the new data other IDs than any earlier lineage of this number.
+                          type: string
+                          maxLength: 8
                         members:
                           description: The members that begin with the new data. Others join them.
                           type: array

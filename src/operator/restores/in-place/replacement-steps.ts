@@ -9,6 +9,7 @@ import { profileOf } from '../../../engines/register.ts';
 import { hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
+import { withSalt } from '../replacement/lineage-salt.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
@@ -46,7 +47,7 @@ export function recordStep(
 ): RestorePlan {
   const { now } = observed;
   const failure = next.failure === undefined ? {} : { failure: upTo(2048, next.failure) };
-  const replacement = { ...next, ...failure, since: timestamp(now) };
+  const replacement = { ...withSalt(next, observed.restore, observed.target), ...failure, since: timestamp(now) };
   return {
     ...planProgress(observed, next.step, message, now, { ...facts, started: true, replacement }),
     requeueAfterMs: REQUEUE_NOW,

@@ -23,6 +23,7 @@ import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources
 import type { RunReason } from '../../resources/run-reasons.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import { withSalt } from '../replacement/lineage-salt.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
 import { beginningAt, findCure, isFull } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
@@ -115,7 +116,11 @@ function recordStep(
   reason: RunReason = next.step,
 ): RecoveryPlan {
   const { attempts } = observed.recovery.status?.replacement ?? {};
-  const replacement = { ...(attempts && { attempts }), ...next, since: timestamp(now) };
+  const replacement = {
+    ...(attempts && { attempts }),
+    ...withSalt(next, observed.recovery, observed.cluster),
+    since: timestamp(now),
+  };
   return {
     ...planStatus(observed, { state: next.step, reason, message }, now, { ...facts, replacement }),
     requeueAfterMs: REQUEUE_NOW,

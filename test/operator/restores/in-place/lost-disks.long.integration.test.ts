@@ -2,7 +2,8 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { configMaps, persistentVolumeClaims, pods } from '../../../../src/kube/kinds.ts';
+import { configMaps, persistentVolumeClaims, pods, statefulSets } from '../../../../src/kube/kinds.ts';
+import type { ResourceType } from '../../../../src/kube/objects.ts';
 import { restore as restoreCommand } from '../../../../src/tools/plugin/restore/restore.ts';
 import { start } from '../../../tools/plugin/typing.ts';
 import { everythingOf } from '../../resources/data.ts';
@@ -16,10 +17,12 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
+const readClusterId = async (ground: Ground) => (await ground.get(kinds.cluster, 'c'))!.status!.clusterId;
+
 const awaitLoss = (ground: Ground) =>
   ground.until(kinds.cluster, 'c', (one) => one?.status?.health?.summary === 'All disks are lost');
 
-async function loseDisks(ground: Ground, members: readonly string[]) {
+async function eraseDisks(ground: Ground, members: readonly string[]) {
   await change(ground, { replicas: 0 });
   for (const member of members) {
     const name = `data-${member}`;
@@ -28,7 +31,10 @@ async function loseDisks(ground: Ground, members: readonly string[]) {
     await ground.until(persistentVolumeClaims, name, (one) => !one);
     ground.node.eraseDisk(name);
   }
-  await change(ground, { replicas: members.length });
+}
+
+async function wakeEmpty(ground: Ground, replicas: number) {
+  await change(ground, { replicas });
   return (await awaitLoss(ground))!;
 }
 
@@ -44,7 +50,8 @@ test.concurrent.each([
     await ready(ground);
     const data = await write(ground, 'saved');
     const file = join(disk, (await snapshot(ground, 'n')).key!);
-    const { status } = await loseDisks(ground, members);
+    await eraseDisks(ground, members);
+    const { status } = await wakeEmpty(ground, replicas);
     expect(status!.health).toMatchObject({
       state: 'Down',
       command: `kubectl raftsman restore c -n ${namespace} last moment`,
@@ -76,5 +83,49 @@ test.concurrent.each([
     ).not.toContain('empty-begin');
     await write(ground, 'afterwards');
     await snapshot(ground, 'afterwards');
+  }),
+);
+
+/** As a restore of Kubernetes leaves them: the objects know nothing of the last lineage, and the disks cannot tell either. */
+async function rememberObjects(ground: Ground) {
+  const { client, namespace } = ground;
+  const { status } = (await ground.get(kinds.cluster, 'c'))!;
+  const types: readonly ResourceType[] = [configMaps, statefulSets];
+  const saved = await Promise.all(types.map(async (type) => (await client.listAll(type, { namespace })).items));
+  return async () => {
+    await ground.stopOperator();
+    for (const { metadata } of await listRestores(ground)) await client.delete(kinds.restore, metadata);
+    for (const [at, type] of types.entries())
+      for (const one of saved[at]!)
+        await client.replace(type, { ...one, metadata: { ...one.metadata, resourceVersion: '' } });
+    const cluster = (await ground.get(kinds.cluster, 'c'))!;
+    await client.replace(kinds.cluster, { ...cluster, status }, { subresource: 'status' });
+    await ground.startOperator();
+  };
+}
+
+test.concurrent.each(['Embedded', 'Etcd'])('%s gets a new ID although its objects have forgotten a restore', (type) =>
+  server.on(`forgotten-${type.toLowerCase()}`, async (ground) => {
+    const restoreSaved = async () => {
+      await start({ server, namespace: ground.namespace }, restoreCommand, 'restore c last moment --yes').ended;
+      await ready(ground);
+      return readClusterId(ground);
+    };
+    await volumeStore(ground, 's');
+    await ground.create(kinds.cluster, 'c', { ...automatic, replicas: 1, engine: { type } });
+    await ready(ground);
+    const data = await write(ground, 'saved');
+    await snapshot(ground, 'n');
+    await eraseDisks(ground, ['c-0']);
+    const goBack = await rememberObjects(ground);
+    await wakeEmpty(ground, 1);
+    const forgotten = await restoreSaved();
+
+    await eraseDisks(ground, ['c-0']);
+    await goBack();
+    await wakeEmpty(ground, 1);
+    expect(await restoreSaved()).not.toBe(forgotten);
+    expect((await ground.get(kinds.cluster, 'c'))!.status!.lineage).toBe(2);
+    expect(await everythingOf(ground, 'c-0')).toEqual(data);
   }),
 );
