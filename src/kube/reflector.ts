@@ -7,7 +7,7 @@ import { compareVersions, type KubeObject, type Live, type ResourceType } from '
 
 /** What a reflector keeps equal to the server. */
 export interface Sink<T extends KubeObject> {
-  /** These objects and no others exist. `rewound`: the server's history went back, so that older versions are the truth. */
+  /** These objects and no others exist. `rewound`: the server's history may have gone back, so that older versions are the truth. */
   replace(objects: readonly Live<T>[], rewound: boolean): void | Promise<void>;
   upsert(object: Live<T>): void;
   remove(object: Live<T>): void;
@@ -97,7 +97,8 @@ export function createReflector<T extends KubeObject>(options: ReflectorOptions<
         seen,
       });
     }
-    await sink.replace(items, older);
+    // A backup that is restored with a raised revision gives a newer list of older objects.
+    await sink.replace(items, seen !== undefined);
     oldLists = 0;
     seen = resourceVersion;
     arrived();

@@ -174,6 +174,13 @@ describe('reflector', () => {
     await t.end();
   });
 
+  test('takes the older objects of a backup that was restored with a raised revision', async () => {
+    const t = scripted([page(50, item('a', 49)), page(1_000_000_030, item('a', 20))], [[gone()]]);
+    await t.clock.advance(0);
+    expect(versions(t.cache)).toEqual(['a@20']);
+    await t.end();
+  });
+
   test('waits as long as a 429 asks in Retry-After', async () => {
     const throttled = new ApiError('list', 429, { reason: 'TooManyRequests' }, 7_000);
     const t = scripted([throttled, page(10)], []);
