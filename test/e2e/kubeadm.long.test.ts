@@ -83,7 +83,16 @@ test('K3: a deleted data folder comes back, although the empty etcd has been arc
     (await type(machine, 'raftsman archive list --store secrets.yaml')).match(/etcd-backup\.changes\//g)?.length;
   await until('the history of the empty etcd', async () => (await countHistories()) === 2, slowly);
 
-  await judge.timeRestore('after-lost-folder', () => type(machine, blockOf('A lost folder')));
+  const kubelet = await machine.run('pgrep --exact kubelet');
+  const steps = { stopping: Number.NaN, stopped: Number.NaN };
+  const onOutput = (text: string) => {
+    if (text.includes('stopping the control plane')) steps.stopping = performance.now();
+    if (text.includes('has the restored data')) steps.stopped = performance.now();
+  };
+  await judge.timeRestore('after-lost-folder', () => machine.run(blockOf('A lost folder'), { onOutput }));
+  // It waits neither for the grace period of kube-apiserver, nor for the delay that the kubelet has noted for the crashed etcd.
+  expect(steps.stopped - steps.stopping).toBeLessThan(30_000);
+  expect(await machine.run('pgrep --exact kubelet')).not.toBe(kubelet);
   await judge.expectPodEnds('unsaved');
   expect(await judge.listSaved()).toEqual(['first', 'second']);
   await judge.backUp('third');
@@ -110,7 +119,37 @@ test('K1: after a second rollback, further back and thousands of writes later, t
   await judge.backUp('fifth');
 });
 
-test('K4: a lost machine comes back from the kept files, with the data since the last rollback', async () => {
+test('the printed command undoes a restore', async () => {
+  await judge.startPod('spared');
+  const said = await type(machine, goBackTo(times.second));
+  expect(await judge.listSaved()).toEqual(['first', 'second', 'third']);
+
+  await judge.timeRestore('after-undo', () => type(machine, /^ {2}(raftsman .*)$/m.exec(said)![1]!));
+  expect(await judge.listSaved()).toEqual(['fifth', 'first']);
+  expect(await cluster.kubectl.get('pod', 'spared')).toBeDefined();
+  await judge.backUp('sixth');
+});
+
+test('a full database takes writes again', async () => {
+  const quota = '/- --data-dir/a\\    - --quota-backend-bytes=16777216';
+  await machine.run(`sed -i '${quota}' /etc/kubernetes/manifests/etcd.yaml`);
+  const fill = (at: number) =>
+    JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'large' },
+      data: { at: `${at}`.repeat(9e5) },
+    });
+  let writes = 0;
+  const write = () => cluster.kubectl.run(['apply', '--server-side', '-f', '-'], fill(writes++ % 10)).catch(String);
+  await until('a full database', async () => (await write()).includes('database space exceeded'));
+
+  await judge.timeRestore('after-full-database', () => type(machine, blockOf('A full database')));
+  expect(await judge.listSaved()).toEqual(['fifth', 'first', 'sixth']);
+  await judge.backUp('seventh');
+});
+
+test('K4: a lost machine comes back from the kept files, with the data of the newest history', async () => {
   await cutBackups();
   await judge.startPod('lost');
   await cluster.replace(machine);
@@ -121,6 +160,6 @@ test('K4: a lost machine comes back from the kept files, with the data since the
     await type(machine, /^ {2}(kubeadm init .*)$/m.exec(said)![1]!);
   });
   await judge.expectPodEnds('lost');
-  expect(await judge.listSaved()).toEqual(['fifth', 'first']);
-  await judge.backUp('sixth');
+  expect(await judge.listSaved()).toEqual(['fifth', 'first', 'seventh', 'sixth']);
+  await judge.backUp('eighth');
 });

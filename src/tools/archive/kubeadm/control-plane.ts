@@ -1,4 +1,5 @@
 /** Waits for the kubelet to stop and to start the static pods. The node may have neither crictl nor a working kubeconfig. */
+import { execFile } from 'node:child_process';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { get } from 'node:https';
 import { basename, join } from 'node:path';
@@ -10,6 +11,7 @@ import { type PodName, parseProgramFlags, podNames, type StaticPod, type StaticP
 
 const POLL_MS = 250;
 const ANSWER_MS = 5000;
+const RESTART_MS = 60_000;
 
 /** A flag that distinguishes the static pod's process from the same program in another pod. */
 const marks: Readonly<Record<PodName, string>> = {
@@ -33,11 +35,28 @@ export async function waitUntilGone(
   }
 }
 
-/** The pods whose process runs. Static pods use the machine's network. */
-export async function listRunning(
-  pods: Readonly<Partial<Record<PodName, Pick<StaticPod, 'flags'>>>>,
-): Promise<PodName[]> {
-  const running = new Set<PodName>();
+type Started = Readonly<Partial<Record<PodName, Pick<StaticPod, 'flags'>>>>;
+
+/** The pods whose process runs. */
+export async function listRunning(pods: Started): Promise<PodName[]> {
+  const running = await findProcesses(pods);
+  return podNames.filter((name) => running.some((one) => one.name === name));
+}
+
+/** It has no data to lose. If this fails, the kubelet does the same later. */
+export async function killApiServer(pods: Started): Promise<void> {
+  for (const { name, id } of await findProcesses(pods)) {
+    try {
+      if (name === 'kube-apiserver') process.kill(id, 'SIGKILL');
+    } catch {
+      // It has ended meanwhile.
+    }
+  }
+}
+
+/** Static pods use the machine's network. */
+async function findProcesses(pods: Started): Promise<{ name: PodName; id: number }[]> {
+  const running: { name: PodName; id: number }[] = [];
   // A process may end while it is read.
   const readNetwork = (id: string) => readlink(`/proc/${id}/ns/net`).catch(() => '');
   const network = await readNetwork('self');
@@ -46,10 +65,19 @@ export async function listRunning(
     const name = podNames.find((one) => one === basename(program));
     const pod = name && pods[name];
     if (!name || !pod || parseProgramFlags(words).get(marks[name]) !== pod.flags.get(marks[name])) continue;
-    if ((await readNetwork(id)) === network) running.add(name);
+    if ((await readNetwork(id)) === network) running.push({ name, id: Number(id) });
   }
-  return podNames.filter((one) => running.has(one));
+  return running;
 }
+
+/**
+ * The kubelet delays a container that has ended repeatedly by up to five minutes, also after its manifest was away. Only a restart makes it
+ * forget that. Other pods keep running. Resolves to false if it has failed.
+ */
+export const restartKubelet = (): Promise<boolean> =>
+  new Promise((resolve) => {
+    execFile('systemctl', ['restart', 'kubelet'], { timeout: RESTART_MS }, (error) => resolve(error === null));
+  });
 
 /** Waiting does not help. */
 export class CertificateRefused extends Error {}

@@ -2,8 +2,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeAside } from '../../../archives/format/file.ts';
-import type { KubeadmCommand } from '../kubeadm-flags.ts';
-import { CertificateRefused, findWhyNotServing, listRunning, waitUntilGone } from './control-plane.ts';
+import { KUBERNETES_FOLDER, type KubeadmCommand } from '../kubeadm-flags.ts';
+import {
+  CertificateRefused,
+  findWhyNotServing,
+  killApiServer,
+  listRunning,
+  restartKubelet,
+  waitUntilGone,
+} from './control-plane.ts';
 import {
   databaseOf,
   type EarlierRun,
@@ -18,6 +25,9 @@ import { KubeadmError } from './kubeadm-error.ts';
 import { isListening } from './old-members.ts';
 import { describeInit, describeRest, describeUndo } from './restore-words.ts';
 import { activeFolder, parkedFolder, parkManifests, returnManifests, type StaticPods } from './static-pods.ts';
+
+/** How long kube-apiserver gets to end by itself, once the other pods have. */
+const API_SERVER_MS = 2_000;
 
 export interface NodeRun {
   readonly command: KubeadmCommand;
@@ -80,7 +90,13 @@ async function stopControlPlane(
     `stopping the control plane, whose manifests wait in ${parkedFolder(kubernetesFolder)}. If this is interrupted, run the same command again`,
   );
   await parkManifests(kubernetesFolder);
-  const running = await waitUntilGone(findRunning, limitMs, signal);
+  const findOthers = () => findRunning().then((names) => (names === 'kube-apiserver' ? undefined : names));
+  let running = await waitUntilGone(findOthers, limitMs, signal);
+  if (running === undefined) {
+    // Without etcd it hangs for its whole grace period of 30 s. Its clients would back off meanwhile, and return up to a minute late.
+    if ((await waitUntilGone(findRunning, API_SERVER_MS, signal)) === 'kube-apiserver') await killApiServer(pods);
+    running = await waitUntilGone(findRunning, limitMs, signal);
+  }
   if (running === undefined) return;
   // Otherwise a kubelet that returns would stop the control plane at an unexpected time.
   await returnManifests(kubernetesFolder);
@@ -94,6 +110,13 @@ async function stopControlPlane(
 async function startControlPlane(run: NodeRun, { revision }: RestoreRecord): Promise<string | undefined> {
   const { command, pods, signal, limitMs, say } = run;
   say('starting the control plane');
+  // Another folder may not be that of this machine's kubelet.
+  const needsRestart =
+    command.kubernetesFolder === KUBERNETES_FOLDER && existsSync(join(parkedFolder(KUBERNETES_FOLDER), 'etcd.yaml'));
+  if (needsRestart && !(await restartKubelet()))
+    say(
+      'systemctl could not restart the kubelet. Restart it yourself, or it may wait five minutes before it starts etcd',
+    );
   await returnManifests(command.kubernetesFolder);
   const pkiFolder = findPkiFolder(command, pods);
   try {
