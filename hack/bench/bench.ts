@@ -34,6 +34,7 @@ import { benchRestart } from './restart.ts';
 import { benchServing, servingMeasures } from './serving.ts';
 import { benchSizes } from './sizes.ts';
 import { delayVariable, slowEtcd } from './slow-etcd.ts';
+import { benchStalls } from './stalls.ts';
 import { benchStartup } from './startup.ts';
 import { watchStolen } from './stolen.ts';
 import { benchStreams } from './streams.ts';
@@ -46,11 +47,11 @@ import { benchVault } from './vault.ts';
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
                 [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
-                [moment] [moment-released] [serving]
+                [moment] [moment-released] [serving] [stalls]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
                                                            (of serving: ${servingMeasures.join(', ')})
-                [--keys N]                                 (of cloud-disk, moment, recover and restart: 200000)
+                [--keys N]                                 (of cloud-disk, moment, recover and restart: 200000; of stalls: 500000)
 
 Three embedded members beside three of etcd, in turn, with the same flags:
   puts      puts/s, p99, processor time per put and memory at 1, 16, 64 and 256 clients under etcd's own benchmark tool;
@@ -61,7 +62,9 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             or gets a snapshot; seconds from kill -9 to the first write; once
   restart   a single member takes puts of 8 KiB and is killed: seconds to the first write, and peak memory
   ranges    linearizable and serializable ranges per second with 256 clients, and p99
-  serving   processor time of a single member for imports, lists, old watches, large values, connections and sign-ins, over TLS
+  stalls    the longest write and the elections beside a count, a list and a sort of all keys
+  serving   processor time of a single member for imports, lists, old watches, large values, connections and sign-ins, over TLS;
+            and for a list after a pause, beside the next one
   streams   events per second to 100 and to 10,000 watchers, and how late they come; keep-alives of 10,000 leases
   pause     the longest pause of a member's event loop while it takes, sends or installs a snapshot of 250 MB; once
   outage    time without an acknowledged write after kill -9 of the leader, and when leadership is moved on purpose
@@ -147,11 +150,13 @@ async function cloudDisk(rounds: number, keys: number): Promise<readonly Verdict
   ];
 }
 
+const KEYS = 200_000;
+
 type Benchmark = (
   rounds: number,
   engines: readonly EngineName[],
   measures: ReadonlySet<string> | undefined,
-  keys: number,
+  keys: number | undefined,
 ) => Promise<readonly Verdict[]>;
 /** In the order in which they run. */
 const benchmarks: Readonly<Record<string, Benchmark>> = {
@@ -160,10 +165,12 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     benchCpu(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
   memory: async (rounds) => benchMemory(await tool('benchmark'), await tool('etcd'), rounds),
   sizes: async () => benchSizes(await tool('etcd')),
-  restart: async (rounds, _engines, _measures, keys) =>
+  restart: async (rounds, _engines, _measures, keys = KEYS) =>
     benchRestart(await tool('benchmark'), await tool('etcd'), keys, rounds),
   ranges: async (rounds) =>
     benchRanges(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
+  stalls: async (rounds, _engines, _measures, keys = 500_000) =>
+    benchStalls(await tool('etcdctl'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], keys, rounds),
   serving: async (rounds, _engines, measures) => benchServing(await tool('etcd'), rounds, measures),
   streams: async (rounds) => benchStreams([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
   outage: async (rounds) =>
@@ -183,7 +190,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
       Math.min(rounds, 3),
     ),
   pause: () => benchPause(ours()),
-  'cloud-disk': (rounds, _engines, _measures, keys) => cloudDisk(rounds, keys),
+  'cloud-disk': (rounds, _engines, _measures, keys = KEYS) => cloudDisk(rounds, keys),
   convert: (rounds) => benchConvert(join(root, 'bin/raftsman'), rounds),
   archive: (rounds) => benchArchive(join(root, 'bin/raftsman'), rounds),
   vault: (rounds) => benchVault(join(root, 'bin/raftsman'), rounds),
@@ -195,9 +202,9 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   'follow-idle': benchFollowAtRest,
   rebuild: (rounds, engines) => benchRebuild(rounds, engines),
   busy: benchBusy,
-  recover: (rounds, _engines, _measures, keys) => benchRecover(rounds, keys * 0.003),
-  moment: (rounds, engines, _measures, keys) => benchMoment('byHand', rounds, engines, Math.round(keys * 0.003)),
-  'moment-released': (rounds, engines, _measures, keys) =>
+  recover: (rounds, _engines, _measures, keys = KEYS) => benchRecover(rounds, keys * 0.003),
+  moment: (rounds, engines, _measures, keys = KEYS) => benchMoment('byHand', rounds, engines, Math.round(keys * 0.003)),
+  'moment-released': (rounds, engines, _measures, keys = KEYS) =>
     benchMoment('released', rounds, engines, Math.round(keys * 0.003)),
   week: (rounds, engines) => benchWeek(rounds, engines),
   startup: (rounds) => unlimited(startup(rounds)),
@@ -213,7 +220,7 @@ const unlessTold = Object.keys(benchmarks).filter((name) => name !== 'cpu');
 export async function bench(): Promise<number> {
   let what: string[];
   let rounds: number;
-  let keys: number;
+  let keys: number | undefined;
   let engines = engineNames;
   let measures: ReadonlySet<string> | undefined;
   try {
@@ -224,7 +231,7 @@ export async function bench(): Promise<number> {
         rounds: { type: 'string', default: '5' },
         engine: { type: 'string' },
         measure: { type: 'string' },
-        keys: { type: 'string', default: '200000' },
+        keys: { type: 'string' },
       },
     });
     if (values.help) {
@@ -246,8 +253,8 @@ export async function bench(): Promise<number> {
     if (unknown !== undefined) throw new Error(`there is no benchmark "${unknown}"`);
     if (!Number.isInteger(rounds) || rounds < 1 || rounds > 100)
       throw new Error(`--rounds ${values.rounds}: must be a whole number from 1 to 100`);
-    keys = Number(values.keys);
-    if (!Number.isInteger(keys) || keys < 1000 || keys > 1_000_000)
+    keys = values.keys === undefined ? undefined : Number(values.keys);
+    if (keys !== undefined && (!Number.isInteger(keys) || keys < 1000 || keys > 1_000_000))
       throw new Error(`--keys ${values.keys}: must be a whole number from 1000 to 1000000`);
   } catch (error) {
     process.stderr.write(`bench: ${(error as Error).message}\n${usage}`);

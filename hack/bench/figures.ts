@@ -58,12 +58,25 @@ export const restart = aim('a large member: from kill -9 to the first write, com
 const servingAim = (work: string, value = 1.5) => aim(`${work}: processor time, compared with etcd`, value);
 export const serving = {
   import: servingAim('an import of 100,000 keys'),
-  list: servingAim('a list of 1,000 scattered keys', 1),
+  list: servingAim('a list of 1,000 scattered keys', 1.2),
   pages: servingAim('100,000 keys in pages of 500', 0.5),
   'old-watch': servingAim('a watch from an old revision'),
   'large-values': servingAim('puts and gets of 1 MB'),
-  connections: servingAim('new connections'),
-  'sign-ins': servingAim('sign-ins with a password'),
+  connections: servingAim('new connections', 1.2),
+  'sign-ins': servingAim('sign-ins with a password', 1.2),
+};
+
+export const rareList = aim('a list after a pause: processor time, compared with the next one', 1.5);
+
+export const stalls = {
+  elections: (read: string) =>
+    promise(
+      `elections under a read of ${read}`,
+      'at most',
+      0,
+      'one large read must not stop the writes of all clients',
+    ),
+  write: (read: string) => aim(`longest write beside a read of ${read}, ms`, 100),
 };
 
 export const cloudJobs = (job: string) => aim(`${job}: peak MiB more than with the last release`, 40);

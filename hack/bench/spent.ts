@@ -13,6 +13,12 @@ export function processorMicroseconds(pid: number, of: 'own' | 'children' = 'own
   return (Number(fields[at]) + Number(fields[at + 1])) * tickMicroseconds;
 }
 
+/** The same without rounding to ticks, for short work. Threads that have ended do not count. */
+export function threadMicroseconds(pid: number): number {
+  const times = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'));
+  return times.reduce((sum, text) => sum + Number.parseInt(text, 10) / 1000, 0);
+}
+
 /** In bytes. `VmRSS`: the present memory. `VmHWM`: its peak. `RssAnon`: the present memory without mapped files. */
 export function memoryOf(pid: number, what: 'VmRSS' | 'VmHWM' | 'RssAnon'): number {
   const line = new RegExp(`${what}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'));

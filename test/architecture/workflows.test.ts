@@ -20,7 +20,7 @@ test('actionlint accepts the workflows', async () => {
 
 test('each workflow calls make, with targets that exist', () => {
   const targets = readFileSync(join(root, 'Makefile'), 'utf8').match(/^[a-z0-9-]+(?=:)/gm);
-  expect(workflows).toHaveLength(3);
+  expect(workflows).toHaveLength(4);
   for (const file of workflows) {
     const called = [...readFileSync(file, 'utf8').matchAll(/(?:run: .*\bmake |target: \[)([a-z0-9, -]+)/g)].flatMap(
       ([, words]) => words!.trim().split(/,? /),
