@@ -3,7 +3,7 @@ import type { Compare, KeyRange, KeyRecord, KvOperation, RangeOperation } from '
 
 const nothing = new Uint8Array(0);
 
-function compareBytes(a: Uint8Array, b: Uint8Array): number {
+export function compareValues(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
     const difference = a[i]! - b[i]!;
@@ -50,44 +50,28 @@ export function visitValueUses(
   for (const inner of operation.failure) visitValueUses(inner, visit);
 }
 
-function comparator(
-  { sortTarget }: RangeOperation,
-  records: readonly KeyRecord[],
-): (a: KeyRecord, b: KeyRecord) => number {
-  switch (sortTarget) {
-    case 'key':
-      return (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0);
-    case 'version':
-      return (a, b) => a.version - b.version;
-    case 'create':
-      return (a, b) => a.createRevision - b.createRevision;
-    case 'mod':
-      return (a, b) => a.modRevision - b.modRevision;
-    case 'value': {
-      // Reads each value once, because it may be on disk.
-      const values = new Map(records.map((record) => [record, record.value]));
-      return (a, b) => compareBytes(values.get(a)!, values.get(b)!);
-    }
-  }
-}
+/** Ascending. */
+export const compareRecords: Readonly<
+  Record<Exclude<RangeOperation['sortTarget'], 'value'>, (a: KeyRecord, b: KeyRecord) => number>
+> = {
+  key: (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0),
+  version: (a, b) => a.version - b.version,
+  create: (a, b) => a.createRevision - b.createRevision,
+  mod: (a, b) => a.modRevision - b.modRevision,
+};
 
-/** Filters and sorts records that come in the order of their keys. May change and return the given array. */
-export function filterAndSort(records: KeyRecord[], operation: RangeOperation): KeyRecord[] {
+/** May return the given array. */
+export function filterRecords<T extends KeyRecord>(records: T[], operation: RangeOperation): T[] {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = operation;
-  let kept = records;
-  if (minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0) {
-    kept = records.filter(
-      ({ modRevision, createRevision }) =>
-        (maxModRevision === 0 || modRevision <= maxModRevision) &&
-        (minModRevision === 0 || modRevision >= minModRevision) &&
-        (maxCreateRevision === 0 || createRevision <= maxCreateRevision) &&
-        (minCreateRevision === 0 || createRevision >= minCreateRevision),
-    );
-  }
-  const order = operation.sortOrder;
-  if (operation.sortTarget === 'key' && order !== 'descend') return kept;
-  const ascending = comparator(operation, kept);
-  return kept.sort(order === 'descend' ? (a, b) => ascending(b, a) : ascending);
+  if (minModRevision === 0 && maxModRevision === 0 && minCreateRevision === 0 && maxCreateRevision === 0)
+    return records;
+  return records.filter(
+    ({ modRevision, createRevision }) =>
+      (maxModRevision === 0 || modRevision <= maxModRevision) &&
+      (minModRevision === 0 || modRevision >= minModRevision) &&
+      (maxCreateRevision === 0 || createRevision <= maxCreateRevision) &&
+      (minCreateRevision === 0 || createRevision >= minCreateRevision),
+  );
 }
 
 export function withoutValue(record: KeyRecord): KeyRecord {
@@ -102,7 +86,7 @@ function matches(compare: Compare, record: KeyRecord | undefined): boolean {
     case 'value':
       // On the wire, an absent value looks like an empty one. So a comparison with the value of an absent key always fails.
       if (record === undefined) return false;
-      order = compareBytes(record.value, target.than);
+      order = compareValues(record.value, target.than);
       break;
     case 'version':
       order = (record?.version ?? 0) - target.than;
@@ -129,8 +113,7 @@ function matches(compare: Compare, record: KeyRecord | undefined): boolean {
   }
 }
 
-/** Whether a condition holds for all records of its range. */
-export function isConditionMet(compare: Compare, read: (range: KeyRange) => readonly KeyRecord[]): boolean {
-  const records = read(compare.range);
+/** Whether a condition holds for all these records. None: its range has no key. */
+export function isConditionMet(compare: Compare, records: readonly KeyRecord[]): boolean {
   return records.length === 0 ? matches(compare, undefined) : records.every((record) => matches(compare, record));
 }

@@ -26,20 +26,20 @@ const exists = (change: Change | undefined): number => (change === undefined || 
 
 export class PageCounts {
   readonly #history: PastChanges;
+  readonly #compactRevision: () => number;
   /** The oldest first. */
   #marks: Mark[] = [];
 
-  constructor(history: PastChanges) {
+  constructor(history: PastChanges, compactRevision: () => number) {
     this.#history = history;
+    this.#compactRevision = compactRevision;
   }
 
-  /** The number of keys in `span`. `page` has its first ones, and at least one. `walk` counts them if no mark helps. */
-  count(span: Span, page: readonly Change[], compactRevision: number, walk: () => number): number {
-    const count = this.#recall(span, page, compactRevision) ?? walk();
+  /** `count`: the number of keys in `span`. `page` has its first ones, and at least one. */
+  remember(span: Span, page: readonly Change[], count: number): void {
     const mark = { ...span, from: page.at(-1)!.key, count: count - page.length + 1 };
     const isWorthIt = mark.count > page.length && Math.max(mark.from.length, mark.to?.length ?? 0) <= MAX_KEY_LENGTH;
     if (isWorthIt && this.#marks.push(mark) > MAX_MARKS) this.#marks.shift();
-    return count;
   }
 
   /** Call this when revisions get another meaning. */
@@ -47,8 +47,9 @@ export class PageCounts {
     this.#marks = [];
   }
 
-  #recall({ from, to, revision }: Span, page: readonly Change[], compactRevision: number): number | undefined {
-    const last = page.at(-1)!.key;
+  /** That number, if a mark tells it. */
+  recall({ from, to, revision }: Span, page: readonly Change[]): number | undefined {
+    const [last, compactRevision] = [page.at(-1)!.key, this.#compactRevision()];
     const [nearest] = this.#marks
       .filter((mark) => mark.to === to && mark.from >= from && mark.from <= last && mark.revision >= compactRevision)
       .sort((a, b) => Math.abs(a.revision - revision) - Math.abs(b.revision - revision));

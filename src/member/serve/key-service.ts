@@ -6,6 +6,7 @@ import { plainPut } from '../../etcd/put-request.ts';
 import { encodePutResponse } from '../../etcd/response-encoding.ts';
 import { type Caller, type EncodedResponse, type Responder, type Route, unary } from '../../etcd/routes.ts';
 import { checkDelete, checkPut, checkRange, checkSize, checkTxn, type RequestLimits } from '../../etcd/validate.ts';
+import type { ReadSteps } from '../mvcc/reading.ts';
 import type { KvOperation, PutResult, RangeResult, Result } from '../mvcc/types.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { Awaiting, KeyValues } from '../state/kv.ts';
@@ -24,9 +25,10 @@ import {
   txnResponse,
 } from '../state/kv-messages.ts';
 import { headersOf } from './answer-headers.ts';
-import { AnswerMemory, expectWaiting } from './answers/answer-memory.ts';
+import { AnswerMemory } from './answers/answer-memory.ts';
 import { encodeAnswer, isQuick } from './answers/large-answers.ts';
 import { rangeStreamRoute } from './answers/range-stream.ts';
+import { takeSteps } from './answers/take-steps.ts';
 import { type CheckedParts, callChecks } from './call-guard.ts';
 import type { Quota } from './quota.ts';
 import { proposeAs } from './users/propose-as.ts';
@@ -54,16 +56,17 @@ export function keyRoutes(parts: KeyServiceParts): readonly Route[] {
       ? respond(header(result.revision), result)
       : encodeAnswer(header(result.revision), result, caller, memory);
 
-  /** Rights are checked again after a wait, so that they are those of the state that is read. */
-  const readLocally = <T>(operation: KvOperation, caller: Caller, read: () => T): T | Promise<T> => {
-    const expectRights = () => access.expectOperation(access.identify(caller), operation);
-    expectRights();
-    const prefetching = keyValues.store.prefetch(operation, () => expectWaiting(caller));
-    if (prefetching === undefined) return reading(read);
-    return prefetching.then(() => {
-      expectRights();
-      return reading(read);
-    });
+  const expectRights = (operation: KvOperation, caller: Caller) =>
+    access.expectOperation(access.identify(caller), operation);
+
+  /** Rights are checked again after a wait, so that a long read ends with them. */
+  const readLocally = <T extends Result>(
+    operation: KvOperation,
+    caller: Caller,
+    steps: ReadSteps<T>,
+  ): T | Promise<T> => {
+    expectRights(operation, caller);
+    return takeSteps(steps, caller, () => expectRights(operation, caller));
   };
 
   const range = async (request: RangeRequest, caller: Caller): Promise<RangeResult> => {
@@ -72,7 +75,9 @@ export function keyRoutes(parts: KeyServiceParts): readonly Route[] {
       await driver.linearize();
     }
     const operation = rangeOperation(request);
-    return readLocally(operation, caller, () => keyValues.store.range(operation));
+    if (operation.range.kind !== 'one') return readLocally(operation, caller, keyValues.store.rangeInSteps(operation));
+    expectRights(operation, caller);
+    return reading(() => keyValues.store.range(operation));
   };
 
   /**
@@ -133,7 +138,7 @@ export function keyRoutes(parts: KeyServiceParts): readonly Route[] {
       }
       if (!isSerializable(message)) await driver.linearize();
       const operation = txnOperation(message);
-      const result = await readLocally(operation, caller, () => keyValues.store.txn(operation));
+      const result = await readLocally(operation, caller, keyValues.store.txnInSteps(operation));
       return answer(result, txnResponse, caller);
     }),
 

@@ -42,7 +42,7 @@ export interface OpenFile {
   readLater(into: Uint8Array, at: number): Promise<number>;
   /**
    * Reads many short pieces in another thread, in their order, and resolves to the number that `take` got. It ends early if the disk is
-   * slow, or if a read fails. The caller then reads the rest with `readLater`.
+   * slow, if a read fails, or if that thread does not run. The caller then reads the rest with `readLater`.
    */
   gather(pieces: readonly FilePiece[], take: TakePiece): Promise<number>;
   /** Does not reject. */

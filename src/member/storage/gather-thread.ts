@@ -31,3 +31,5 @@ function readPieces({ fd, places }: GatherTask): number {
 }
 
 parentPort!.on('message', (task: GatherTask) => parentPort!.postMessage(readPieces(task)));
+// Says that it is ready.
+parentPort!.postMessage(0);

@@ -58,20 +58,13 @@ test.each([
   ['sorted by key', { sortOrder: 'ascend' }],
 ] as const)('only the first page of a list walks its range, though keys are written meanwhile: %s', (_, options) => {
   const store = newStore(1_000);
-  const { count } = PageCounts.prototype;
-  let walks = 0;
-  const spy = jest.spyOn(PageCounts.prototype, 'count');
-  spy.mockImplementation(function (this: PageCounts, span, page, compactRevision, walk) {
-    return count.call(this, span, page, compactRevision, () => {
-      walks++;
-      return walk();
-    });
-  });
+  const spy = jest.spyOn(PageCounts.prototype, 'recall');
   for (let n = 0, from = 'k'; n < 50; n++) {
     store.put(put(keyOf(2_000 + n), ''));
     const { records } = store.range(range({ kind: 'span', from, to: 'l' }, { limit: 10, ...options }));
     from = `${records.at(-1)!.key}\0`;
   }
+  const walks = spy.mock.results.map(({ value }) => value === undefined);
   spy.mockRestore();
-  expect(walks).toBe(1);
+  expect(walks).toEqual([true, ...Array(49).fill(false)]);
 });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { type OpenFile, realDisk } from '../../../src/member/storage/disk.ts';
 import { type FilePiece, gather } from '../../../src/member/storage/gather.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { until } from '../../setup/until.ts';
 
 const content = Buffer.from(Uint32Array.from({ length: 1 << 18 }, (_, n) => n).buffer);
 const first = { position: 0, length: 10 };
@@ -29,6 +30,21 @@ async function readAll(pieces: readonly FilePiece[]): Promise<Buffer> {
   }
   return Buffer.concat(found);
 }
+
+// First, because no thread runs yet.
+test('E1: an occasional list neither starts a thread nor waits for one, and frequent ones get it', async () => {
+  const list = Array.from({ length: 100 }, () => first);
+  const threads = () => (process.report.getReport() as { workers: unknown[] }).workers.length;
+  const before = threads();
+  expect([await file.gather(list, () => {}), threads()]).toEqual([0, before]);
+  expect(
+    await file.gather(
+      Array.from({ length: 5_000 }, () => first),
+      () => {},
+    ),
+  ).toBe(0);
+  await until('the thread', async () => (await file.gather([first], () => {})) === 1);
+});
 
 test('calls at the same time get their own bytes, also more than one trip takes', async () => {
   const check = async (step: number) => {

@@ -58,19 +58,24 @@ export function encodeFieldHead(tag: number, length: number): Buffer {
 
 const nest = (tag: number, parts: readonly Part[]): Part[] => [encodeFieldHead(tag, sumLengths(parts)), ...parts];
 
-async function layOut(header: ResponseHeader | undefined, result: Result): Promise<Part[]> {
+async function pause(caller: Caller): Promise<void> {
+  await turn();
+  expectWaiting(caller);
+}
+
+async function layOut(header: ResponseHeader | undefined, result: Result, caller: Caller): Promise<Part[]> {
   if (result.kind === 'txn') {
     const parts: Part[] = [TxnResponse.encode({ header, succeeded: result.succeeded, responses: [] }).finish()];
     for (const inner of result.results)
       parts.push(
-        ...nest(responsesTag, nest(responseTags[inner.kind], await layOut(innerHeader(inner.revision), inner))),
+        ...nest(responsesTag, nest(responseTags[inner.kind], await layOut(innerHeader(inner.revision), inner, caller))),
       );
     return parts;
   }
   const part = { tag: recordTags[result.kind], records: listRecords(result), length: 0 };
   for (let n = 0; n < part.records.length; ) {
     part.length += sized(recordSize(part.records[n]!));
-    if (++n % RECORDS_PER_TURN === 0) await turn();
+    if (++n % RECORDS_PER_TURN === 0) await pause(caller);
   }
   switch (result.kind) {
     case 'put':
@@ -99,7 +104,7 @@ async function fill(bytes: Buffer, parts: readonly Part[], caller: Caller): Prom
       at = writeRecord(bytes, at, part.tag, record, values);
       if (++count < RECORDS_PER_TURN && at - pausedAt < BYTES_PER_TURN) continue;
       [count, pausedAt] = [0, at];
-      await turn();
+      await pause(caller);
     }
   }
   await values.finish(() => expectWaiting(caller));
@@ -112,7 +117,7 @@ export async function encodeAnswer(
   caller: Caller,
   memory: AnswerMemory,
 ): Promise<EncodedResponse> {
-  const parts = await layOut(header, result);
+  const parts = await layOut(header, result, caller);
   const length = sumLengths(parts);
   const room = await memory.reserve(length, caller);
   try {

@@ -50,7 +50,7 @@ test.each<Partial<RangeRequest>>([
 });
 
 test('the range is counted once', async () => {
-  const counting = jest.spyOn(server.keyValues.store, 'range');
+  const counting = jest.spyOn(server.keyValues.store, 'rangeInSteps');
   await streamRange(server.url, prefix);
   expect(counting).toHaveBeenCalledTimes(1);
 });
