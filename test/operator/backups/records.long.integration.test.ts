@@ -175,8 +175,8 @@ test.concurrent('an archive that cannot be deleted is tried again less and less 
     expect(again).toBeDefined();
 
     // The command from the message, as kubectl sends it.
-    const patch = /--type merge -p '(.*?)'/.exec(message)?.[1];
-    await client.patch(kinds.snapshot, ref, JSON.parse(patch!));
+    const [, name = '', value] = / annotate raftsnapshot n (\S+)=(\w+)/.exec(message) ?? [];
+    await client.patch(kinds.snapshot, ref, { metadata: { annotations: { [name]: value } } });
     await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
     expect(existsSync(archive)).toBe(true);
   });
