@@ -1,10 +1,11 @@
-/** An npm registry on loopback that has only advisories. */
+/** An npm registry on loopback that has only advisories. For the packages of Node.js, which a release packs, it leads to the machine's own. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { CANARY } from '../../../hack/audit/audit.ts';
+import { run } from '../../../hack/kubernetes/command.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 export const onlyCanary = { [CANARY.name]: CANARY.version };
@@ -13,6 +14,10 @@ export const onlyCanary = { [CANARY.name]: CANARY.version };
 export async function serveAdvisories(vulnerable: Readonly<Record<string, string>> = onlyCanary, status = 200) {
   const asked: Record<string, string[]> = {};
   const server = createServer(async (request, response) => {
+    if (request.url?.startsWith('/node-linux-')) {
+      const own = (await run('npm', ['config', 'get', 'registry'])).trim().replace(/\/$/, '');
+      return void response.writeHead(307, { location: own + request.url }).end();
+    }
     if (!request.url?.endsWith('/advisories/bulk')) return void response.writeHead(404).end('{}');
     Object.assign(asked, JSON.parse(gunzipSync(await buffer(request)).toString()));
     const found = Object.entries(vulnerable)
