@@ -52,7 +52,8 @@ export function planRewind(observed: RewindObserved): RewindPlan {
     ...own.filter((one) => isSound(one) && presenceOf(one) === 'Stored').map(describeRecord),
     ...[...rolledBack, ...earlier].filter(isGood).map(describeArchive),
   ];
-  const isSuperseded = ({ cluster, time }: Dated) => good.some((one) => one.cluster === cluster && one.time > time);
+  // A copy that was made again has the same time.
+  const isSuperseded = ({ cluster, time }: Dated) => good.some((one) => one.cluster === cluster && one.time >= time);
   const withDoubts = withDoubted(ledger, doubted.map(idOfRecord));
   const entries = unknown.map(({ held, facts }) => ({ id: idOfArchive(held.key), time: facts!.record!.time }));
   return {
