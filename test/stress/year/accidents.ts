@@ -19,7 +19,12 @@ export const LONGEST_DAYS = 9;
 const drawSpan = ({ chance }: State) => chance.pick([HOUR_MS, 30 * HOUR_MS, 4 * DAY_MS, LONGEST_DAYS * DAY_MS]);
 const drawStore = ({ chance, home, far }: State) => chance.pick([home, home, far]);
 
-function harm(state: State, store: ModelStore, how: 'deletes' | 'freezes', objects: Iterable<Archive | Changes>): void {
+export function harm(
+  state: State,
+  store: ModelStore,
+  how: 'deletes' | 'freezes',
+  objects: Iterable<Archive | Changes>,
+): void {
   for (const one of objects) {
     if (how === 'deletes') store.objects.delete(one.key);
     else store.objects.set(one.key, { ...one, isCold: true });

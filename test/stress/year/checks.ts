@@ -10,6 +10,7 @@ import { show } from './operator.ts';
 import { selectRestorable, type Write } from './oracle.ts';
 import { BY_HAND } from './person.ts';
 import { isPlanned } from './planned-restore.ts';
+import { checkRecords } from './rewinds.ts';
 import { type State, Violation } from './state.ts';
 
 type Shown = ReturnType<typeof show>;
@@ -19,6 +20,7 @@ export async function checkDay(state: State, isCalm: boolean): Promise<void> {
   const shown = show(state);
   const contradiction = shown.findContradiction();
   if (contradiction) throw new Violation(`screens: ${contradiction}`);
+  checkRecords(state);
   checkOfferedSnapshots(state, shown);
   await checkOfferedMoments(state, shown);
   checkKept(state);
@@ -111,7 +113,7 @@ function checkBounded(state: State, store: ModelStore): void {
   const days = new Set(store.changes.map(({ safeUntil }) => Math.floor(safeUntil / DAY_MS))).size;
   const keys = new Set(records.map(({ status }) => status?.key));
   const counts = [
-    ['archives without a record', store.archives.filter(({ key }) => !keys.has(key)).length, 0],
+    ['archives without a record', store.archives.filter(({ key }) => !keys.has(key) && !state.kept.has(key)).length, 0],
     // A documented limit: a policy keeps further records of missing archives.
     ['records', records.length - byHand - Math.min(missing, MAX_MISSING), maxArchives],
     // Twice: the changes of an earlier history expire together.

@@ -4,14 +4,19 @@ import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { noteJob, readNotes } from '../../../src/operator/backups/snapshot/snapshot-jobs.ts';
-import { keyOfArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { describeRecord } from '../../../src/operator/backups/snapshot/describe-record.ts';
+import { deleteJob, noteJob, readNotes } from '../../../src/operator/backups/snapshot/snapshot-jobs.ts';
+import { isArchiveKept, keyOfArchive, ownsArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { enterRecords, isDoubted } from '../../../src/operator/backups/store/record-ledger.ts';
+import { argumentsOf } from '../../../src/operator/resources/jobs/job-state.ts';
 import { INTERIM, POLICY } from '../../../src/operator/resources/labels.ts';
+import { provenOutcome } from '../../../src/operator/resources/outcome.ts';
 import { isMarkedMissing } from '../../../src/operator/resources/restorable.ts';
 import { isUsable } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { condition, settings } from '../../operator/resources/objects.ts';
 import { noteCount } from './lost-data.ts';
-import { BYTES, type State } from './state.ts';
+import type { ModelStore } from './model-store.ts';
+import { BYTES, type State, Violation } from './state.ts';
 
 export function createRecord(state: State, manifest: RaftSnapshot): void {
   const metadata = { ...manifest.metadata, uid: state.makeId(), creationTimestamp: state.time };
@@ -26,11 +31,30 @@ export function deleteRecord({ records, time }: State, name: string): void {
 
 /** Returns whether a record has changed. */
 export function runJobs(state: State): boolean {
+  keepLedgers(state);
   noteDamage(state);
+  noteKept(state);
   const results = state.snapshots.map((one) =>
     one.metadata.deletionTimestamp ? remove(state, one) : !one.status?.completionTime && save(state, one),
   );
   return results.includes(true);
+}
+
+export function keepLedgers({ stores, snapshots, date }: State): void {
+  for (const store of stores) {
+    const own = snapshots.filter(({ spec }) => spec.storeName === store.name);
+    const records = enterRecords(store.resource, own, date, store.comparedUntil);
+    store.resource = { ...store.resource, status: { ...store.resource.status, records } };
+  }
+}
+
+function noteKept({ home, snapshots, records }: State): void {
+  for (const snapshot of snapshots.filter((one) => isArchiveKept(one) && !one.status?.kept)) {
+    const archive = home.archives.find(({ key }) => key === snapshot.status?.key);
+    const { kept } = readNotes(noteJob({ snapshot, settings } as never, home.resource) as never);
+    if (archive) home.objects.set(archive.key, { ...archive, kept });
+    records.set(snapshot.metadata.name, { ...snapshot, status: { ...snapshot.status, kept } });
+  }
 }
 
 /** Writes what the real Job would be told to note. */
@@ -43,15 +67,30 @@ function noteDamage({ home, snapshots }: State): void {
 }
 
 function remove(state: State, record: Live<RaftSnapshot>): boolean {
-  const { metadata, spec, status } = record;
-  if (status?.key && !isMarkedMissing(record) && !state.findStore(spec.storeName).delete(status.key, state.now))
-    return false;
+  const { metadata, spec, status: { key = '' } = {} } = record;
+  const store = state.findStore(spec.storeName);
+  if (deletesArchive(store, record)) {
+    if (state.kept.has(key) && store.objects.has(key)) throw new Violation(`kept: the operator deletes ${key}`);
+    if (!store.delete(key, state.now)) return false;
+  }
   state.tell(`${metadata.name} is deleted`);
   return state.records.delete(metadata.name);
 }
 
+function deletesArchive({ resource, archives }: ModelStore, snapshot: Live<RaftSnapshot>): boolean {
+  if (isMarkedMissing(snapshot) || isArchiveKept(snapshot) || isDoubted(resource, snapshot)) return false;
+  if (!ownsArchive(snapshot, resource)) return false;
+  const isNoted = archives.some(({ key, kept }) => kept && key === snapshot.status?.key);
+  return !isNoted || argumentsOf(deleteJob({ snapshot, settings } as never, resource) as never).includes('--also-kept');
+}
+
 function save(state: State, record: Live<RaftSnapshot>): boolean {
   const { metadata, spec } = record;
+  const status = provenOutcome(record);
+  if (status) {
+    state.records.set(metadata.name, { ...record, status });
+    return true;
+  }
   const { home, now, time } = state;
   const store = state.findStore(spec.storeName);
   if (!isUsable(store.resource) || (spec.copyOf && home.isAway)) return false;
@@ -63,8 +102,12 @@ function save(state: State, record: Live<RaftSnapshot>): boolean {
     : { clusterId: state.clusterId, revision: state.revision, takenAt: now, keys: state.keys, descent };
   const object = { key: keyOfArchive(record), sizeBytes: BYTES.archive };
   const lockedUntil = now + (spec.lockDays ?? 0) * DAY_MS;
+  const note = {
+    ...describeRecord({ snapshot: record, first: state.records.get(spec.copyOf ?? ''), settings }, store.resource),
+    ...(spec.lockDays && { lockedUntil: timestamp(new Date(lockedUntil)) }),
+  };
   const failureCode = source
-    ? store.put({ ...source, ...object, lockedUntil, modifiedAt: state.date })
+    ? store.put({ ...source, ...object, record: note, kept: undefined, lockedUntil, modifiedAt: state.date })
     : 'STORE_KEY_MISSING';
   const outcome = failureCode
     ? { failureCode, conditions: [condition('Complete', 'False', 'Failed', failureCode)] }

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import type { StoredChanges } from '../../../src/archives/changes/list-changes.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { type Descent, factsText } from '../../../src/archives/stores/archive-facts.ts';
+import type { RecordNote } from '../../../src/archives/stores/record-note.ts';
 import { type Store, type StoredObject, StoreError } from '../../../src/archives/stores/store.ts';
 import { storeOf } from '../../operator/resources/objects.ts';
 
@@ -20,6 +21,8 @@ export type Archive = Written & {
   readonly descent: Descent;
   readonly keys?: number;
   readonly damaged?: boolean;
+  readonly record?: RecordNote;
+  readonly kept?: boolean;
 };
 export type Changes = Written & StoredChanges;
 
@@ -28,6 +31,8 @@ export class ModelStore {
   readonly objects = new Map<string, Archive | Changes>();
   resource: ReturnType<typeof storeOf>;
   isAway = false;
+  /** When the operator last compared it with its records. */
+  comparedUntil: string | undefined;
   capacity = Number.POSITIVE_INFINITY;
   /** Lists of archives end after this many. */
   listLimit = Number.POSITIVE_INFINITY;

@@ -3,10 +3,12 @@
 import { setCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
+import type { KnownArchive } from '../../../src/archives/stores/survey-archives.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotObstacle, snapshotRuns, wantsRoom } from '../../../src/operator/backups/policy/snapshot-policy.ts';
-import { listExpected, planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
+import { listExpected, planMarks, type Sightings } from '../../../src/operator/backups/store/archive-marks.ts';
+import { planRewind } from '../../../src/operator/backups/store/rewind-plan.ts';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
 import { COPIED_BY, POLICY } from '../../../src/operator/resources/labels.ts';
@@ -14,7 +16,7 @@ import { readySince, storeFor } from '../../../src/operator/resources/stores/sto
 import { findContradiction } from '../../operator/overview/screens.ts';
 import { patched } from '../../operator/resources/backups.ts';
 import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
-import { createRecord, deleteRecord } from './jobs.ts';
+import { createRecord, deleteRecord, keepLedgers } from './jobs.ts';
 import { checkExpiry } from './lost-data.ts';
 import type { ModelStore } from './model-store.ts';
 import type { State } from './state.ts';
@@ -23,17 +25,34 @@ export async function checkStore(state: State, store: ModelStore): Promise<void>
   const reason = store.isAway ? 'Unreachable' : store.hasRoom(1) ? 'Reachable' : 'Full';
   const ready = { type: 'Ready', status: reason === 'Reachable' ? 'True' : 'False', reason, message: reason } as const;
   const conditions = [...setCondition(store.resource.status?.conditions, ready, state.date)];
-  store.resource = { ...store.resource, status: { conditions } };
+  store.resource = { ...store.resource, status: { ...store.resource.status, conditions } };
   if (ready.status === 'False') return;
-  const own = state.snapshots.filter(({ spec }) => spec.storeName === store.name);
-  const expected = listExpected(own);
-  const { presence } = await takeInventory(store.open(), namespace, expected, {});
+  keepLedgers(state);
+  const listOwn = () => state.snapshots.filter(({ spec }) => spec.storeName === store.name);
+  const expected = listExpected(listOwn());
+  const recent = { store: store.resource.metadata.uid, since: new Date(store.resource.status!.records!.since) };
+  const { presence, contents } = await takeInventory(store.open(), namespace, expected, { recent });
   const sightings = { keys: expected.map(({ key }) => key), presence };
-  for (const { snapshot, status, event } of planMarks(store.resource, own, sightings, state.date)) {
+  settleRewind(state, store, sightings, contents?.recent ?? []);
+  for (const { snapshot, status, event } of planMarks(store.resource, listOwn(), sightings, state.date)) {
     state.records.set(snapshot.metadata.name, { ...snapshot, status });
     state.tell(`${snapshot.metadata.name}: ${event?.reason}`);
   }
   store.unseen.archives = false;
+}
+
+function settleRewind(state: State, store: ModelStore, sightings: Sightings, recent: readonly KnownArchive[]): void {
+  const { resource } = store;
+  const { snapshots, policy, watchedSince } = state;
+  const around = { snapshots, policies: [policy], watchedSince, earlier: [], account: undefined };
+  const plan = planRewind({ ...around, store: resource, ledger: resource.status!.records!, sightings, recent });
+  for (const one of plan.returned) {
+    createRecord(state, one);
+    state.tell(`${one.metadata.name} gets its record back`);
+  }
+  for (const { metadata } of plan.dropped) deleteRecord(state, metadata.name);
+  store.resource = { ...resource, status: { ...resource.status, records: plan.ledger } };
+  store.comparedUntil = state.time;
 }
 
 function observeCluster({ cluster, isAsleep, clusterId, restores }: State): State['cluster'] {

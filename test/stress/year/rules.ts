@@ -28,8 +28,29 @@ const rules: Readonly<Record<string, Change>> = {
     to: '',
   },
   holds: { file: 'operator/schedule/retention.ts', from: "keep(one, 'held');", to: ';' },
-  'own-history': { file: 'archives/moments/choose-history.ts', from: 'running === undefined ||', to: 'true ||' },
+  'own-history': { file: 'archives/moments/choose-history.ts', from: '(running === undefined)', to: '(true)' },
   forks: { file: 'archives/moments/choose-history.ts', from: 'beside.length > 0', to: 'false' },
+  'returning-records': {
+    file: 'operator/backups/store/rewind-plan.ts',
+    from: '[...rolledBack, ...lost]',
+    to: 'lost',
+  },
+  'dropping-records': {
+    file: 'operator/backups/store/rewind-plan.ts',
+    from: 'rolledBack.length > 0',
+    to: 'false',
+  },
+  'noting-kept': {
+    file: 'operator/backups/snapshot/snapshot-jobs.ts',
+    from: '? isArchiveKept(snapshot)',
+    to: '? false',
+  },
+  'renewed-secrets': {
+    file: 'operator/changes/renew-job.ts',
+    from: 'annotations[CREDENTIALS] !== credentials ||',
+    to: '',
+  },
+  'resetting-pauses': { file: 'operator/changes/renew-job.ts', from: 'countPauses(newest.job, now) < 2', to: 'true' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };
 

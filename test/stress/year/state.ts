@@ -31,6 +31,10 @@ export class State {
   readonly hasAutoRestore: boolean;
   /** Another seed in four: archives are damaged, and keys deleted. */
   readonly losesData: boolean;
+  /** A third seed in four: Kubernetes is rolled back. */
+  readonly isRewound: boolean;
+  /** The keys of the archives that a user has chosen to keep, with the time of that. */
+  readonly kept = new Map<string, number>();
   readonly story: string[] = [];
   readonly home = new ModelStore('s');
   readonly far = new ModelStore('far');
@@ -42,6 +46,8 @@ export class State {
   now = START;
   /** When the RaftCluster was last applied. */
   createdAt = this.time;
+  /** When the operator last started. */
+  watchedSince = START;
   restores = 0;
   revision = 1;
   /** The follower has stored or lost all revisions up to this one. */
@@ -77,6 +83,7 @@ export class State {
     this.chance = chance;
     this.hasAutoRestore = seed % 4 === 1;
     this.losesData = seed % 4 === 0;
+    this.isRewound = seed % 4 === 3;
     this.periodDays = periodDays;
     this.policy = policyOf(spec, undefined, { creationTimestamp: this.time });
     this.tell(`the policy is ${JSON.stringify(spec)}`);

@@ -9,9 +9,11 @@ import { checkDay } from './checks.ts';
 import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
 import { runJobs } from './jobs.ts';
 import { dataAccidents } from './lost-data.ts';
-import { checkStore, reconcilePolicy } from './operator.ts';
+import { checkStore, reconcilePolicy, show } from './operator.ts';
 import { deleteDamaged, followAdvice } from './person.ts';
 import { rehearse } from './rehearsal.ts';
+import { renewKeys } from './renewed-keys.ts';
+import { Rewinds } from './rewinds.ts';
 import { START, State, Violation } from './state.ts';
 
 const MAX_ROUNDS = 100;
@@ -22,13 +24,17 @@ export class Year {
   readonly counts = { days: 0, calmDays: 0, accidents: 0 };
   /** With the times of their ends. */
   readonly #lasting = new Map<Accident, number>();
-  /** Rehearsals have their own draws, so that they change no other event of a seed. */
+  /** Rehearsals and renewals have their own draws, so that they change no other event of a seed. */
   readonly #rehearsals: Chance;
+  readonly #renewals: Chance;
+  readonly #rewinds: Rewinds | undefined;
   #policyDue = START;
 
   constructor(seed: number) {
     this.state = new State(seed);
     this.#rehearsals = new Chance(seed + 1);
+    this.#renewals = new Chance(seed + 3);
+    this.#rewinds = this.state.isRewound ? new Rewinds(this.state, seed) : undefined;
   }
 
   /** Resolves to the first violation. */
@@ -46,6 +52,7 @@ export class Year {
   async #runDay(midnight: number): Promise<void> {
     const { state } = this;
     const { chance } = state;
+    this.#rewinds?.deleteKept();
     if (chance.below(25) === 0) {
       await this.#runUntil(midnight + 2 * HOUR_MS);
       this.#begin(shortOutage(state));
@@ -77,11 +84,23 @@ export class Year {
       if (!isRefusing) state.home.capacity = Number.POSITIVE_INFINITY;
       this.counts.calmDays++;
     }
+    if (isCalm && this.#rewinds) await this.#rewind(this.#rewinds, midnight);
     await this.#runUntil(midnight + 23 * HOUR_MS);
     if (isCalm) deleteDamaged(state);
     await this.#settle();
     await checkDay(state, isCalm);
     if (this.#rehearsals.below(20) === 0) await rehearse(state, this.#rehearsals);
+    if (this.#renewals.below(60) === 0) renewKeys(state, this.#renewals);
+  }
+
+  /** The person has left by then, so the day's checks ask that the cluster gets healthy without one. */
+  async #rewind(rewinds: Rewinds, midnight: number): Promise<void> {
+    await this.#runUntil(midnight + 13 * HOUR_MS);
+    rewinds.keepArchive();
+    await this.#settle();
+    await this.#runUntil(midnight + 15 * HOUR_MS);
+    if (show(this.state).state === 'Healthy') this.#begin(rewinds.rollBack());
+    await this.#settle();
   }
 
   #begin(accident: Accident | undefined): void {
@@ -120,5 +139,6 @@ export class Year {
     } while (runJobs(state));
     keepChanges(state);
     reportChanges(state);
+    this.#rewinds?.remember();
   }
 }
