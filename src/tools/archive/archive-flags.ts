@@ -150,7 +150,7 @@ function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
 }
 
 function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
-  const { store, key, namespace, cluster, output, last = String(lastByDefault) } = values;
+  const { store, key, output, last = String(lastByDefault) } = values;
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"`);
   if (!store) throw new UsageError('list needs --store, the manifest of a RaftSnapshotStore');
   if (key !== undefined) throw new UsageError('list does not take --key: use --namespace and --cluster to filter');
@@ -158,12 +158,22 @@ function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
   return {
     verb: 'list',
     ...parseStoreFile(store, values),
-    namespace,
-    cluster,
+    ...parseListFilter(values),
     clusterId: parseClusterId(values['cluster-id']),
     last: Number(last),
     json: parseOutput(output, ['json']) === 'json',
   };
+}
+
+/** The other commands name a cluster as NAMESPACE/NAME, so people type that here too. */
+function parseListFilter({ namespace, cluster }: FlagValues) {
+  const [, named, name] = /^([^/]+)\/([^/]+)$/.exec(cluster ?? '') ?? [];
+  if (named === undefined) return { namespace, cluster };
+  if (namespace !== undefined && namespace !== named)
+    throw new UsageError(
+      `--cluster names the namespace ${named}, and --namespace says ${namespace}: leave out --namespace`,
+    );
+  return { namespace: named, cluster: name };
 }
 
 function parseDeleteChanges(values: FlagValues, rest: readonly string[]): DeleteChangesCommand {

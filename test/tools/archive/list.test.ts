@@ -64,6 +64,13 @@ describe('raftsman archive list', () => {
     expect((await list('--namespace=none')).out).toBe(`no archive of namespace none (0 B) in ${folder}/kept\n`);
   });
 
+  test('takes a cluster as NAMESPACE/NAME, as the other commands do', async () => {
+    expect(await list('--cluster=prod/other')).toEqual(await list('--namespace=prod', '--cluster=other'));
+    expect((await list('--cluster=prod/other', '--namespace=test')).err).toContain(
+      '--cluster names the namespace prod, and --namespace says test: leave out --namespace',
+    );
+  });
+
   test('marks files of other programs with similar names, and says how to restore the newest archive', async () => {
     const path = join(folder, 'kept/prod/demo/theirs-0badcafe.snap');
     await writeFile(path, 'a diary');
