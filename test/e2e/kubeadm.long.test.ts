@@ -14,6 +14,7 @@ import { configMaps } from '../../src/kube/kinds.ts';
 import { until } from '../setup/until.ts';
 import { blockOf, goBackTo, KubeadmCluster, type } from './kubeadm-cluster.ts';
 import { Judge, slowly } from './kubeadm-judge.ts';
+import type { Printed } from './kubectl.ts';
 import { awaitImage } from './setup.ts';
 
 let site: Site;
@@ -162,4 +163,62 @@ test('K4: a lost machine comes back from the kept files, with the data of the ne
   await judge.expectPodEnds('lost');
   expect(await judge.listSaved()).toEqual(['fifth', 'first', 'seventh', 'sixth']);
   await judge.backUp('eighth');
+});
+
+test('K6: after a rollback, the RaftSnapshots follow the bucket', async () => {
+  const kubectl = cluster.kubectl.in('etcd-backup');
+  const create = (kind: string, name: string, spec: object) =>
+    kubectl.apply(
+      JSON.stringify({
+        apiVersion: 'raftsman.dev/v1alpha1',
+        kind,
+        metadata: { name },
+        spec: { clusterName: 'theirs', storeName: 'backups', ...spec },
+      }),
+    );
+  const listArchives = async (): Promise<string[]> => {
+    const said = await type(machine, 'raftsman archive list --store secrets.yaml --last 1000 -o json');
+    return JSON.parse(said).archives.map(({ key }: { key: string }) => key);
+  };
+  const keyOf = ({ status }: Printed) => status?.['key'] as string;
+  const nextSnapshot = (before?: Printed) =>
+    until(
+      'a snapshot of the policy',
+      async () => {
+        const archives = await listArchives();
+        const snapshots = await kubectl.list('raftsnapshots', '--selector=raftsman.dev/policy=often');
+        return snapshots.find((one) => archives.includes(keyOf(one)) && one.metadata.uid !== before?.metadata.uid);
+      },
+      slowly,
+    );
+
+  await create('RaftSnapshotPolicy', 'often', { schedule: '* * * * *', retention: { last: 1 } });
+  const expired = await nextSnapshot();
+  const moment = await judge.markTime();
+  await create('RaftSnapshot', 'by-hand', {});
+  const kept = await nextSnapshot(expired);
+  await kubectl.run(['annotate', 'raftsnapshot', kept.metadata.name, 'raftsman.dev/keep-archive=true']);
+  await kubectl.run(['wait', 'raftsnapshot', kept.metadata.name, '--for=jsonpath={.status.kept}=true', '--timeout=2m']);
+  await until('retention', async () => !(await listArchives()).includes(keyOf(expired)), slowly);
+  const byHand = keyOf((await kubectl.get('raftsnapshot', 'by-hand'))!);
+
+  await judge.timeRestore('after-rewound-records', () => type(machine, goBackTo(moment)));
+
+  let seen = {};
+  const agrees = async () => {
+    const [archives, records] = [await listArchives(), await kubectl.list('raftsnapshots')];
+    const health = (await kubectl.get('raftcluster', 'theirs'))?.status?.['health'] as { state: string };
+    const keys = records.map(keyOf);
+    seen = { archives, keys, health };
+    const areEqual = (one: string[], other: string[]) => String(one.toSorted()) === String(other.toSorted());
+    const withoutKept = (all: string[]) => all.filter((key) => key !== keyOf(kept));
+    return areEqual(withoutKept(archives), withoutKept(keys)) && health.state === 'Healthy';
+  };
+  await until('one record for each archive, and a healthy cluster', agrees, {
+    ...slowly,
+    seen: () => JSON.stringify(seen),
+  });
+  expect(await listArchives()).toContain(keyOf(kept));
+  const returned = (await kubectl.list('raftsnapshots')).find((one) => keyOf(one) === byHand);
+  expect(returned?.spec).toMatchObject({ deletionPolicy: 'Retain' });
 });
