@@ -95,6 +95,8 @@ export class ModelStore {
       head: async (key) => objects.get(key),
       get: async (key) => {
         const archive = this.#find(key.replace(/json$/, 'snap')) as Archive;
+        if (!key.endsWith('.json'))
+          throw new ArchiveError('ARCHIVE_READ_FAILED', `the model has no contents of ${key}`);
         const facts = Buffer.from(factsText({ ...archive, createdAt: new Date(archive.takenAt).toISOString() }));
         return { key, sizeBytes: facts.length, chunks: Readable.from([facts]) };
       },
