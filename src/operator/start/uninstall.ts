@@ -59,7 +59,8 @@ export interface UninstallOptions {
 
 /** Stops the operator, releases its snapshots, gives back its namespaces, and deletes its Leases. Returns how many snapshots were held. */
 export async function letGo(options: UninstallOptions): Promise<number> {
-  const { client, log, lease, operator, namespaces, clock = systemClock, signal, leaderMs = LEADER_MS } = options;
+  const { client, log, lease, operator, clock = systemClock, signal, leaderMs = LEADER_MS } = options;
+  const namespaces = options.namespaces && (await keepReadable(client, options.namespaces, log));
   // An operator that still runs would add the finalizer again. So the pod that leads loses the Lease, and no other pod gets it.
   const led = await edit(client, lease, {
     holderIdentity: HOLDER,
@@ -111,6 +112,21 @@ async function remove(client: KubeClient, ref: ObjectRef, holder: string): Promi
     // A role that people wrote themselves may not grant this. The Lease then stays, and does no harm.
     if (!isConflict(error) && !isApiRefusal(error)) throw error;
   }
+}
+
+/** A watched namespace that was deleted has taken the operator's Role with it. */
+async function keepReadable(client: KubeClient, namespaces: readonly string[], log: Log): Promise<string[]> {
+  const probe = async (namespace: string) => {
+    try {
+      await client.find(leases, { namespace, name: NAMESPACE_LEASE });
+      return [namespace];
+    } catch (error) {
+      if (!isApiRefusal(error)) throw error;
+      log.warn('a namespace cannot be read, so nothing is released there', { namespace, error });
+      return [];
+    }
+  };
+  return (await Promise.all(namespaces.map(probe))).flat();
 }
 
 /** The namespaces with snapshots that no other operator manages. */

@@ -16,12 +16,12 @@ export async function noteFacts(
 ): Promise<void> {
   const facts = { ...result, ...more, checksum: inHex(result.checksum) };
   const write = async () => {
-    // The archive does not say that a restore gave it up, that it is outvoted, held or kept, or where it comes from. So a proof must keep those notes.
+    // The archive does not say that a restore gave it up, that it is outvoted, held or kept, or where it comes from.
+    // So a proof must keep those notes, and so must a Job that runs again.
     const onCold = (error: Error) => {
       throw error;
     };
-    const before =
-      more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold }));
+    const before = await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold });
     const { descent, kubernetesId, givenUpBy, outvoted, heldFor, record, kept } = before ?? {};
     await writeFacts(
       store,

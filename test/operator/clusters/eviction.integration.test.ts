@@ -74,8 +74,11 @@ test.concurrent('where no eviction can succeed, the pod is to be deleted', () =>
     const { client, namespace, clock } = ground;
     const evict = await start(ground);
     await ground.stopOperator();
-    const forbidden = { ...client, create: () => Promise.reject(new ApiError('POST', 403, { reason: 'Forbidden' })) };
-    expect(await evict('c-1', forbidden)).toBe('delete');
+    // A role without the right, a webhook, and a ValidatingAdmissionPolicy.
+    for (const status of [403, 400, 422]) {
+      const refusing = { ...client, create: () => Promise.reject(new ApiError('POST', status, {})) };
+      expect(await evict('c-1', refusing)).toBe('delete');
+    }
 
     const own = { namespace, name: 'c' };
     const { selector } = (await client.get(podDisruptionBudgets, own)).spec as { selector: object };

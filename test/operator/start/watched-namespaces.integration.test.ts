@@ -2,12 +2,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { NAMESPACE_LEASE } from '../../../src/api/operator-leases.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
-import { namespaces } from '../../../src/kube/kinds.ts';
+import { leases, namespaces } from '../../../src/kube/kinds.ts';
 import type { Manifest, ResourceType } from '../../../src/kube/objects.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { type OperatorFlags, parseOperatorFlags } from '../../../src/operator/start/operator-flags.ts';
+import { letGo } from '../../../src/operator/start/uninstall.ts';
 import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, patience, plane, small, volumeStore } from '../resources/plane.ts';
 
@@ -35,14 +37,18 @@ async function grant(user: string, namespace: string): Promise<void> {
   });
 }
 
+function clientOf(user: string) {
+  const credentials = async () => {
+    const own = await server.connection.credentials();
+    return { ...own, headers: { ...own.headers, 'impersonate-user': user } };
+  };
+  return createClient({ ...server.connection, credentials });
+}
+
 /** Replaces the ground's operator by one that also watches `other`. */
 async function watchWith(ground: Ground, other: string) {
   await ground.stopOperator();
-  const credentials = async () => {
-    const own = await server.connection.credentials();
-    return { ...own, headers: { ...own.headers, 'impersonate-user': ground.namespace } };
-  };
-  const client = createClient({ ...server.connection, credentials });
+  const client = clientOf(ground.namespace);
   const flags = parseOperatorFlags([`--watch-namespace=${ground.namespace},${other}`], {
     RAFTSMAN_IMAGE: 'raftsman:test',
   });
@@ -96,6 +102,26 @@ test.concurrent('B1: it serves the namespaces that it can read, names the other,
       async () => (await server.client.get(kinds.snapshot, { namespace: gone, name: 'there' })).status?.conditions,
     );
     expect(await operator.unreadable()).toEqual([]);
+  }));
+
+test.concurrent('an uninstallation releases the namespaces that are left', () =>
+  server.on('leaving', async (ground) => {
+    const { namespace } = ground;
+    await ground.stopOperator();
+    await grant(namespace, namespace);
+    const held = { namespace, name: NAMESPACE_LEASE };
+    const manifest = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: held };
+    await server.client.apply(leases, { ...manifest, spec: { holderIdentity: 'ops/leaving' } });
+    const client = clientOf(namespace);
+    await letGo({
+      client,
+      log: createLog({ level: 'error' }),
+      lease: { namespace, name: 'leaving' },
+      operator: 'ops/leaving',
+      namespaces: [`${namespace}-gone`, namespace],
+      signal: new AbortController().signal,
+    }).finally(() => client.close());
+    expect(await server.client.find(leases, held)).toBeUndefined();
   }));
 
 test.concurrent('B2: its snapshots have no finalizer. Their archives go with them, unless they are kept or the namespace goes', () =>

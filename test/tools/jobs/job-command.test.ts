@@ -286,6 +286,16 @@ describe('a job', () => {
     expect((await find('--proven')).outcome).toMatchObject({ key: keyAt('first'), notes: ['2 have not been proven'] });
   });
 
+  test('a save that runs again, as after a rollback of Kubernetes, leaves the note that keeps its archive', async () => {
+    const key = '--key=ns/demo/again-0badcafe.snap';
+    const save = ['save', `--endpoints=${member.url}`, key, '--once'];
+    const { sizeBytes } = (await job(...save)).outcome as ArchiveResult;
+    await job('note', key, `--facts=${JSON.stringify({ version: 1, sizeBytes, kept: true })}`);
+    expect(await job(...save)).toMatchObject({ status: 0 });
+    const facts = await readFile(join(folder, 'prod/ns/demo/again-0badcafe.json'), 'utf8');
+    expect(JSON.parse(facts)).toMatchObject({ sizeBytes, kept: true });
+  });
+
   test('find passes over archives that a restore gave up, by what the cluster remembers or by the store alone', async () => {
     const keyAt = (name: string) => `ns/demo/${name}-0badcafe.snap`;
     const own = await startSingle();

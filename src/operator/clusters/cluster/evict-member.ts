@@ -11,6 +11,7 @@ import type { PodDisruptionBudgetSpec } from '../../../kube/shapes.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { memberSelector } from '../../resources/labels.ts';
 import { clusterNames } from '../../resources/names.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 
 /** By then, the budget's status has counted a pod that has become ready. */
 const SETTLED_MS = 30_000;
@@ -72,8 +73,8 @@ async function ask(
     if (isNotFound(error)) return 'done';
     if (!(error instanceof ApiError)) throw error;
     if (error.status === 429) return 'refused';
-    // A role from before 0.8.0 lacks the right, and Kubernetes evicts no pod that a user's budget selects too.
-    if (error.status === 403 || error.message.includes('more than one PodDisruptionBudget')) return 'delete';
+    // A role from before 0.8.0 lacks the right, an admission rule can forbid evictions, and Kubernetes evicts no pod that a user's budget selects too.
+    if (isApiRefusal(error) || error.message.includes('more than one PodDisruptionBudget')) return 'delete';
     throw error;
   }
 }
