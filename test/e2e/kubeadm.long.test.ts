@@ -72,6 +72,12 @@ test('the machine has neither Node.js nor etcdutl, and the rehearsal passes', as
   expect(said).not.toMatch(/[✗!]/);
 });
 
+test('a restore refuses the copy of the files that a rehearsal takes', async () => {
+  await machine.run('mkdir /root/copy; cp -a /etc/kubernetes/pki /root/copy');
+  const command = `${blockOf('A lost folder').trim()} --kubernetes-dir /root/copy`;
+  await expect(type(machine, command)).rejects.toThrow('leave out --kubernetes-dir');
+});
+
 test('K4: a stale encryption key is refused before any change', () => expectStaleKeyRefused(blockOf('A lost folder')));
 
 test('K3: a deleted data folder comes back, although the empty etcd has been archived since', async () => {

@@ -17,8 +17,13 @@ const advice = "Use the file that kube-apiserver's --encryption-provider-config 
 const invalid = (file: string, what: string) =>
   new ArchiveError('ARCHIVE_ENCRYPTION_CONFIG_INVALID', `${file} ${what}. ${advice}`);
 
+export interface Providers extends Decryption {
+  /** The names of the KMS providers. */
+  readonly kms: readonly Json[];
+}
+
 /** What kube-apiserver can read of Secrets. */
-export interface SecretsRule extends Decryption {
+export interface SecretsRule extends Providers {
   readonly readsPlain: boolean;
 }
 
@@ -41,14 +46,15 @@ export const parseEncryptionConfig = (bytes: Buffer, file: string): Decryption =
 const joinKeys = (rules: readonly Rule[]): Decryption => ({ keys: rules.flatMap(({ keys }) => keys) });
 
 /** For Secrets, kube-apiserver uses only the rules that name them, or else the first whose wildcard covers them. */
-export async function readEncryptionRules(file: string): Promise<{ all: Decryption; secrets: SecretsRule }> {
+export async function readEncryptionRules(file: string): Promise<{ all: Providers; secrets: SecretsRule }> {
   const rules = parseRules(await readBytes(file), file);
   const covering = (...names: string[]) =>
     rules.filter(({ resources }) => names.some((one) => resources.includes(one)));
   const named = covering('secrets', 'secrets.');
   const used = named.length > 0 ? named : covering('*.', '*.*').slice(0, 1);
   const readsPlain = used.length === 0 || used.some((rule) => rule.readsPlain);
-  return { all: joinKeys(rules), secrets: { ...joinKeys(used), readsPlain } };
+  const join = (some: readonly Rule[]) => ({ ...joinKeys(some), kms: some.flatMap(({ kms }) => kms) });
+  return { all: join(rules), secrets: { ...join(used), readsPlain } };
 }
 
 function parseRules(bytes: Buffer, file: string): Rule[] {
@@ -66,6 +72,7 @@ function parseRules(bytes: Buffer, file: string): Rule[] {
       return {
         resources: [fieldAt(rule, 'resources') ?? []].flat(),
         keys: providers.flatMap(([entry, path]) => readProvider(entry, path, file)),
+        kms: providers.map(([entry]) => fieldAt(entry, 'kms', 'name') ?? null),
         readsPlain: providers.some(([entry]) => isIdentity(entry)),
       };
     });

@@ -156,9 +156,12 @@ function chooseLast(all: Histories, named: ClusterHistory | undefined, hints: Hi
   const { revision } = line[line.indexOf(other) - 1]?.origin?.from ?? other.last;
   const nearest = { ...(revision < other.last.revision ? { revision } : other.last), history: other.id };
   const what = newest.folder ? `changes, in ${newest.folder.folder}` : `data, those of history ${newest.id}`;
-  throw momentMissing(
-    `no snapshot leads to the newest ${what}. ${describeNearest({ before: nearest })}. ${describeHistories(all)}`,
-  );
+  // The end of a history that was left on purpose has the very change that the user has undone.
+  const wasLeft = newest.kubernetes?.id !== undefined && newest.first.revision >= RAISED_BY;
+  const advice = wasLeft
+    ? `A restore has left history ${other.id}: name the moment of that restore again, with --at and --cluster-id`
+    : describeNearest({ before: nearest });
+  throw momentMissing(`no snapshot leads to the newest ${what}. ${advice}. ${describeHistories(all)}`);
 }
 
 function listForNewest(all: Histories, { notAfter }: NewestArchive, hints: HistoryHints): Histories {

@@ -32,8 +32,9 @@ export function parseKubeadm(values: FlagValues, words: readonly string[], now: 
     if (values[flag] === '') throw new UsageError(`--${flag} is empty: name a path, or leave it out`);
   if (address !== undefined && isIP(address) === 0)
     throw new UsageError(`--address is "${address}": use an IP address of this machine, such as 10.0.0.5`);
-  const named = (['cluster', 'cluster-id', 'key', 'at'] as const).flatMap((flag) =>
-    values[flag] === undefined || (flag === 'at' && values.at === 'last') ? [] : `--${flag} ${values[flag]}`,
+  const named = (['store', 'store-name', 'mount', 'cluster', 'cluster-id', 'key', 'at', 'address'] as const).flatMap(
+    (flag) =>
+      values[flag] === undefined || (flag === 'at' && values.at === 'last') ? [] : `--${flag} ${values[flag]}`,
   );
   return {
     verb,

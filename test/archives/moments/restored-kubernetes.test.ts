@@ -222,6 +222,14 @@ describe('a history whose archived changes begin late, and that has no snapshot'
     await follow(Object.assign(old.restore('c1-3', 6, revisionStep + 6), { now: 12, notes }));
     expect(await list(bucket)).not.toContain('To restore');
   });
+
+  test('is refused without naming the last moment of the history that it has left', async () => {
+    const { bucket, old } = await begin();
+    const notes = { kubernetes: { id: 'a', hasDeployments: true } };
+    const next = await follow(Object.assign(old.restore('c1-2', 6, revisionStep + 6), { now: 12, notes }));
+    await next.write(heartbeat).archive();
+    await expect(find(bucket, last)).rejects.toThrow(/c1-2\/\. A restore has left history c1: name the moment/);
+  });
 });
 
 test('a restore of the first Kubernetes leaves the second on purpose, but one of the second does not decide about the first', async () => {

@@ -1,6 +1,6 @@
 /** Could kube-apiserver read every object of a moment with its encryption configuration? */
-import { type Decryption, isUnderKey } from '../../../archives/kubernetes/decryption.ts';
-import type { SecretsRule } from '../../../archives/kubernetes/encryption-config.ts';
+import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
+import type { Providers, SecretsRule } from '../../../archives/kubernetes/encryption-config.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { splitValue } from '../../../archives/kubernetes/value-form.ts';
 import { mapKeysAt } from '../../../archives/state/records-at.ts';
@@ -11,7 +11,7 @@ export interface EncryptionFile {
   /** Undefined if nothing names one. */
   readonly path: string | undefined;
   /** Undefined if the file does not exist. */
-  readonly content: { readonly all: Decryption; readonly secrets: SecretsRule } | undefined;
+  readonly content: { readonly all: Providers; readonly secrets: SecretsRule } | undefined;
 }
 
 /** `key`: `provider:name` of the key that an object needs. */
@@ -67,11 +67,12 @@ function judgeValue(
 ): Outcome | undefined {
   if (splitValue(value).form !== 'encrypted')
     return isSecret ? { kind: content?.secrets.readsPlain === false ? 'plainRefused' : 'plain' } : undefined;
-  const stored = decodeObject(value, { key, decryption: isSecret ? content?.secrets : content?.all });
+  const decryption = isSecret ? content?.secrets : content?.all;
+  const stored = decodeObject(value, { key, decryption });
   if (stored.kind === 'object') return { kind: 'opened' };
   if (stored.kind !== 'encrypted') return { kind: 'closed', key: 'a key without a name' };
-  // Without any configuration, kube-apiserver asks no KMS.
-  const kind = stored.provider === 'kms' && content !== undefined ? 'kms' : 'closed';
+  // kube-apiserver asks only a KMS that its configuration names.
+  const kind = stored.provider === 'kms' && decryption?.kms.includes(stored.keyName) ? 'kms' : 'closed';
   return { kind, key: `${stored.provider}:${stored.keyName}` };
 }
 

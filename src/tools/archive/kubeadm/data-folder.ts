@@ -89,8 +89,6 @@ export async function readPresentData(data: string): Promise<BackendFacts | unde
   }
 }
 
-const discardNewData = (data: string): Promise<void> => rm(newFolder(data), { recursive: true, force: true });
-
 /** Writes the new data beside the old. `fill` writes a snapshot whose revision is one below the record's. */
 export async function stageData(
   data: string,
@@ -98,10 +96,11 @@ export async function stageData(
   name: string,
   fill: (database: FileHandle) => Promise<unknown>,
 ): Promise<void> {
-  const folder = newFolder(data);
-  // Without its record, what is left of an earlier attempt is never taken for whole.
-  await rm(join(memberIn(folder), RECORD), { force: true });
-  await discardNewData(data);
+  // `new` appears only when it is whole, since it also says that a run has not ended.
+  const folder = join(workFolder(data), 'staging');
+  const discard = () => rm(folder, { recursive: true, force: true });
+  await discard();
+  if (existsSync(newFolder(data))) await move(newFolder(data), folder).then(discard);
   // With an ID of its own, the cluster ignores old members that return. A lone member keeps its ID: the restored operator, which may be
   // an old one, would take it for another cluster, and stop its snapshots.
   const token = record.others.length > 0 ? `raftsman-${record.revision}` : USUAL_TOKEN;
@@ -110,10 +109,10 @@ export async function stageData(
     await makeMember(folder, member, fill);
     await giveToOwnerOf(data, memberIn(folder));
     await syncTree(folder);
-    await syncFolder(workFolder(data));
     await writeAside(join(memberIn(folder), RECORD), (file) => file.writeFile(JSON.stringify(record)));
+    await move(folder, newFolder(data));
   } catch (error) {
-    await discardNewData(data);
+    await discard();
     throw withPlace(error, `the new data in ${data}`);
   }
 }
@@ -138,7 +137,7 @@ export async function putInPlace(data: string, record: RestoreRecord): Promise<v
 }
 
 /** For data that are in place. Until now, their empty folder has shown that the run has not ended. */
-export const markEnded = (data: string): Promise<void> => discardNewData(data);
+export const markEnded = (data: string): Promise<void> => rm(newFolder(data), { recursive: true, force: true });
 
 async function move(from: string, to: string): Promise<void> {
   await rename(from, to);

@@ -13,7 +13,7 @@ import { findReplacedNode } from './init-configuration.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 import { findOwnMember, hostOf, isOwnAddress, toUrlHost } from './old-members.ts';
 import { type KubeadmBackup, readBackup } from './read-backup.ts';
-import { findHostPath, type StaticPods, textAt } from './static-pods.ts';
+import { activeFolder, findHostPath, type StaticPods, textAt } from './static-pods.ts';
 import type { Verdict } from './verdict.ts';
 
 export interface Examined {
@@ -59,10 +59,7 @@ export async function examine(
   const open = await readBackup(past, normalizeEtcdPrefix(apiServer?.flags.get('etcd-prefix') ?? 'registry'), signal);
   const file = await readEncryptionFile(command, pods, open());
   const backup = open(file.content?.all);
-  if (pods.etcd === undefined && (apiServer || fieldAt(backup.configuration, 'etcd', 'external')))
-    throw unsuited(
-      "this cluster's etcd is no static pod of kubeadm. Restore it with its own tools, from the file of: raftsman archive export --raise-revision",
-    );
+  expectSuited(command, pods, backup);
   const pkiFolder = findPkiFolder(command, pods, backup);
   const files = { kubernetesFolder: command.kubernetesFolder, pkiFolder, isNewMachine: pods.etcd === undefined };
   const dataFolder = findDataFolder(command, pods, backup);
@@ -85,6 +82,27 @@ export async function examine(
   ];
   const others = [...new Set(members)].filter((url) => url !== peerUrl && url !== '');
   return { backup, verdicts, dataFolder, peerUrl, others, presentRevision: present?.revision ?? 0 };
+}
+
+function expectSuited(
+  { isConfirmed, kubernetesFolder }: KubeadmCommand,
+  pods: StaticPods,
+  backup: KubeadmBackup,
+): void {
+  const cure = 'Restore it with its own tools, from the file of: raftsman archive export --raise-revision';
+  if (pods.etcd === undefined && (pods['kube-apiserver'] || fieldAt(backup.configuration, 'etcd', 'external')))
+    throw unsuited(`this cluster's etcd is no static pod of kubeadm. ${cure}`);
+  // etcd would apply the old log to the restored data.
+  const extraArgs = JSON.stringify(fieldAt(backup.configuration, 'etcd', 'local', 'extraArgs') ?? null);
+  if (pods.etcd?.flags.has('wal-dir') ?? extraArgs.includes('"wal-dir"'))
+    throw unsuited(`this cluster's etcd has --wal-dir, and this command replaces only its data folder. ${cure}`);
+  // With a copy that has no manifests, this node would count as a new machine, and keep running.
+  if (
+    isConfirmed &&
+    kubernetesFolder !== KUBERNETES_FOLDER &&
+    existsSync(join(activeFolder(KUBERNETES_FOLDER), 'etcd.yaml'))
+  )
+    throw unsuited(`this node uses ${KUBERNETES_FOLDER}. Put your files there, and leave out --kubernetes-dir`);
 }
 
 async function readEncryptionFile(

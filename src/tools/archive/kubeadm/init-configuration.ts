@@ -1,5 +1,6 @@
 /** The file with which `kubeadm init` makes a new machine the backup's control plane node. Pure. */
 import { stringify } from 'yaml';
+import { fieldAt, isJsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { hostOf } from './old-members.ts';
 import type { ControlPlaneNode, KubeadmBackup } from './read-backup.ts';
 
@@ -9,7 +10,7 @@ export const findReplacedNode = ({ nodes }: KubeadmBackup, peerUrl: string): Con
   (nodes.length === 1 ? nodes[0] : undefined);
 
 /** Undefined if the backup's ClusterConfiguration cannot be read. Without the kubelet's, kubeadm would replace that with its defaults. */
-export function formatInitConfiguration(backup: KubeadmBackup, peerUrl: string): string | undefined {
+export function formatInitConfiguration(backup: KubeadmBackup, peerUrl: string, dataDir: string): string | undefined {
   const { configuration, kubeletConfiguration } = backup;
   if (configuration === undefined) return undefined;
   const node = findReplacedNode(backup, peerUrl);
@@ -19,7 +20,9 @@ export function formatInitConfiguration(backup: KubeadmBackup, peerUrl: string):
     localAPIEndpoint: { advertiseAddress: hostOf(peerUrl), bindPort: node?.port },
     nodeRegistration: node && { name: node.name, taints: node.taints },
   };
-  const documents = [init, configuration, ...(kubeletConfiguration ? [kubeletConfiguration] : [])];
+  const local = fieldAt(configuration, 'etcd', 'local');
+  const cluster = { ...configuration, etcd: { local: { ...(isJsonObject(local) && local), dataDir } } };
+  const documents = [init, cluster, ...(kubeletConfiguration ? [kubeletConfiguration] : [])];
   // kubeadm reads YAML 1.1, in which a bare `on` is no text.
   return documents.map((one) => stringify(one, { version: '1.1', lineWidth: 0 })).join('---\n');
 }

@@ -12,18 +12,18 @@ import {
   waitUntilGone,
 } from './control-plane.ts';
 import {
-  databaseOf,
   type EarlierRun,
   initFile,
   keptFolder,
   markEnded,
   putInPlace,
   type RestoreRecord,
+  readPresentData,
 } from './data-folder.ts';
 import { findPkiFolder } from './examine.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 import { isListening } from './old-members.ts';
-import { describeInit, describeRest, describeUndo } from './restore-words.ts';
+import { describeCopy, describeInit, describeRest, describeUndo } from './restore-words.ts';
 import { activeFolder, parkedFolder, parkManifests, returnManifests, type StaticPods } from './static-pods.ts';
 
 /** How long kube-apiserver gets to end by itself, once the other pods have. */
@@ -50,13 +50,17 @@ export async function finishRestore(
   }
   say(`${data} has the restored data. etcd begins with them at revision ${record.revision}`);
   const kept = keptFolder(data, record);
-  const undo = existsSync(databaseOf(kept)) ? describeUndo(command, kept, record) : [];
+  const hasData = ((await readPresentData(kept))?.revision ?? 0) > 1;
+  const undo = [
+    ...(existsSync(kept) ? [`The old data are in ${kept}. Delete that folder once you are sure.`] : []),
+    ...(hasData ? describeUndo(command, kept, record) : []),
+  ];
   if (pods.etcd === undefined) {
     const { initConfiguration } = record;
     if (initConfiguration !== undefined) await writeAside(initFile(data), (file) => file.writeFile(initConfiguration));
     const hasRun = existsSync(join(command.kubernetesFolder, 'kubelet.conf'));
     const moved = `If you have moved the static pods' manifests, move them back to ${activeFolder(command.kubernetesFolder)}. Otherwise:`;
-    say('', ...(hasRun ? [moved] : []), ...describeInit(data, record));
+    say('', ...(hasRun ? [moved] : []), ...describeCopy(command), ...describeInit(data, record));
   } else {
     const fault = await startControlPlane(run, record);
     if (fault !== undefined) {

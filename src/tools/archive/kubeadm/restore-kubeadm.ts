@@ -100,7 +100,7 @@ async function restore(run: NodeRun, source: OpenedSource, past: HistoryAtMoment
     revision: chooseRaisedRevision(known, now) + 1,
     peerUrl,
     others,
-    initConfiguration: pods.etcd ? undefined : formatInitConfiguration(backup, peerUrl),
+    initConfiguration: pods.etcd ? undefined : formatInitConfiguration(backup, peerUrl, dataFolder),
   };
   const name = pods.etcd?.flags.get('name') ?? findReplacedNode(backup, peerUrl)?.name ?? hostname().toLowerCase();
   await whileLocked(dataFolder, async () => {

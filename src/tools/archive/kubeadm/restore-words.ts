@@ -7,14 +7,29 @@ import { hostOf } from './old-members.ts';
 const PAGE = 'docs/recover/control-plane.md';
 
 /** Moving the old folder back would lower the revision, and the nodes would miss all changes. So an undo is a restore too. */
-export function describeUndo({ kubernetesFolder }: KubeadmCommand, kept: string, { others }: RestoreRecord): string[] {
+export function describeUndo(
+  { kubernetesFolder, allowsUnreadable, allowsOtherCa }: KubeadmCommand,
+  kept: string,
+  { others }: RestoreRecord,
+): string[] {
   const flags = [
     ...(kubernetesFolder === KUBERNETES_FOLDER ? [] : ['--kubernetes-dir', quoteWord(kubernetesFolder)]),
     ...(others.length > 0 ? ['--others-moved-away'] : []),
+    ...(allowsUnreadable ? ['--allow-unreadable'] : []),
+    ...(allowsOtherCa ? ['--allow-other-ca'] : []),
   ];
   return [
-    `The old data are in ${kept}. Delete that folder once you are sure. To undo this restore:`,
+    'To undo this restore:',
     `  raftsman archive restore-kubeadm ${[quoteWord(databaseOf(kept)), ...flags].join(' ')} --yes`,
+  ];
+}
+
+/** Without the files that were checked, kubeadm would make a new CA. */
+export function describeCopy({ kubernetesFolder }: KubeadmCommand): string[] {
+  if (kubernetesFolder === KUBERNETES_FOLDER) return [];
+  return [
+    `kubeadm reads ${KUBERNETES_FOLDER}, so copy your files there first:`,
+    `  cp -a ${quoteWord(`${kubernetesFolder}/.`)} ${KUBERNETES_FOLDER}`,
   ];
 }
 

@@ -65,6 +65,12 @@ test.each<[string, (node: Node) => unknown, RegExp, string]>([
     '--allow-unreadable',
   ],
   [
+    'a KMS that the file does not name',
+    (node) => node.put('secrets/shop/far', 'k8s:enc:kms:v2:vault:\x01\x02'),
+    /✗ Secrets .*shop\/far is encrypted with kms:vault/,
+    '--allow-unreadable',
+  ],
+  [
     'another CA',
     (node) => {
       const { certificate, key } = newAuthority('kubernetes');
@@ -112,6 +118,7 @@ test('an expired certificate, a missing key and a KMS only warn', async () => {
   node.write('pki/etcd/server.crt', expired);
   node.write('scheduler.conf', `users:\n- user:\n    client-certificate-data: ${btoa(expired)}\n`);
   rmSync(join(node.folder, 'pki/sa.key'));
+  node.write(ENCRYPTION, formatEncryption({ two: presentKey }, [{ kms: { apiVersion: 'v2', name: 'vault' } }]));
   await node.put('secrets/shop/far', 'k8s:enc:kms:v2:vault:\x01\x02');
   const { status, out } = await node.restore(await node.save());
   expect(status).toBe(0);
@@ -161,6 +168,7 @@ test.each<[string, (node: Node) => unknown, string[], string]>([
     'on the node itself',
   ],
   ['keys that kube-apiserver would not read', () => {}, ['--encryption-config', '/nowhere.yaml'], 'Put the keys there'],
+  ['a log in a folder of its own', (node) => node.writeManifest('--wal-dir=/wal'), [], '--wal-dir'],
   ['another folder than etcd uses', () => {}, ['--data-dir', '/nowhere'], 'Leave the flag out'],
   [
     'a manifest that is cut off',

@@ -8,6 +8,7 @@ import { parseAllDocuments } from 'yaml';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
 import { parseArchiveCommand } from '../../../../src/tools/archive/archive-flags.ts';
+import { findEarlierRun, stageData } from '../../../../src/tools/archive/kubeadm/data-folder.ts';
 import { restoreKubeadm } from '../../../../src/tools/archive/kubeadm/restore-kubeadm.ts';
 import type { KubeadmCommand } from '../../../../src/tools/archive/kubeadm-flags.ts';
 import { freePort } from '../../../setup/ports.ts';
@@ -55,7 +56,8 @@ test('K3: a deleted folder comes back, although etcd has started again empty', a
   rmSync(node.data, { recursive: true });
   await node.killEtcd();
   expect(await node.keys()).toEqual([]);
-  expect(await node.restore(file, '--yes')).toMatchObject({ status: 0 });
+  // There is nothing to go back to.
+  expect(await node.restore(file, '--yes')).toMatchObject({ status: 0, out: expect.not.stringContaining('To undo') });
   expect(await node.keys()).toEqual(keys);
 });
 
@@ -145,6 +147,32 @@ test.each(Object.keys(laterSteps))(
     expect([await node.keys(), await node.revision(), listKept(node).length]).toEqual([keys, revision, 1]);
   },
 );
+
+test('a kill while new data are written leaves the restore before it ended', async () => {
+  await using node = await startNode();
+  await node.restore(await node.save(), '--yes');
+  const { record } = (await findEarlierRun(node.data))!;
+  const look = async () => Promise.reject(new Error(`has ended: ${(await findEarlierRun(node.data))?.hasEnded}`));
+  await expect(stageData(node.data, record, 'one', look)).rejects.toThrow('has ended: true');
+});
+
+test('another store is another request', () => {
+  const requestOf = (...flags: string[]) =>
+    (parseArchiveCommand(['restore-kubeadm', '--cluster=a/b', ...flags]) as KubeadmCommand).request;
+  const flags = [['--store=one'], ['--store=two'], ['--store=one', '--store-name=x'], ['--store=one', '--mount=/x']];
+  expect(new Set(flags.map((some) => requestOf(...some))).size).toBe(flags.length);
+});
+
+test('on a new machine, kubeadm gets the chosen folder and the files that were checked', async () => {
+  await using node = await startNode();
+  const [file, other] = [await node.save(), join(node.root, 'other')];
+  node.kubelet.isAlive = false;
+  rmSync(join(node.folder, 'manifests'), { recursive: true });
+  await node.killEtcd();
+  const { out } = await node.restore(file, '--yes', '--data-dir', other);
+  expect(readFileSync(join(other, 'raftsman/kubeadm.yaml'), 'utf8')).toContain(`dataDir: ${other}\n`);
+  expect(out).toContain(`\n  cp -a ${node.folder}/. /etc/kubernetes\n`);
+});
 
 test('another moment does not take over an unfinished restore without a word', async () => {
   await using node = await startNode();
