@@ -36,7 +36,12 @@ export class References {
   readonly #describe: (object: Live) => string;
   readonly #followed = new Map<Key, Followed>();
 
-  constructor(client: KubeClient, clock: Clock, wake: (key: Key) => void, describe = ({ metadata }: Live) => metadata.resourceVersion) {
+  constructor(
+    client: KubeClient,
+    clock: Clock,
+    wake: (key: Key) => void,
+    describe = ({ metadata }: Live) => metadata.resourceVersion,
+  ) {
     this.#describe = describe;
     this.#client = client;
     this.#clock = clock;
