@@ -17,7 +17,7 @@ import type { Compare, Key, KeyRange, KeyRecord, RangeOperation, RangeResult } f
 import { ValueCopier } from './value-copier.ts';
 
 /** Between two steps: nothing, or a function that brings the next step's values into the page cache. A caller that cannot wait ignores it. */
-export type ReadPause = ((check: () => void) => Promise<void> | undefined) | undefined;
+type ReadPause = ((check: () => void) => Promise<void> | undefined) | undefined;
 export type ReadSteps<T> = Generator<ReadPause, T, undefined>;
 
 /** A few milliseconds of walking, or of sorting. */
