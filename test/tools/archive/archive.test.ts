@@ -194,7 +194,7 @@ describe('raftsman archive', () => {
     for (const [argv, message] of [
       [
         [],
-        'no command given: use save, inspect, verify, list, log, get, diff, put-back, usage, export, delete-changes or convert',
+        'no command given: use save, inspect, verify, list, log, get, diff, put-back, usage, export, restore-kubeadm, delete-changes or convert',
       ],
       [['restore'], 'unknown command "restore"'],
       [['save', 'x'], 'save needs --endpoints'],
