@@ -28,7 +28,7 @@ const groups = {
     Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
     ArchiveChanges`,
   'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff
-    DisruptionTarget FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
+    DisruptionTarget Eviction FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
     Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
     PodDisruptionBudget PodInitializing PodScheduled ReadWriteOnce RuntimeDefault NotIn ScheduleAnyway Secret Service StatefulSet
     SuccessfulCreate Unschedulable Warning
