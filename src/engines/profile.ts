@@ -125,6 +125,8 @@ export interface Crash {
    * whether it ever did. corrupt: its data cannot be used. removed: the cluster has removed this member.
    */
   readonly verdict?: 'lost' | 'empty' | 'corrupt' | 'removed';
+  /** It ended as a removed member does. But it ends in the same way when Kubernetes stops it, so this alone proves nothing. */
+  readonly mayBeRemoved?: boolean;
   /** The last words do not tell why it ended, but the disk may. The init container examines the disk. */
   readonly unexplained?: boolean;
   /** It could not write, because its volume is mounted read-only. */
@@ -220,5 +222,5 @@ export interface EngineProfile {
    */
   raisedHash(records: number, raised: number): number;
   /** Reads why a container ended. `message`: its termination message or the end of its log. */
-  crash(message: string | undefined): Crash;
+  crash(message: string | undefined, exitCode?: number): Crash;
 }

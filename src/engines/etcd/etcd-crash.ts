@@ -25,7 +25,12 @@ const stack = /^\t\S+\.go:\d+|^created by |^goroutine \d+ /;
 const passing =
   /no space left on device|already locked|locked by other process|permission denied|too many open files|cannot allocate memory|read-only file system|input\/output error|stale (NFS )?file handle|no locks available|disk quota exceeded|transport endpoint is not connected|operation not permitted|connection timed out|host is down|device or resource busy|resource temporarily unavailable|no such device/;
 
-export const crash = (message: string | undefined): Crash => blameMount(readCrash(message));
+export function crash(message: string | undefined, exitCode?: number): Crash {
+  const found = blameMount(readCrash(message));
+  // A removed member logs so much while it stops that the kubelet keeps no word of the removal. Its status is 0, unless a listener fails first.
+  const hasStopped = exitCode === 0 || found.text.startsWith('listener failed: ');
+  return hasStopped && found.verdict === undefined ? { ...found, mayBeRemoved: true } : found;
+}
 
 function readCrash(message: string | undefined): Crash {
   const last = lastLine(message);

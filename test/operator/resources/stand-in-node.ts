@@ -246,7 +246,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       RAFTSMAN_PROGRESS_PORT: String(port),
       RAFTSMAN_TERMINATION_LOG: log,
     });
-    const finishedAt = new Date().toISOString().replace(/\.\d+Z/, 'Z');
+    const finishedAt = stamp();
     const reason = exitCode === 0 ? 'Completed' : 'Error';
     const fallsBack = exitCode !== 0 && container.terminationMessagePolicy === 'FallbackToLogsOnError';
     const terminated = {
@@ -319,7 +319,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       await report(pod, { phase: 'Pending', containerStatuses: [containerStatus(container, { waiting })] });
       return;
     }
-    const startTime = new Date().toISOString().replace(/\.\d+Z/, 'Z');
+    const startTime = stamp();
     const alive = { podIP: state.ip, podIPs: [{ ip: state.ip }], startTime } as Pod['status'];
     for (const init of spec.initContainers ?? []) if (!(await asInit(pod, init, state, alive))) return;
     await report(pod, {
@@ -343,6 +343,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     let restartCount = 0;
     while (!state.stopped) {
       let ended = false;
+      const startedAt = stamp();
       const exit = launch(pod, container, state, {}).finally(() => {
         ended = true;
       });
@@ -357,14 +358,14 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       const exitCode = await exit;
       if (state.stopped) return;
       restartCount += 1;
-      const message = state.output.slice(-2048);
+      const message = exitCode === 0 ? undefined : state.output.slice(-2048);
       await report(pod, {
         phase: 'Running',
         conditions: [{ type: 'Ready', status: 'False' }],
         containerStatuses: [
           {
             ...containerStatus(container, { waiting: { reason: 'CrashLoopBackOff', message: 'back-off' } }),
-            lastState: { terminated: { exitCode, message } },
+            lastState: { terminated: { exitCode, message, startedAt, finishedAt: stamp() } },
             restartCount,
           },
         ],
@@ -460,6 +461,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
   };
   return node;
 }
+
+const stamp = (): string => new Date().toISOString().replace(/\.\d+Z/, 'Z');
 
 const hostOf = (address: string): string => (isIPv6(address) ? `[${address}]` : address);
 

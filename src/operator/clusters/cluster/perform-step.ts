@@ -36,7 +36,7 @@ import {
   type LiveMembers,
   type Postponed,
 } from './members/ask-members.ts';
-import { leadsAlone } from './members/cluster-members.ts';
+import { endsAsRemoved, leadsAlone } from './members/cluster-members.ts';
 import { type HeldMember, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
 import { formatGrowth, isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
@@ -349,7 +349,8 @@ async function releaseDisk(
   const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
   const held = isOlder ? undefined : heldOn(disk);
   if (held && (held.memberId !== id || held.as !== 'in')) return;
-  const verdicts = readVerdicts(deps, cluster, member);
+  const isLearner = list.some((one) => one.id === id && one.isLearner);
+  const verdicts = readVerdicts(deps, cluster, member, isLearner);
   const endsOnItsData = verdicts.includes('removed') || verdicts.includes('corrupt');
   const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData;
   const isDue = isDueToGo(cluster, undefined, disk, deps.clock.now());
@@ -358,17 +359,19 @@ async function releaseDisk(
   if (isOlder && !hasOwnData && !isGivenUp) return;
   // The kubelet may restart this pod as the next learner. If the disk went then, that learner would be lost too, and so on for ever.
   const isEmpty = !held && !hasOwnData && verdicts.includes('lost');
-  if (isEmpty && !isDue && list.some((one) => one.id === id && one.isLearner)) return;
+  if (isEmpty && !isDue && isLearner) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
   const isAlone = present.some(({ status }) => status.memberId === id && leadsAlone(status, leader.status.memberId));
   const { clusterId } = leader.status;
   await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: isAlone ? 'apart' : 'left' }, signal);
 }
 
-function readVerdicts({ views }: Dependencies, cluster: Live<RaftCluster>, member: string) {
+function readVerdicts({ views }: Dependencies, cluster: Live<RaftCluster>, member: string, isLearner: boolean) {
   const pod = views.pods.get(keyBeside(cluster, member));
+  if (!pod) return [];
   const { crash } = profileOf(cluster.spec.engine.type);
-  return (pod ? endsOf(pod) : []).map(({ message }) => crash(message).verdict);
+  if (isLearner && endsAsRemoved(pod, crash)) return ['removed'];
+  return endsOf(pod).map(({ message }) => crash(message).verdict);
 }
 
 /** Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is needed. */

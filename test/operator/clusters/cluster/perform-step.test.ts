@@ -208,6 +208,20 @@ describe('a step, based on the members’ present answers,', () => {
     },
   );
 
+  test.each([
+    ['at once', 1, ['mark data-c-3 cafe/3a left,2', 'remove 3a']],
+    ['after a probe has given up', 300, ['remove 3a']],
+  ])('after a recovery, the disk of an etcd goes only if it ends as a removed member: %s', async (_, ran, expected) => {
+    list.push(learner(3));
+    disks.push(diskOf('c', 3, 't', true));
+    const [startedAt, finishedAt] = [0, ran].map((second) => new Date(second * 1000).toISOString());
+    const containerStatuses = [{ name: 'member', state: { terminated: { exitCode: 0, startedAt, finishedAt } } }];
+    pods[3] = { ...pods[3]!, status: { containerStatuses } };
+    const recovered = clusterOf('c', { engine: { type: 'Etcd' } }, { ...formedStatus, lineage: 2 });
+    await performStep(world(), recovered, { kind: 'removeMember', member: 'c-3', id: '3a' }, signal);
+    expect(done).toEqual(expected);
+  });
+
   test('the leader moves its leadership, to a member that answers', async () => {
     const move = { kind: 'moveLeader', from: 'c-0', to: 'c-1', toId: '1a' } as const;
     expect(await perform({ ...move, from: 'c-2' })).toBe('already');

@@ -84,7 +84,8 @@ export async function runEtcd(process: Process, members: Members): Promise<Exit>
   const folders = { root: dirname(folder), data: basename(folder), mark: 'member/lineage' };
   data.lineage = (await readMark(folders, process.disk))?.number;
   await members.serve(process, data);
-  return fatal('the member has been permanently removed from the cluster');
+  // As a real etcd ends after its removal: test/engines/etcd/removed.long.peers.test.ts.
+  return { code: 0 };
 }
 
 /** A text: etcd's last words. */

@@ -4,7 +4,7 @@ import { isFailure, parseOutcome } from '../../../../archives/contract/job-resul
 import type { Unavailable } from '../../../../base/engine-error.ts';
 import { type AlarmVerdict, parseAlarmVerdict } from '../../../../base/lineage.ts';
 import type { Member, MemberStatus } from '../../../../engines/engine.ts';
-import type { Crash } from '../../../../engines/profile.ts';
+import type { Crash, EngineProfile } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
@@ -95,7 +95,7 @@ export interface MembersInput {
   /** The leader, according to the member that `list` is from. */
   readonly leaderId?: string | undefined;
   /** How the engine reads the message that a container left when it ended. */
-  readonly crash: (message: string | undefined) => Crash;
+  readonly crash: EngineProfile['crash'];
   /** Absent until a member has reported it. */
   readonly clusterId?: string | undefined;
 }
@@ -226,18 +226,35 @@ const stateIfAway = ({ formed }: MembersInput): MemberState => (formed ? 'Dead' 
 /** The condition of a member whose container has ended. */
 function ofEnd(input: MembersInput, name: string, end: End): MemberCondition {
   const away = stateIfAway(input);
-  const { text, verdict, isReadOnly } = withoutArchive(input, end) ?? input.crash(end.message);
+  const isNew = neverStarted(input, name);
+  const { text, verdict, isReadOnly }: Crash =
+    withoutArchive(input, end) ?? (isNew && isEndOfRemoved(end, input.crash) ? REMOVED : input.crash(end.message));
   const cause = end.lack ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${lackWords[end.lack]}` : text;
   const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}${/EACCES|permission denied/.test(cause) ? NOT_ITS_FILES : ''}`;
   const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
   // A learner's first start may have come too early, and it has no data to lose yet.
   const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
-  const lost = neverStarted(input, name) ? verdict !== undefined && often : isGone || (verdict && often);
+  const lost = isNew ? verdict !== undefined && often : isGone || (verdict && often);
   if (lost) return { state: 'Lost', isEmpty: isGone, isDamaged: verdict === 'corrupt' || undefined, message: words };
   if (end.waits && isReadOnly && end.restarts >= TRIES_UNTIL_REMOUNT)
     return { state: away, isReadOnly, message: `${words}${READ_ONLY}` };
   if (end.waits) return { state: away, message: words };
   return { state: 'Starting', message: `it was restarted: ${words}` };
+}
+
+const REMOVED: Crash = {
+  text: 'etcd stopped without a reason, as it does on the data of a removed member',
+  verdict: 'removed',
+};
+
+/** No probe gives up on a member that soon, so it has stopped by itself. */
+const isEndOfRemoved = ({ atOnce, message, exitCode }: End, crash: EngineProfile['crash']): boolean =>
+  atOnce && crash(message, exitCode).mayBeRemoved === true;
+
+/** Whether the pod's last end suggests that its disk holds the data of a removed member. That is too little to give up the disk of a voter. */
+export function endsAsRemoved(pod: Live<Pod>, crash: EngineProfile['crash']): boolean {
+  const end = endOf(pod, true);
+  return end !== undefined && isEndOfRemoved(end, crash);
 }
 
 /** The condition of a member whose pod runs, and that does not answer the operator. */

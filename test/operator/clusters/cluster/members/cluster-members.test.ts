@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { MemberState } from '../../../../../src/api/cluster.ts';
+import { etcdProfile } from '../../../../../src/engines/etcd/etcd-profile.ts';
 import type { Pod } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
 import {
@@ -33,11 +34,11 @@ function look({ pod = memberPod('c', 2), view = {}, says = {}, ...rest }: Look =
 }
 
 /** A pod whose container ended, and which waits for its restart or runs again. */
-function ended(message: string, { restarts = 1, runs = false, init = false, ran = 1 } = {}): Live<Pod> {
+function ended(message: string, { restarts = 1, runs = false, init = false, ran = 1, exitCode = 1 } = {}): Live<Pod> {
   const pod = memberPod('c', 2, { ready: false });
   const now = runs ? { running: {} } : { waiting: { reason: 'CrashLoopBackOff', message: 'back-off' } };
   const [startedAt, finishedAt] = [0, ran].map((second) => new Date(second * 1000).toISOString());
-  const terminated = { exitCode: 1, message, startedAt, finishedAt };
+  const terminated = { exitCode, message, startedAt, finishedAt };
   const one = { name: 'x', restartCount: restarts, state: now, lastState: { terminated } };
   const statuses = init ? { initContainerStatuses: [one] } : { containerStatuses: [one] };
   return { ...pod, status: { ...pod.status, phase: init ? 'Pending' : 'Running', ...statuses } };
@@ -57,6 +58,8 @@ const began = (pod: Live<Pod>): Live<Pod> => {
 };
 const never = { failures: 9, status: undefined, reason: 'refused' } as const;
 const learner = listOf('c', [2], { isLearner: true, name: '' });
+const silentEtcd = { crash: etcdProfile.crash, view: null };
+const listenerFailed = '{"level":"fatal","msg":"listener failed","error":"server is stopping"}';
 
 test('a pod without a node that waits for a volume names its disk and StorageClass', () => {
   const message = '0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims';
@@ -244,6 +247,28 @@ describe('the state of a member', () => {
       'one that never gets further has',
       { pod: ended('raftsman node: NODE_REMOVED: was', { restarts: 2 }), view: null, list: learner },
       'Lost',
+    ],
+    [
+      'so has a learner of etcd that stops by itself: its disk holds the data of a removed member',
+      { ...silentEtcd, pod: ended('', { restarts: 2, exitCode: 0 }), list: learner },
+      'Lost',
+      /^it ended with status 0: etcd stopped without a reason, as it does on the data of a removed member$/,
+    ],
+    [
+      'also if its listener notices that first',
+      { ...silentEtcd, pod: ended(listenerFailed, { restarts: 2 }), list: learner },
+      'Lost',
+    ],
+    [
+      'but not if a probe has ended it',
+      { ...silentEtcd, pod: ended('', { restarts: 9, exitCode: 0, ran: 300 }), list: learner },
+      'Dead',
+      /^it ended with status 0$/,
+    ],
+    [
+      'a voter never loses its disk for such an end',
+      { ...silentEtcd, pod: ended('', { restarts: 9, exitCode: 0 }), list: listOf('c') },
+      'Dead',
     ],
   ];
   test.each(states.map(([title, given, state, words = /^/]) => ({ title, given, state, words })))(
