@@ -7,10 +7,11 @@ import { shrink } from './shrink.ts';
 import { type Failure, failureKinds } from './story.ts';
 import { HOUR } from './time.ts';
 
-const usage = `usage: main.ts [--seeds N] [--from N] [--seconds N] [--first] [--json] [CHOICE]
+const usage = `usage: main.ts [--seeds N] [--from N] [--list N,N] [--seconds N] [--first] [--json] [CHOICE]
        main.ts --seed N [--kind KIND] [--no-shrink] [CHOICE]
 
   --seeds N      how many seeds to run (default 100), from the seed --from on (default 1)
+  --list N,N     run these seeds instead
   --seconds N    begin no run after this much real time
   --first        end at the first failure, or at the first of --kind
   --json         print one line for each run, for tests
@@ -34,6 +35,7 @@ const options = {
   ...{
     seeds: text,
     from: text,
+    list: text,
     seconds: text,
     seed: text,
     kind: text,
@@ -65,7 +67,8 @@ function parse() {
   };
   const kind = values.kind === undefined ? undefined : oneOf(values.kind, Object.keys(failureKinds));
   const [seeds = 100, from = 1, seconds, seed] = [values.seeds, values.from, values.seconds, values.seed].map(count);
-  return { ...values, seeds, from, seconds, seed, kind, choice };
+  const list = values.list?.split(',').map((one) => count(one)!);
+  return { ...values, seeds, from, list, seconds, seed, kind, choice };
 }
 
 type Given = ReturnType<typeof parse>;
@@ -86,7 +89,8 @@ async function search({ seeds, from, seconds = Number.POSITIVE_INFINITY, choice,
   const reports: Report[] = [];
   const counts = ({ kind }: Failure) => kind === (given.kind ?? kind);
   let virtualMs = 0;
-  for (let seed = from; seed < from + seeds && process.uptime() < seconds; seed++) {
+  for (let at = 0; at < (given.list?.length ?? seeds) && process.uptime() < seconds; at++) {
+    const seed = given.list?.[at] ?? from + at;
     const { story, digest, virtualMs: ms } = await run(planOf(seed, choice));
     const report = { seed, failures: story.failures, reached: [...story.reached], digest };
     reports.push(report);

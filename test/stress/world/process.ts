@@ -19,10 +19,18 @@ export function runMain(...args: string[]): Promise<{ readonly code: number; rea
   });
 }
 
-export async function runSeeds(from: number, seeds: number, ...choice: string[]): Promise<Report[]> {
-  const { out } = await runMain('--json', '--from', `${from}`, '--seeds', `${seeds}`, ...choice);
+export const runSeeds = (from: number, seeds: number, ...choice: string[]): Promise<Report[]> =>
+  runList(
+    Array.from({ length: seeds }, (_, at) => from + at),
+    ...choice,
+  );
+
+/** One process runs them all. Its first run takes several times as long as a later one, since V8 compiles the operator meanwhile. */
+export async function runList(seeds: readonly number[], ...choice: string[]): Promise<Report[]> {
+  const { out } = await runMain('--json', '--list', seeds.join(), ...choice);
   const lines = out.split('\n').filter((line) => line.startsWith('{"seed"'));
-  if (lines.length !== seeds) throw new Error(`only ${lines.length} of ${seeds} runs have ended:\n${out.slice(-3000)}`);
+  if (lines.length !== seeds.length)
+    throw new Error(`only ${lines.length} of ${seeds.length} runs have ended:\n${out.slice(-3000)}`);
   return lines.map((line) => JSON.parse(line) as Report);
 }
 
