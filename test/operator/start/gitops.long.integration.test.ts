@@ -57,12 +57,15 @@ describe('a run that has ended', () => {
       await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
       const spec = { source: { snapshotName: 'n' }, target: { cluster: { name: 'c' } } };
       const file = join(newFolder(), 'restore.json');
-      writeFileSync(file, JSON.stringify({ apiVersion, kind: 'RaftRestore', metadata: { name: 'r' }, spec }));
+      const save = (spec: object) =>
+        writeFileSync(file, JSON.stringify({ apiVersion, kind: 'RaftRestore', metadata: { name: 'r' }, spec }));
+      save(spec);
       await kubectl(ground, 'create', '-f', file);
       const before = await ground.condition(kinds.restore, 'r', 'Complete', { status: 'True' });
 
       // kubectl does not try again if the operator writes at the same moment.
       await ground.stopOperator();
+      save({ ...spec, acknowledge: 'late' });
       await kubectl(ground, 'replace', '-f', file);
       await ground.startOperator();
       const after = await ground.until(kinds.restore, 'r', (one) => kstatus(one!) === 'Current');

@@ -147,8 +147,10 @@ test('alerts and dashboard use only metrics that an operator or a member serves,
 
       const ofMember = seriesOf(await (await fetch(`${ground.node.endpoint('g-0')}/metrics`)).text());
       const served = new Set([...series.keys(), ...ofMember.keys()].map((each) => each.split('{')[0]));
-      for (const file of ['alerts.yaml', 'dashboard.json'])
-        expect([...namesIn(file)].filter((name) => !served.has(name))).toEqual([]);
+      const unserved = (file: string) => [...namesIn(file)].filter((name) => !served.has(name));
+      // This operator can read its namespace. watched-namespaces.integration.test.ts gets that metric from one that cannot.
+      expect(unserved('alerts.yaml')).toEqual(['raftsman_namespace_unreadable']);
+      expect(unserved('dashboard.json')).toEqual([]);
 
       const ours = text.split('\n').filter((line) => /^(# \w+ )?raftsman_/.test(line));
       expect(check({}, ['check', 'metrics'], `${ours.join('\n')}\n`)).toEqual({ ok: true, said: '' });

@@ -73,7 +73,9 @@ async function watchWith(ground: Ground, other: string) {
   const done = operator.start(stop.signal);
   return {
     unreadable: async () =>
-      [...(await operator.manager.metrics.metrics()).matchAll(/_unreadable\{where="(.*)"/g)].map(([, one]) => one),
+      [...(await operator.manager.metrics.metrics()).matchAll(/raftsman_namespace_unreadable\{where="(.*)"/g)].map(
+        ([, one]) => one,
+      ),
     async [Symbol.asyncDispose]() {
       stop.abort();
       await done;
