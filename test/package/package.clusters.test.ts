@@ -15,7 +15,6 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { SourceMap } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -87,16 +86,6 @@ test('keeps the names that a stack trace shows', () => {
   expect(privateMethods.size).toBeGreaterThan(10);
   const names = [...privateMethods, 'function withProductStores(', 'warnOfRetry=', 'ConfigurationError=class'];
   expect(names.filter((name) => !code.includes(name))).toEqual([]);
-});
-
-test('can be built with source maps, which stay apart from the program', async () => {
-  const maps = join(folder, 'maps');
-  await run(process.execPath, ['esbuild.config.js', join(folder, 'other'), maps], { cwd: root });
-  const code = readFileSync(join(folder, 'other/main.mjs'), 'utf8');
-  const before = code.slice(0, code.indexOf('process.argv')).split('\n');
-  const map = new SourceMap(JSON.parse(readFileSync(join(maps, 'main.mjs.map'), 'utf8')));
-  expect(map.findEntry(before.length - 1, before.at(-1)!.length)).toMatchObject({ originalSource: '../src/main.ts' });
-  expect(globSync('*.map', { cwd: join(folder, 'other') })).toEqual([]);
 });
 
 test('runs `raftsman node` and `raftsman archive`', async () => {

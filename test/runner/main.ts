@@ -35,8 +35,20 @@ const { values, positionals } = parseArgs({
 const [names = 'quick', ...forJest] = positionals;
 const suites = names.split(',') as Suite[];
 
+/**
+ * By default, V8 collects the whole heap after every few large buffers. A worker's heap holds the modules of many test files, so that took
+ * most of the processor time of tests that read archives.
+ */
+const fewerCollections = [
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=384',
+  '--min-semi-space-size=32',
+];
+
 async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
+  const isShort = suite === 'quick' || suite === 'processes';
   const words = [
+    ...(isShort ? fewerCollections : []),
     ...['--disable-warning=ExperimentalWarning', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
     ...forJest,
     `--maxWorkers=${countWorkers(suite, availableParallelism(), totalmem())}`,
@@ -45,7 +57,7 @@ async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessE
     `--testPathIgnorePatterns=^(?!.*/(${files.map((file) => file.replaceAll('.', '\\.')).join('|')})$)`,
   ];
   // These never compile a Kubernetes.
-  const release = suite === 'quick' || suite === 'processes' ? { RAFTSMAN_KUBERNETES: 'ready' } : {};
+  const release = isShort ? { RAFTSMAN_KUBERNETES: 'ready' } : {};
   const child = spawn(process.execPath, words, { cwd: root, stdio: 'inherit', env: { ...env, ...release } });
   const ended = new AbortController();
   const stalls =

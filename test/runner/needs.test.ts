@@ -9,7 +9,7 @@ describe('a file’s name', () => {
   test.each([
     ['test/member/raft/log.test.ts', 'quick', []],
     ['test/hack/demo/short-story.clusters.test.ts', 'quick', []],
-    ['test/architecture/licences.test.ts', 'processes', []],
+    ['test/stress/year/year.test.ts', 'processes', []],
     ['test/member/tls.clusters.test.ts', 'processes', []],
     ['test/compat/tls.peers.test.ts', 'processes', ['go']],
     ['test/kube/apply.integration.test.ts', 'processes', ['root', 'conda']],

@@ -18,7 +18,7 @@ export default async function setup(): Promise<void> {
   process.env['RAFTSMAN_TEST_BUNDLE'] = folder;
   const env = { ...process.env, NODE_OPTIONS: '', NODE_COMPILE_CACHE: join(folder, 'compiled') };
   const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root, env });
-  await node('esbuild.config.js', folder);
+  await node('esbuild.config.js', folder, join(folder, 'maps'));
   const names = readFileSync(join(root, 'test/operator/resources/stand-in-names.ts'), 'utf8');
   writeFileSync(join(folder, 'stand-in-names.mjs'), stripTypeScriptTypes(names));
   // Only a process that ends by itself stores the compiled code, and most members in tests are killed.
