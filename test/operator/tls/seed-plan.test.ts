@@ -2,11 +2,19 @@ import { expect, test } from '@jest/globals';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
 import { copyOf, readCaFiles } from '../../../src/operator/resources/ca-seed.ts';
+import { clusterMarks } from '../../../src/operator/resources/labels.ts';
 import { lifetimeOf } from '../../../src/operator/tls/authority.ts';
 import { authoritySecret } from '../../../src/operator/tls/issue-certificates.ts';
-import { markFirstStart, planCopy, planSeeding, takesSeed } from '../../../src/operator/tls/seed-plan.ts';
+import {
+  findOtherNamespace,
+  markFirstStart,
+  planCopy,
+  planSeeding,
+  takesSeed,
+} from '../../../src/operator/tls/seed-plan.ts';
 import { newAuthority } from '../../../src/operator/tls/x509.ts';
-import { clusterOf, now } from '../resources/objects.ts';
+import { clusterOf, namespace, now } from '../resources/objects.ts';
+import { leafSecretOf } from './secrets.ts';
 
 const managed = (more = {}) => ({ tls: { mode: 'Managed', managed: more } });
 const named = managed({ seedSecret: 'mine' });
@@ -82,4 +90,13 @@ test.each<[string, string, object, Secret | undefined, { given?: Secret; status?
 ])('the copy, with %s: %s', (_, step, spec, there, { given, status = formed, more }) => {
   const one = clusterOf('c', { ...managed(), ...spec }, status, more);
   expect(planCopy({ cluster: one, authority: ca, there, given })).toBe(step);
+});
+
+test.each([
+  ['its own namespace', namespace, undefined],
+  ['another namespace', 'production', 'NameTaken'],
+])('a cluster whose certificate has come back from %s', (_, from, reason) => {
+  const server = leafSecretOf('server', { leaf: { hosts: [`c-client.${from}.svc`] } });
+  const orphan = changed(server, { labels: clusterMarks('c'), ownerReferences: [] });
+  expect(findOtherNamespace(cluster, orphan)?.reason).toBe(reason);
 });

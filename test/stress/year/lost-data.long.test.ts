@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { run } from './run.ts';
 
-test.each([4, 24, 72])('all checks hold with the damage and the mass deletions of seed %i', async (seed) => {
+// The last three have damage and mass deletions.
+test.each([2, 5, 4, 24, 72])('all checks hold on each day of the year of seed %i', async (seed) => {
   expect(await run(`--first=${seed}`)).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { run } from './run.ts';
 
-test('all checks hold on each day of the year of seed 2', async () => {
-  expect(await run('--first=2')).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
+test('all checks hold on each day of the year of seed 3, which has rollbacks', async () => {
+  expect(await run('--first=3')).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
 });
 
 // Other draws need other seeds: `make year ARGS='--without marks'` finds one.

@@ -36,8 +36,9 @@ import {
   type LiveMembers,
   type Postponed,
 } from './members/ask-members.ts';
-import { endsAsRemoved, leadsAlone } from './members/cluster-members.ts';
+import { leadsAlone } from './members/cluster-members.ts';
 import { type HeldMember, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
+import { readEndOfRemoved } from './members/removed-data.ts';
 import { formatGrowth, isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
 /** `already`: there was nothing left to do. */
@@ -370,8 +371,8 @@ function readVerdicts({ views }: Dependencies, cluster: Live<RaftCluster>, membe
   const pod = views.pods.get(keyBeside(cluster, member));
   if (!pod) return [];
   const { crash } = profileOf(cluster.spec.engine.type);
-  if (isLearner && endsAsRemoved(pod, crash)) return ['removed'];
-  return endsOf(pod).map(({ message }) => crash(message).verdict);
+  const verdicts = endsOf(pod).map(({ message }) => crash(message).verdict);
+  return isLearner ? [...verdicts, readEndOfRemoved(pod, crash)?.verdict] : verdicts;
 }
 
 /** Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is needed. */

@@ -1,6 +1,7 @@
 /** Whether a pod is ready, and why it does not run, whatever it is for. Pure. */
 
 import { isFailure, parseOutcome } from '../../../archives/contract/job-result.ts';
+import { type VolumeReport, volumeReportIn } from '../../../base/lineage.ts';
 import { lastLine } from '../../../engines/last-log-line.ts';
 import { memberContainer } from '../../../engines/member-containers.ts';
 import type { ContainerStatus, Pod } from '../../../kube/kinds.ts';
@@ -105,3 +106,7 @@ export function endsOf({ status }: Live<Pod>) {
     ({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [],
   );
 }
+
+/** What the member in this pod said of its volume when it started. */
+export const volumeReportOf = (pod: Live<Pod>): VolumeReport | undefined =>
+  endsOf(pod).flatMap(({ message }) => volumeReportIn(message) ?? [])[0];

@@ -4,7 +4,6 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
-import { volumeReportIn } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
@@ -13,7 +12,7 @@ import type { RevisionMemory } from '../../compaction/revision-history.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { isMember, TEMPLATE } from '../../resources/labels.ts';
 import { clusterNames } from '../../resources/names.ts';
-import { endsOf, podReady } from '../../resources/pods/pods.ts';
+import { podReady, volumeReportOf } from '../../resources/pods/pods.ts';
 import { holdsLock } from '../../resources/replacement/lock.ts';
 import { Polls } from '../../runtime/polls.ts';
 import type { ExistingFacts, Volumes } from '../existing-cluster/existing-cluster.ts';
@@ -112,7 +111,3 @@ export function inPlaceObserver(
     },
   };
 }
-
-/** What the member in this pod said of its volume when it started. */
-const volumeReportOf = (pod: Live<Pod>): VolumeReport | undefined =>
-  endsOf(pod).flatMap(({ message }) => volumeReportIn(message) ?? [])[0];

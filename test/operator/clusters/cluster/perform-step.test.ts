@@ -209,9 +209,9 @@ describe('a step, based on the members’ present answers,', () => {
   );
 
   test.each([
-    ['at once', 1, ['mark data-c-3 cafe/3a left,2', 'remove 3a']],
-    ['after a probe has given up', 300, ['remove 3a']],
-  ])('after a recovery, the disk of an etcd goes only if it ends as a removed member: %s', async (_, ran, expected) => {
+    ['goes if it ends as a removed member', 1, ['mark data-c-3 cafe/3a left,2', 'remove 3a']],
+    ['stays if a probe has ended it', 720, ['remove 3a']],
+  ])('after a recovery, the disk of an etcd that learns %s', async (_, ran, expected) => {
     list.push(learner(3));
     disks.push(diskOf('c', 3, 't', true));
     const [startedAt, finishedAt] = [0, ran].map((second) => new Date(second * 1000).toISOString());

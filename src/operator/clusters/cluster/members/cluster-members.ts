@@ -14,6 +14,7 @@ import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
 import { findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
+import { readEndOfRemoved } from './removed-data.ts';
 
 /** The last answers of one member. */
 export interface MemberView {
@@ -209,7 +210,7 @@ function stateOf(
   if (answered && view.failures === 0) return ofAnswer(input, name, view, answered, newest);
   const end = endOf(pod);
   // If the process runs again and has answered since, that end does not explain why it is silent now.
-  if (end && (end.waits || !answered)) return ofEnd(input, name, end);
+  if (end && (end.waits || !answered)) return ofEnd(input, pod, end);
   const obstacle = obstacleOf(pod);
   if (obstacle !== undefined)
     return { state: away, message: `${obstacle}${withoutVolume(input, name)}${adviseOnSpread(obstacle)}` };
@@ -224,11 +225,12 @@ function stateOf(
 const stateIfAway = ({ formed }: MembersInput): MemberState => (formed ? 'Dead' : 'Starting');
 
 /** The condition of a member whose container has ended. */
-function ofEnd(input: MembersInput, name: string, end: End): MemberCondition {
+function ofEnd(input: MembersInput, pod: Live<Pod>, end: End): MemberCondition {
+  const { name } = pod.metadata;
   const away = stateIfAway(input);
   const isNew = neverStarted(input, name);
-  const { text, verdict, isReadOnly }: Crash =
-    withoutArchive(input, end) ?? (isNew && isEndOfRemoved(end, input.crash) ? REMOVED : input.crash(end.message));
+  const asRemoved = isNew && !end.lack ? readEndOfRemoved(pod, input.crash) : undefined;
+  const { text, verdict, isReadOnly } = asRemoved ?? withoutArchive(input, end) ?? input.crash(end.message);
   const cause = end.lack ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${lackWords[end.lack]}` : text;
   const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}${/EACCES|permission denied/.test(cause) ? NOT_ITS_FILES : ''}`;
   const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
@@ -240,21 +242,6 @@ function ofEnd(input: MembersInput, name: string, end: End): MemberCondition {
     return { state: away, isReadOnly, message: `${words}${READ_ONLY}` };
   if (end.waits) return { state: away, message: words };
   return { state: 'Starting', message: `it was restarted: ${words}` };
-}
-
-const REMOVED: Crash = {
-  text: 'etcd stopped without a reason, as it does on the data of a removed member',
-  verdict: 'removed',
-};
-
-/** No probe gives up on a member that soon, so it has stopped by itself. */
-const isEndOfRemoved = ({ atOnce, message, exitCode }: End, crash: EngineProfile['crash']): boolean =>
-  atOnce && crash(message, exitCode).mayBeRemoved === true;
-
-/** Whether the pod's last end suggests that its disk holds the data of a removed member. That is too little to give up the disk of a voter. */
-export function endsAsRemoved(pod: Live<Pod>, crash: EngineProfile['crash']): boolean {
-  const end = endOf(pod, true);
-  return end !== undefined && isEndOfRemoved(end, crash);
 }
 
 /** The condition of a member whose pod runs, and that does not answer the operator. */

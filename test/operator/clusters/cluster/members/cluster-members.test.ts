@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { MemberState } from '../../../../../src/api/cluster.ts';
+import { describeVolume } from '../../../../../src/base/lineage.ts';
 import { etcdProfile } from '../../../../../src/engines/etcd/etcd-profile.ts';
 import type { Pod } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
@@ -42,6 +43,12 @@ function ended(message: string, { restarts = 1, runs = false, init = false, ran 
   const one = { name: 'x', restartCount: restarts, state: now, lastState: { terminated } };
   const statuses = init ? { initContainerStatuses: [one] } : { containerStatuses: [one] };
   return { ...pod, status: { ...pod.status, phase: init ? 'Pending' : 'Running', ...statuses } };
+}
+
+function withDataAside(pod: Live<Pod>): Live<Pod> {
+  const message = describeVolume({ freeBytes: 9, presentBytes: 1, aside: [{ lineage: 1, bytes: 1 }] });
+  const initContainerStatuses = [{ name: 'prepare', state: { terminated: { exitCode: 0, message } } }];
+  return { ...pod, status: { ...pod.status, initContainerStatuses } };
 }
 
 const silent = (reason: MemberView['reason'], failures = 2): Partial<MemberView> => ({
@@ -252,18 +259,35 @@ describe('the state of a member', () => {
       'so has a learner of etcd that stops by itself: its disk holds the data of a removed member',
       { ...silentEtcd, pod: ended('', { restarts: 2, exitCode: 0 }), list: learner },
       'Lost',
-      /^it ended with status 0: etcd stopped without a reason, as it does on the data of a removed member$/,
+      /^it ended with status 0: etcd stops like that on the data of a removed member$/,
     ],
     [
       'also if its listener notices that first',
       { ...silentEtcd, pod: ended(listenerFailed, { restarts: 2 }), list: learner },
       'Lost',
+      /^it ended with status 1: listener failed: server is stopping\. etcd stops like that/,
+    ],
+    [
+      'also if it reads a large database first',
+      { ...silentEtcd, pod: ended('', { restarts: 4, exitCode: 0, ran: 300 }), list: learner },
+      'Lost',
     ],
     [
       'but not if a probe has ended it',
-      { ...silentEtcd, pod: ended('', { restarts: 9, exitCode: 0, ran: 300 }), list: learner },
+      { ...silentEtcd, pod: ended('', { restarts: 9, exitCode: 0, ran: 720 }), list: learner },
       'Dead',
       /^it ended with status 0$/,
+    ],
+    [
+      'nor if its init container runs again after its node has restarted',
+      { ...silentEtcd, pod: ended('', { restarts: 9, exitCode: 0, init: true, runs: true }), list: learner },
+      'Starting',
+    ],
+    [
+      'nor if its disk also holds earlier data: a person decides about those',
+      { ...silentEtcd, pod: withDataAside(ended('', { restarts: 9, exitCode: 0 })), list: learner },
+      'Dead',
+      /Its disk is kept.*kubectl delete --namespace=\S+ --wait=false pvc\/data-c-2 pod\/c-2$/,
     ],
     [
       'a voter never loses its disk for such an end',
