@@ -122,3 +122,7 @@ export function proofName(snapshot: string): string {
   const hash = hashOf(snapshot).slice(0, 8);
   return `${name.slice(0, maxClusterName - hash.length - 1).replace(/-+$/, '')}-${hash}`;
 }
+
+/** The command with which a user gives up a member's disk. Kubernetes keeps a claim until its pod is gone, so both go together. */
+export const formatDiskDeletion = (namespace: string, member: string): string =>
+  `kubectl delete --namespace=${namespace} --wait=false pvc/${diskOf(member)} pod/${member}`;

@@ -102,10 +102,11 @@ export const podEnded = ({ status }: Live<Pod>): boolean => status?.phase === 'S
 /** How each container has last ended, the init containers first. */
 export function endsOf({ status }: Live<Pod>) {
   const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
-  return [...initContainerStatuses, ...containerStatuses].flatMap(
-    ({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [],
-  );
+  return [...initContainerStatuses, ...containerStatuses].flatMap((container) => lastEndOf(container) ?? []);
 }
+
+/** How a container last ended, also if it has been restarted since. */
+export const lastEndOf = ({ state, lastState }: ContainerStatus) => state?.terminated ?? lastState?.terminated;
 
 /** What the member in this pod said of its volume when it started. */
 export const volumeReportOf = (pod: Live<Pod>): VolumeReport | undefined =>

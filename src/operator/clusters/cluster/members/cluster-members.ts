@@ -11,7 +11,7 @@ import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
 import { BROUGHT_BACK } from '../../../resources/labels.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
 import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
-import { findOwn, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
+import { findOwn, lastEndOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
 import { readEndOfRemoved } from './removed-data.ts';
@@ -433,8 +433,9 @@ function endOf(pod: Live<Pod>, evenIfStarted = false): End | undefined {
     ...inits.filter(({ state }) => state?.terminated?.exitCode !== 0),
     ...mains.filter((main) => evenIfStarted || !hasStarted(main)),
   ];
-  for (const { state, lastState, restartCount } of unwell) {
-    const ended = state?.terminated ?? lastState?.terminated;
+  for (const container of unwell) {
+    const { state, restartCount } = container;
+    const ended = lastEndOf(container);
     if (!ended) continue;
     const { exitCode, message, startedAt = '', finishedAt = '' } = ended;
     const atOnce = Date.parse(finishedAt) - Date.parse(startedAt) < STEADY_MS;

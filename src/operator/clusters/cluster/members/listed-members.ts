@@ -8,7 +8,7 @@ import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { MEMBER } from '../../../resources/labels.ts';
-import { DISK, diskOf, identityOf, ordinalOf } from '../../../resources/names.ts';
+import { DISK, diskOf, formatDiskDeletion, identityOf, ordinalOf } from '../../../resources/names.ts';
 import type { Progress } from '../../../resources/progress-reasons.ts';
 import type { MemberObserved } from './cluster-members.ts';
 
@@ -197,7 +197,7 @@ export function whyKept(
     held.clusterId === clusterId
       ? `is kept. It holds the data of member ${held.memberId}, which left without the consent of a majority, as after --force-new-cluster: writes that it confirmed may exist nowhere else`
       : `holds data of cluster ${held.clusterId}, but this cluster is ${clusterId}`;
-  const command = `kubectl delete --namespace=${namespace} --wait=false pvc/${disk} pod/${member}`;
+  const command = formatDiskDeletion(namespace, member);
   return {
     reason: 'DisksDiffer',
     message: `PersistentVolumeClaim "${disk}" ${whose}. If you do not need these data, delete them, and ${member} can join: ${command}`,
