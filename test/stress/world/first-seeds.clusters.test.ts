@@ -25,7 +25,7 @@ describe('the operator in a simulated Kubernetes', () => {
   test('each seed has a history of its own, and gives it again', async () => {
     expect(new Set(of(...first).map(({ digest }) => digest)).size).toBe(10);
     // Another process, in which other runs have not gone before.
-    expect(await runList([9, 10])).toEqual(of(9, 10));
+    expect(await runList([8, 9, 10])).toEqual(of(8, 9, 10));
   });
 
   test.each(rare)('keeps them with seed %i, which has found a rare fault', (seed) => expectNoFailures(of(seed)));
