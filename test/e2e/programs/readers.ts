@@ -59,6 +59,7 @@ export async function startTraefik(
   put: (key: string, value: string) => Promise<unknown>,
 ): Promise<Reader> {
   const program = await Program.beside(where, 'traefik');
+  // A new cluster has its users before all its members answer.
   await until('its router', () => put('traefik/http/routers/shop/service', 'noop@internal'), { everyMs: 2_000 });
   const { env: variables, additionalArguments } = valuesOf('traefik');
   // The chart always passes flags, and Traefik then ignores its own variables.

@@ -339,16 +339,19 @@ test('a chart without an image says what to do, in its notes and on the pod that
   }
 });
 
-test('installs from its package, with the given image', async () => {
+// Flux appends +DIGEST to a chart's version.
+const packageVersions = [raftsmanVersion, `${raftsmanVersion}+5f1c09a2d3e4`];
+
+test.each(packageVersions)('installs from its package of version %s, with the given image', async (version) => {
   const home = await fresh('packaged');
   const folder = newFolder();
 
-  await run(helm, ['package', chart, '--destination', folder]);
+  await run(helm, ['package', chart, '--version', version, '--destination', folder]);
   const values = ['--set=image.repository=registry.example.com/raftsman', '--set=crds.install=false'];
   const { stdout } = await run(helm, [
     'install',
     'raftsman',
-    join(folder, `raftsman-${raftsmanVersion}.tgz`),
+    join(folder, `raftsman-${version}.tgz`),
     ...where(home),
     ...values,
   ]);
@@ -357,6 +360,8 @@ test('installs from its package, with the given image', async () => {
 
   const deployments = await run(kubectl, ['get', 'deployments', '--output=wide', ...where(home)]);
   expect(deployments.stdout).toContain(`registry.example.com/raftsman:${raftsmanVersion}`);
+  const { stdout: stored } = await run(helm, ['list', '--output=json', ...where(home)]);
+  expect(JSON.parse(stored)).toMatchObject([{ chart: `raftsman-${version}`, status: 'deployed' }]);
 });
 
 test('an admin of one namespace, who got the kinds and a role from an administrator, can install it', async () => {

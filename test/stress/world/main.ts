@@ -47,6 +47,10 @@ const options = {
   ...{ first: flag, json: flag, 'no-shrink': flag },
 };
 
+function* seedsFrom(first: number, count: number): Generator<number> {
+  for (let at = 0; at < count; at++) yield first + at;
+}
+
 function parse() {
   const { values } = parseArgs({ options });
   const oneOf = <T extends string>(name: string, known: readonly T[]): T => {
@@ -68,7 +72,8 @@ function parse() {
   const kind = values.kind === undefined ? undefined : oneOf(values.kind, Object.keys(failureKinds));
   const [seeds = 100, from = 1, seconds, seed] = [values.seeds, values.from, values.seconds, values.seed].map(count);
   const list = values.list?.split(',').map((one) => count(one)!);
-  return { ...values, seeds, from, list, seconds, seed, kind, choice };
+  const { first, json, 'no-shrink': keepsAllDeeds } = values;
+  return { seeds: list ?? seedsFrom(from, seeds), seconds, seed, kind, choice, first, json, keepsAllDeeds };
 }
 
 type Given = ReturnType<typeof parse>;
@@ -76,7 +81,7 @@ type Given = ReturnType<typeof parse>;
 async function tell(plan: Plan, given: Given): Promise<number> {
   let { story } = await run(plan);
   const failure = story.failures.find(({ kind }) => kind === (given.kind ?? kind));
-  const smallest = failure && !given['no-shrink'] ? await shrink(plan, failure.kind) : plan;
+  const smallest = failure && !given.keepsAllDeeds ? await shrink(plan, failure.kind) : plan;
   if (smallest !== plan) ({ story } = await run(smallest));
   console.log(story.lines.join('\n'));
   const names = smallest.steps.map(({ deed }) => deed);
@@ -85,12 +90,12 @@ async function tell(plan: Plan, given: Given): Promise<number> {
   return story.failures.length === 0 ? 0 : 1;
 }
 
-async function search({ seeds, from, seconds = Number.POSITIVE_INFINITY, choice, ...given }: Given): Promise<number> {
+async function search({ seeds, seconds = Number.POSITIVE_INFINITY, choice, ...given }: Given): Promise<number> {
   const reports: Report[] = [];
   const counts = ({ kind }: Failure) => kind === (given.kind ?? kind);
   let virtualMs = 0;
-  for (let at = 0; at < (given.list?.length ?? seeds) && process.uptime() < seconds; at++) {
-    const seed = given.list?.[at] ?? from + at;
+  for (const seed of seeds) {
+    if (process.uptime() >= seconds) break;
     const { story, digest, virtualMs: ms } = await run(planOf(seed, choice));
     const report = { seed, failures: story.failures, reached: [...story.reached], digest };
     reports.push(report);
