@@ -211,6 +211,8 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
     expect([(await statusOf()).restoredFrom?.storeName, await read()]).toEqual(['offsite', items]);
     await untilArchived(there, 'demo');
     await healthIs('Healthy');
+    expect(await forecast()).toMatchObject({ result: 'Note', advice: expect.stringContaining('whenEmpty: Wait') });
+    await there.run(['patch', 'raftcluster/demo', '--type=merge', '-p={"spec":{"autoRestore":{"whenEmpty":"Wait"}}}']);
     expect(await forecast()).toMatchObject({ result: 'Good' });
 
     await there.run([
