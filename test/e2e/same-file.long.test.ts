@@ -202,6 +202,7 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
     expect(await forecast(asNode20()['NODE_OPTIONS'])).toEqual({
       result: 'Unknown',
       message: expect.stringContaining('were not read from here (that needs Node.js 22.15 or newer)'),
+      advice: expect.stringContaining('whenEmpty: Wait'),
     });
 
     await removeNamespace(there);

@@ -49,7 +49,9 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   }
   // A store may hold more than this Kubernetes has records of.
   const message = `${finding.message}. This rests on the operator's records: ${notRead}`;
-  return { ...finding, result: finding.result === 'Note' ? 'Note' : 'Unknown', message };
+  // A store that does not answer is a fact, whatever the others hold.
+  const lacksStore = choice.kind === 'Restore' && choice.passedOver.length > 0;
+  return { ...finding, result: lacksStore && finding.result === 'Note' ? 'Note' : 'Unknown', message };
 }
 
 function describeUnread({ whyUnread }: CheckFacts, names: readonly string[]): string {

@@ -836,6 +836,23 @@ test.each<[string, Change, object, string, RegExp]>([
     /10 minutes ago, from store s. This rests on the operator's records/,
   ],
   [
+    'stores that only pods can read, and without whenEmpty: Wait',
+    {
+      spec: { autoRestore: { storeName: 's' } },
+      runs: [snapshot('n', {}, { clusterId: 'a', revision: 9, startTime: ago(600) })],
+    },
+    {},
+    'Unknown',
+    /This rests on the operator's records/,
+  ],
+  [
+    'a store that only pods can read, and a copy that is gone',
+    { stores: [store('s')], runs: [snapshot('n', {}, { clusterId: 'a', revision: 9, startTime: ago(600) })] },
+    {},
+    'Note',
+    /without an answer from store far.*This rests on the operator's records/,
+  ],
+  [
     'records of two histories, and a status that has lost its restore',
     {
       runs: [
