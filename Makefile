@@ -44,7 +44,7 @@ URL ?=
 ARCH =
 # The test files of `test-stalled`: parts of their paths
 FILE ?=
-# The first seed with which `test-all` searches for faults
+# The first seed with which `test-all` and `test-weekly` search for faults
 FIRST_SEED ?=
 # Which part of `test-all` runs
 PART ?= 1/1
@@ -140,10 +140,13 @@ test-processes: $(INSTALLED) ## The slow units, and the tests beside real member
 test-stories: $(INSTALLED) ## Four whole stories on real nodes: the README, a wrong write, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
-test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/6 for a part)
+test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test but the weekly one: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/6 for a part)
 	@# These come first: a test that waits for the compiler runs out of time.
 	@$(MAKE) programs-of-long
 	@$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' $(if $(RECORD),--record) -- $(ARGS)
+
+test-weekly: $(INSTALLED) ## A thousand seeds of the simulated operator, which must reach every step of a restore and a recovery (FIRST_SEED= for other seeds)
+	@$(SUITES) weekly -- $(ARGS)
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) hack/kubernetes/main.ts build
@@ -212,7 +215,7 @@ bench: $(INSTALLED) ## Speed and memory as ratios against the real peers, interl
 	@$(RUN) hack/bench/main.ts $(ARGS)
 
 disasters: $(INSTALLED) ## Wrong writes, two of three nodes lost, and a deleted namespace, under writing clients: prints how long they waited and what they lost (root; MEGABYTES=512 for more data)
-	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum test/e2e/lost-namespace)'
+	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum test/e2e/same-file)'
 
 sizing: $(INSTALLED) ## Backs up, restores and grows a cluster of MEGABYTES=1000 on a real node: prints times, memory and disk (root, loop devices; ENGINE=Etcd, ARGS='--memory 2Gi')
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(RUN) test/stress/sizing/main.ts $(MEGABYTES:%=--megabytes %) $(ENGINE:%=--engine %) $(ARGS)
@@ -234,4 +237,4 @@ release-key: $(INSTALLED) ## Write a key for `release` to cosign.key and cosign.
 release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
 	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --chart='$(CHART_REPOSITORY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)' --audit='$(AUDIT)'
 
-.PHONY: help debug coverage demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run
+.PHONY: help debug coverage demo down test test-processes test-stories test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run

@@ -25,3 +25,13 @@ jobs:
       - run: sudo --preserve-env env "PATH=$PATH" make bench ARGS="$BENCHMARKS --rounds 1"
         env:
           BENCHMARKS: ${{ matrix.benchmarks }}
+  seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false}
+      - uses: ./.github/actions/tools
+      - name: Search with the seeds of this day
+        run: echo "FIRST_SEED=$(date -u +%y%j)0000" | tee --append "$GITHUB_ENV"
+      - run: make test-weekly

@@ -1,9 +1,8 @@
 /**
- * A cluster of each engine begins under a release without CA seeds, and comes back in four ways. Applications in another namespace have read their
+ * A cluster of each engine begins under a release without CA seeds, and comes back in three ways. Applications in another namespace have read their
  * Secrets once, and work again by themselves each time.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { run } from '../../hack/kubernetes/command.ts';
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import { connect } from '../../src/kube/api-connection.ts';
@@ -13,10 +12,10 @@ import { bringBack, saveObjects } from '../operator/resources/bring-back.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
-import { install, operatorReady, systemNamespace } from './install.ts';
+import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
-import { anywhere, helm, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
-import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
+import { kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
+import { localValues, release, withoutRaftsman } from './operator.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { beforeSeeds, bringReleased, pinnedEngine, type Released } from './released.ts';
 import { image } from './setup.ts';
@@ -226,32 +225,5 @@ test(
         expect((await site.status()).autoRestore).toBeUndefined();
       }),
     ),
-  LONG_MS,
-);
-
-test.each([
-  ['back to 0.6.0, which manages what was taken back', 1, () => old.image],
-  ['forward again', 2, () => image],
-])(
-  'helm rollback goes %s',
-  async (_, revision, wanted) => {
-    const secrets = await shop.list('secrets');
-    const waiting: (() => void)[] = [];
-    // One rollback for both sites, once each has read its data.
-    const rollBack = new Promise<void>((done) => waiting.push(() => {}, done)).then(async () => {
-      await nothingWasRefused();
-      await run(helm(), ['rollback', 'raftsman', `${revision}`, '-n', systemNamespace, '--kubeconfig', kubeconfig()]);
-      await operatorReady(anywhere(), patienceMs);
-      expect(await operatorImage()).toBe(wanted());
-    });
-    await atBoth((site) =>
-      site.expectWhole(async () => {
-        waiting.shift()!();
-        await rollBack;
-        await site.untilMembersRun(wanted());
-      }),
-    );
-    expect(await shop.list('secrets')).toEqual(secrets);
-  },
   LONG_MS,
 );

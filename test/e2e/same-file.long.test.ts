@@ -1,21 +1,33 @@
-/** A namespace is lost twice under a writer. Only the Secret and production.yaml are applied again. */
+/**
+ * A namespace is deleted while clients write, and only the Secret and production.yaml are applied again. Then it happens again, to pods
+ * that get no time to end. `make disasters` runs it, and prints how many writes were lost.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../src/api/cluster.ts';
+import type { RaftRestore } from '../../src/api/restore.ts';
 import { findBackups } from '../../src/archives/moments/find-backups.ts';
 import { S3Store } from '../../src/archives/stores/s3/s3.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { asNode20 } from '../tools/plugin/old-node.ts';
-import { untilArchived, watchArchiving } from './archiving.ts';
-import { readData, writeData } from './data.ts';
+import { untilArchived } from './archiving.ts';
+import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
+import { type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
+import { LiveCluster, processesOf, signalProcesses } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { clientTls, onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
+import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
+
+/** As in production.yaml. */
+const EVERY_SECONDS = 10;
+const allKeys = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true };
 
 let bucket: S3Server;
 beforeAll(async () => {
@@ -62,31 +74,76 @@ async function countAtPods(there: Kubectl, root: Target['user']): Promise<number
   const answers = members.flatMap(({ status }) =>
     [undefined, root].map(async (user) => {
       const client = patientClient({ endpoints: [`https://${status!['podIP']}:2379`], tls, user, deadlineMs: 3_000 });
-      const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true, serializable: true };
-      return client.range(all).finally(() => client.close());
+      return client.range({ ...allKeys, serializable: true }).finally(() => client.close());
     }),
   );
   return (await Promise.allSettled(answers)).flatMap((one) => (one.status === 'fulfilled' ? [one.value.count] : []));
 }
 
-/** Resolves to the data that were certainly archived, and to the revisions of all acknowledged writes. */
-async function loseUnderWriter(there: Kubectl, target: Target, prefix: string) {
-  await writeData(target, prefix, 100);
-  const client = patientClient({ endpoints: [target.url], tls: target.tls, user: target.user, deadlineMs: 3_000 });
-  const acknowledged = new Map<string, number>();
-  let [sent, archived] = [0, await readData(target)];
-  const write = async () => {
-    const key = Buffer.from(`${prefix}/order-${sent++}`);
-    acknowledged.set(`${key}`, (await client.put({ key, value: key })).header!.revision);
-  };
-  await keepTrying(write, async () => {
-    await until('ten writes', () => acknowledged.size >= 10);
-    archived = await readData(target);
-    const pod = await watchArchiving(there, 'demo');
-    await pod.untilStored(archived.revision).finally(pod.close);
-    await removeNamespace(there);
-  }).finally(() => client.close());
-  return { archived, acknowledged };
+async function withClient<T>(cluster: LiveCluster, work: (client: EtcdClient) => Promise<T>): Promise<T> {
+  const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+  return work(client).finally(() => client.close());
+}
+
+/** All keys of one member but the bulk. */
+async function readMember(cluster: LiveCluster, url: string): Promise<KeyValue[]> {
+  const target = { url, ...cluster.connection() };
+  return [...(await readData(target, ['\0', BULK[0]])).items, ...(await readData(target, [BULK[1], '\0'])).items];
+}
+
+const withoutWritten = (items: readonly KeyValue[]) => items.filter(({ key }) => !key.startsWith(WRITTEN));
+
+/** As in a power cut, no process can store what it has. The pods go first, or the kubelet would start the members again. */
+async function killAllPods(there: Kubectl): Promise<void> {
+  const processes = (await there.list('pods')).flatMap(({ metadata }) => processesOf(metadata.uid));
+  signalProcesses(processes, 'SIGSTOP');
+  await there.run(['delete', 'namespace', there.namespace, '--wait=false']);
+  await there.run(['delete', 'pods', '--all', '--force', '--wait=false']);
+  signalProcesses(processes, 'SIGKILL');
+}
+
+/** `order`: in which the objects are applied again. */
+const losses = [
+  { what: 'is deleted', order: '13420', strike: async () => {} },
+  { what: 'is deleted, and its pods are killed', order: '04321', strike: killAllPods },
+];
+
+interface Before {
+  /** What the writers leave alone. No snapshot has all of it. */
+  readonly known: readonly KeyValue[];
+  readonly writes: readonly Acknowledged[];
+}
+
+async function loseUnderWriters(cluster: LiveCluster, { order, strike }: (typeof losses)[number]): Promise<Before> {
+  const there = cluster.kubectl;
+  const url = (await cluster.urls())[0]!;
+  await writeData({ url, ...cluster.connection() }, `/${order}`, 300);
+  const known = withoutWritten(await readMember(cluster, url));
+  const writers = new Writers(cluster);
+  try {
+    // If nothing were archived meanwhile, more would be lost than the promise allows.
+    await sleep(2.8 * EVERY_SECONDS * 1000);
+    await strike(there);
+    await there.run(['delete', 'namespace', there.namespace, '--ignore-not-found', `--timeout=${patienceMs}ms`]);
+  } finally {
+    await writers.end();
+  }
+  return { known, writes: writers.acknowledged };
+}
+
+/** Compares every member with what was acknowledged up to the restored revision. Resolves to the writes after it. */
+async function compareMembers(cluster: LiveCluster, { known, writes }: Before, restored: number) {
+  const kept = writes.filter(({ revision }) => revision <= restored);
+  expect(kept.length).toBeGreaterThan(100);
+  for (const url of await cluster.urls()) {
+    const items = await readMember(cluster, url);
+    expect(withoutWritten(items)).toEqual(known);
+    const found = new Map(items.map((item) => [item.key, item]));
+    const isThere = ({ key, revision }: Acknowledged) =>
+      found.get(key)?.modRevision === revision && found.get(key)?.value === Buffer.from(key).toString('hex');
+    expect(writes.filter(isThere)).toEqual(kept);
+  }
+  return writes.filter(({ revision }) => revision > restored);
 }
 
 /** The time from the creation of the last object that the cluster needs to that of this one. */
@@ -98,7 +155,7 @@ async function reportDelay(there: Kubectl, kind: string, name: string): Promise<
 }
 
 test.each(['Embedded', 'Etcd'])(
-  '%s: every archived write is back, no client reads an empty cluster, and backups continue',
+  '%s: at most the writes of twice everySeconds are lost, no client reads an empty cluster, and backups continue',
   async (type) => {
     const objects = listObjects(type);
     const there = await newNamespace(`e2e-same-file-${type.toLowerCase()}`);
@@ -109,35 +166,45 @@ test.each(['Embedded', 'Etcd'])(
     await reportDelay(there, 'statefulset', 'demo');
     await isTrue('raftcluster', 'demo', 'UsersReady');
     const user = { name: 'root', password: atob((await there.get('secret', 'demo-root'))!.data!['password']!) };
-    const asRoot = <T>(work: (target: Target) => Promise<T>) =>
-      onCluster(there, 'demo', (target) => work({ ...target, user }));
-    // Only snapshots have users.
-    await there.apply(example('snapshot.yaml'));
-    await isTrue('raftsnapshot', 'demo-first', 'Complete');
-    await untilArchived(there, 'demo');
-
-    for (const order of ['13420', '04321']) {
-      const { archived, acknowledged } = await asRoot((target) => loseUnderWriter(there, target, `/${order}`));
-      await newNamespace(there.namespace);
-      const counts: number[] = [];
-      await keepTrying(
-        async () => counts.push(...(await countAtPods(there, user))),
-        async () => {
-          for (const at of order) await there.apply(objects[Number(at)]!);
-          await ready(there, 'demo');
-          await until('an answer for the client', () => counts.length > 0);
-        },
-      );
-      const { metadata, status } = (await there.get('raftcluster', 'demo')) as unknown as RaftCluster;
-      await isTrue('raftrestore', status!.autoRestore!.restoreName!, 'Complete');
-      await reportDelay(there, 'raftrestore', status!.autoRestore!.restoreName!);
-      const { items } = await until('the data', () => asRoot(readData));
-      expect(items.filter(({ modRevision }) => modRevision <= archived.revision)).toEqual(archived.items);
-      const reached = [...acknowledged].filter(([, revision]) => revision <= status!.restoredFrom!.revision!);
-      expect(items.map(({ key, modRevision }) => [key, modRevision])).toEqual(expect.arrayContaining(reached));
-      expect([metadata.generation, ...new Set(counts)]).toEqual([1, items.length]);
+    const cluster = await LiveCluster.of(there, 'demo', 'operator');
+    try {
+      const bulk = await withClient(cluster, writeBulk);
+      // Only snapshots have users.
+      await there.apply(example('snapshot.yaml'));
+      await isTrue('raftsnapshot', 'demo-first', 'Complete');
       await untilArchived(there, 'demo');
-      await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
+
+      for (const loss of losses) {
+        const before = await loseUnderWriters(cluster, loss);
+        await newNamespace(there.namespace);
+        const counts: number[] = [];
+        await keepTrying(
+          async () => counts.push(...(await countAtPods(there, user))),
+          async () => {
+            for (const at of loss.order) await there.apply(objects[Number(at)]!);
+            await ready(there, 'demo');
+            await until('an answer for the client', () => counts.length > 0);
+          },
+        );
+        const { metadata, status } = await cluster.get();
+        const restore = (await isTrue('raftrestore', status!.autoRestore!.restoreName!, 'Complete')) as RaftRestore;
+        expect(restore.status?.archive?.changes).toBeDefined();
+        await reportDelay(there, 'raftrestore', restore.metadata.name);
+        await cluster.calm(3);
+        const lost = await compareMembers(cluster, before, status!.restoredFrom!.revision!);
+        expect(await withClient(cluster, digestOfBulk)).toBe(bulk);
+        const { count } = await withClient(cluster, (client) => client.range(allKeys));
+        expect([metadata.generation, ...new Set(counts)]).toEqual([1, count]);
+        const seconds = lost.length === 0 ? 0 : (before.writes.at(-1)!.at - lost[0]!.at) / 1000;
+        process.stdout.write(
+          `${type}${megabytes > 0 ? `, ${megabytes} MB` : ''}: the namespace ${loss.what}: ${lost.length} of ${before.writes.length} writes were lost, those of the last ${seconds.toFixed(1)} s\n`,
+        );
+        expect(seconds).toBeLessThanOrEqual(2 * EVERY_SECONDS);
+        await untilArchived(there, 'demo');
+        await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
+      }
+    } finally {
+      await cluster.close();
     }
     await removeNamespace(there);
   },

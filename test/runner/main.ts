@@ -1,5 +1,5 @@
 /**
- * What `make test`, `make test-processes`, `make test-stories`, `make test-all` and `make test-stalled` run:
+ * What `make test`, `test-processes`, `test-stories`, `test-all`, `test-weekly` and `test-stalled` run:
  *
  *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--part N/M] [--stalls SEED] [--record] [-- ARGUMENTS OF JEST]
  *
@@ -81,9 +81,10 @@ async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessE
 async function main(): Promise<boolean> {
   if (values.stalls !== undefined && !/^\d+$/.test(values.stalls))
     throw new Failure('BAD_ARGUMENT', `SEED=${values.stalls}: must be a whole number`);
-  const files = choosePart(allTestFiles(), values.part, readTimes())
-    .filter((file) => suites.includes(suiteOf(file)))
-    .filter((file) => values.file?.some((part) => file.includes(part)) ?? true);
+  const ofSuites = allTestFiles().filter((file) => suites.includes(suiteOf(file)));
+  const files = choosePart(ofSuites, values.part, readTimes()).filter(
+    (file) => values.file?.some((part) => file.includes(part)) ?? true,
+  );
   if (files.length === 0)
     throw new Failure('BAD_ARGUMENT', `FILE=${values.file?.join(' ')}: no test file has that in its path`);
   const wanted = new Map(files.map((file) => [file, needsOf(file, readFileSync(join(root, file), 'utf8'))]));

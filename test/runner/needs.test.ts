@@ -16,6 +16,7 @@ describe('a file’s name', () => {
     ['test/archives/format/convert.long.test.ts', 'long', []],
     ['test/clients/stories.clients.test.ts', 'long', ['go', 'root', 'clients']],
     ['test/member/day.timed.clusters.test.ts', 'timed', []],
+    ['test/stress/world/thousand.weekly.clusters.test.ts', 'weekly', []],
     ['test/e2e/readme.test.ts', 'stories', ['go', 'root', 'debian', 'history', 'chromium']],
     ['test/e2e/image.long.test.ts', 'flows', ['go', 'root', 'debian', 'history', 'chromium']],
   ])('%s belongs to the suite %s, and needs %j', (file, suite, wanted) => {

@@ -4,11 +4,11 @@ import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { needsOf } from './needs.ts';
 import { choosePart } from './parts.ts';
-import { allTestFiles, alwaysQuick, countWorkers, root, suiteOf } from './suites.ts';
+import { alwaysQuick, countWorkers, filesOfTestAll, root, suiteOf } from './suites.ts';
 import { readTimes, updateTimes } from './times.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
-const files = allTestFiles();
+const files = filesOfTestAll();
 
 test('the parts of the nightly workflow have each file once', () => {
   const parts: number[] = parse(read('.github/workflows/nightly.yml')).jobs['test-all'].strategy.matrix.part;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { ids } from '../../hack/generate/conformance.ts';
 import { isWhole, unproven } from '../architecture/coverage.ts';
 import { failuresIn, type Results, skippedIn, slowestIn, withEarlier } from './results.ts';
-import { allTestFiles } from './suites.ts';
+import { filesOfTestAll } from './suites.ts';
 
 interface Config {
   readonly rootDir: string;
@@ -20,7 +20,7 @@ interface Options {
 
 /**
  * Ends every run of Jest with the slowest files, the failed and skipped tests, and the line `N passed, N failed`, which people and CI read.
- * A file that cannot be loaded is a failure. If all test files have run, it also prints how many statements passed tests have proven. If
+ * A file that cannot be loaded is a failure. If all files of `make test-all` have run, it also prints how many statements passed tests have proven. If
  * some are missing, that is one more failure.
  */
 export default class PlainLine {
@@ -45,7 +45,7 @@ export default class PlainLine {
     list('The slowest files:', slowestIn(results, rootDir));
     list(isStrict ? 'Skipped, which is a failure with CI=true:' : 'Skipped:', skipped);
     list('What failed:', failuresIn(results, rootDir));
-    const files = allTestFiles().map((file) => join(rootDir, file));
+    const files = filesOfTestAll().map((file) => join(rootDir, file));
     if (isWhole(results, files, testNamePattern)) {
       const missing = unproven(results);
       process.stdout.write(`\nconformance: ${ids.length - missing.length} of ${ids.length} statements proven\n`);

@@ -12,8 +12,9 @@ export const root = resolve(import.meta.dirname, '../..');
  * - long: only `make test-all`.
  * - flows: the same, on real nodes.
  * - timed: the same, but with nothing beside them, because they have bounds on real time.
+ * - weekly: only `make test-weekly`. These search for faults for half an hour or more.
  */
-export const suiteNames = ['quick', 'processes', 'stories', 'long', 'flows', 'timed'] as const;
+export const suiteNames = ['quick', 'processes', 'stories', 'long', 'flows', 'timed', 'weekly'] as const;
 
 export type Suite = (typeof suiteNames)[number];
 
@@ -22,7 +23,7 @@ const BYTES_OF_NODE = 5 * 2 ** 30;
 
 /** How many files of a suite run side by side. Tests with processes wait much of their time, so they get one more worker than there are cores. */
 export function countWorkers(suite: Suite, cores: number, memoryBytes: number): number {
-  if (suite === 'timed') return 1;
+  if (suite === 'timed' || suite === 'weekly') return 1;
   if (suite === 'quick') return cores;
   if (suite === 'processes' || suite === 'long') return cores + 1;
   // Pods and their clients never rest. More nodes than cores starve the tests' own commands, such as the build of an image.
@@ -42,6 +43,7 @@ const MAX_QUICK_SECONDS = 2;
 /** `file` is relative to the root of the repository. */
 export function suiteOf(file: string): Suite {
   if (file.includes('.timed.')) return 'timed';
+  if (file.includes('.weekly.')) return 'weekly';
   if (file.startsWith('test/e2e/')) return file.includes('.long.') ? 'flows' : 'stories';
   if (file.includes('.long.') || file.endsWith('.clients.test.ts')) return 'long';
   const isSlow =
@@ -50,6 +52,8 @@ export function suiteOf(file: string): Suite {
 }
 
 export const allTestFiles = (): string[] => globSync('test/**/*.test.ts', { cwd: root }).sort();
+
+export const filesOfTestAll = (): string[] => allTestFiles().filter((file) => suiteOf(file) !== 'weekly');
 
 /** How long a test of this file may take, and how long it waits for one thing. The wait ends first, since its message says more. */
 export function limitsOf(file: string, project: string): { readonly testMs: number; readonly patienceMs: number } {
