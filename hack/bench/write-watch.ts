@@ -10,7 +10,11 @@ import { join } from 'node:path';
 
 const file = join(process.env['RAFTSMAN_BENCH_WRITES']!, `${process.pid}.writes`);
 
+/** The operator asks who it is when it starts. That question is a POST, but the API server stores nothing and wakes no watcher. */
+const whoAmI = 'POST /apis/authentication.k8s.io/v1/selfsubjectreviews';
+
 subscribe('http.client.request.start', (message) => {
   const { method, path } = (message as { readonly request: ClientRequest }).request;
-  if (method !== 'GET' && !path.includes('/leases')) appendFileSync(file, `${method} ${path}\n`);
+  const line = `${method} ${path}`;
+  if (method !== 'GET' && !path.includes('/leases') && line !== whoAmI) appendFileSync(file, `${line}\n`);
 });
