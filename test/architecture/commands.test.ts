@@ -62,6 +62,19 @@ const unchecked: Readonly<Record<string, string>> = {
   curl: 'no program of ours: test/member/serve/metrics-pages.test.ts asks what it asks',
   strace: 'no program of ours',
   perf: 'no program of ours',
+  kill: 'the shell’s own',
+};
+
+/** Risky recipes that no test types, and why. This list may only shrink: type a new recipe, or link to its vendor's procedure. */
+const untypedRecipes: Readonly<Record<string, string>> = {
+  'describe-k3s': 'needs a server of k3s. It only creates objects',
+  'describe-talos': 'needs a node of Talos. It only creates objects, and three files',
+  'demo-on-kind': 'needs Docker. It only creates a kind cluster, and runs the demo there',
+  'install-on-kind': 'needs Docker. It only installs',
+  'build-for-both-architectures': 'needs Docker. It only builds and pushes the image',
+  'install-with-npm': 'installs for the whole machine. test/package installs both forms into a folder',
+  'make-release': 'test/hack/release runs both targets with keys and a registry of its own',
+  'find-refusals': 'only reads a log',
 };
 
 /** Kinds of Kubernetes, cert-manager and Kamaji, as the pages name them. */
@@ -108,6 +121,8 @@ interface Block {
   readonly at: string;
   readonly language: string;
   readonly text: string;
+  /** From `<!-- recipe: NAME -->` in the line before it. */
+  readonly recipe?: string | undefined;
 }
 
 interface Page {
@@ -133,7 +148,8 @@ function read(file: string, text = textOf(file)): Page {
     if (fence) {
       while (++i < lines.length && !/^ *```/.test(lines[i]!)) prose.push('');
       prose.push('');
-      blocks.push({ at, language: fence[1]!, text: lines.slice(begin + 1, i).join('\n') });
+      const recipe = /^ *<!-- recipe: ([a-z0-9-]+) -->$/.exec(lines[begin - 1] ?? '')?.[1];
+      blocks.push({ at, language: fence[1]!, text: lines.slice(begin + 1, i).join('\n'), recipe });
     } else if (indent >= inList + 4 && line.trim() !== '' && (lines[i - 1] ?? '').trim() === '') {
       while (
         i + 1 < lines.length &&
@@ -448,6 +464,19 @@ function wrongCommands(script: string): string[] {
   });
 }
 
+/** Whether a script deletes, patches, replaces or overwrites something, or calls a program whose commands are not checked. */
+function isRisky(script: string): boolean {
+  const changing = /^(delete|patch|replace|edit|drain|upgrade|rollback|uninstall|--overwrite|--force)\b/;
+  const redirects = /(^|\s)\d?>/.test(script.replace(/'[^']*'|\s#.*/g, ''));
+  return (
+    redirects ||
+    commandsIn(script).some(({ words: [program, ...words] }) => {
+      const isOurs = program === 'raftsman' || words[0] === 'raftsman';
+      return Object.hasOwn(unchecked, program!) || (!isOurs && words.some((word) => changing.test(word)));
+    })
+  );
+}
+
 /** The texts in backticks in the first column of tables whose heading begins like this. Of `rbac.create=false`, only the name. */
 const firstColumns = (file: string, heading: string): string[] =>
   [...textOf(file).matchAll(new RegExp(`^\\| ${heading}\\b.*\\n\\|.*\\n((?:\\|.*\\n)+)`, 'gm'))]
@@ -468,7 +497,30 @@ describe('the README and the pages under docs/', () => {
     expect(blocks.flatMap((block) => located(block.at, wrongCommands(scriptOf(block) ?? '')))).toEqual([]);
   });
 
-  test('in their sentences too', () => {
+  test('have no risky recipe that tests do not type from the page', () => {
+    const tests = filesIn('test').filter((file) => file.endsWith('.ts'));
+    const typed = tests.flatMap((file) => [...textOf(file).matchAll(/\brecipe\('([a-z0-9-]+)'\)/g)].map((m) => m[1]!));
+    const forUsers = blocks.filter(({ at }) => /^(README|docs\/(?!internals))/.test(at));
+    const unnamed = forUsers.filter((block) => block.recipe === undefined && isRisky(scriptOf(block) ?? ''));
+    expect(unnamed.map(({ at }) => `${at}: put <!-- recipe: NAME --> before it, and type it in a test`)).toEqual([]);
+    const names = blocks.flatMap(({ recipe }) => recipe ?? []);
+    expect(names.sort()).toEqual([...new Set(typed), ...Object.keys(untypedRecipes)].sort());
+  });
+
+  test.each([
+    ['kubectl delete pod demo-0', true],
+    ['kubectl get pods -o json | kubectl replace -f -', true],
+    ['kubectl annotate raftcluster demo a=b --overwrite', true],
+    ['helm uninstall raftsman', true],
+    ['kubectl get secret keys -o yaml >keys.yaml', true],
+    ['talosctl reset', true],
+    ['kubectl apply -f examples/cluster.yaml    # 3 > 2', false],
+    ['kubectl raftsman replace demo demo-0', false],
+  ])('count `%s` as risky: %s', (script, wanted) => {
+    expect(isRisky(script)).toBe(wanted);
+  });
+
+  test('have only such commands in their sentences too', () => {
     const ours = /^([A-Z]+=\S+ )*(make|kubectl|helm|(bin\/)?raftsman) [a-z]/;
     const commands = inline.filter(({ code }) => ours.test(code));
     expect(commands.length).toBeGreaterThan(30);

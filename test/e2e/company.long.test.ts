@@ -18,7 +18,7 @@ import { type Prometheus, startPrometheus } from './company/prometheus.ts';
 import { differences, readData, writeData } from './data.ts';
 import { condition, Kubectl, type Printed } from './kubectl.ts';
 import { ready, root } from './namespace.ts';
-import { commandsOf } from './pages.ts';
+import { commandsOf, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 
 const progress = toStderr();
@@ -53,11 +53,12 @@ afterAll(async () => {
   await company?.stop();
 });
 
+const withPlaces = (text: string) =>
+  text.replace(/\b(REGISTRY|USER|PASSWORD)\b/g, (word) => place[word as keyof typeof place]);
+
 /** The commands below a heading of a page. */
 function blocksOf(page: string, heading: string): string[] {
-  return commandsOf(readFileSync(join(clone, page), 'utf8'), heading).map((text) =>
-    text.replace(/\b(REGISTRY|USER|PASSWORD)\b/g, (word) => place[word as keyof typeof place]),
-  );
+  return commandsOf(readFileSync(join(clone, page), 'utf8'), heading).map(withPlaces);
 }
 
 /** buildah replaces Docker. All other commands go to a shell at once, as users paste them. */
@@ -78,7 +79,7 @@ async function type(block: string): Promise<string> {
 }
 
 test('from a clone to a cluster', async () => {
-  const image = blocksOf('docs/start/install.md', 'With Docker, unsigned')[0]!
+  const image = withPlaces(recipe('install-with-docker'))
     .split('\n')
     .filter((line) => line.startsWith('docker '));
   await type(image.join('\n'));

@@ -14,7 +14,8 @@ import { bringEtcd } from './etcd-images.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { anywhere, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import { newPluginUser } from './plugin-user.ts';
 import { onCluster, type Target } from './target.ts';
 import { installBitnami, installKamaji } from './theirs/charts.ts';
 import { DATA, onData, startKubeadmEtcd } from './theirs/kubeadm.ts';
@@ -32,7 +33,8 @@ async function withReader(theirs: Theirs, page: string, work: (reader: Reader) =
   const places = { ...theirs.places, 'raftsman archive': `${process.execPath} ${mainFile} archive` };
   const reader = await Reader.of(kubeconfig(), places, theirs.files);
   try {
-    await reader.follow(page, /(?<=^## ).*Tell Raftsman where.*/m.exec(pageOf(page))![0]);
+    const heading = /(?<=^## ).*Tell Raftsman where.*/m.exec(pageOf(page))![0];
+    for (const block of commandsOf(pageOf(page), heading)) await reader.typeTwice(block);
     await work(reader);
   } finally {
     reader.leave();
@@ -42,7 +44,9 @@ async function withReader(theirs: Theirs, page: string, work: (reader: Reader) =
 
 /** Takes the first snapshot, restores it, and looks at the restored data. */
 async function restore(reader: Reader, kubectl: Kubectl, written: Written): Promise<void> {
-  await reader.follow(common, 'Check the connection', 'A snapshot every night');
+  await reader.follow(common, 'Check the connection');
+  await reader.typeTwice(commandsOf(pageOf(common), 'A snapshot every night')[0]!);
+  await reader.type(recipe('first-snapshot'));
   const cluster = await kubectl.get('raftcluster', 'theirs');
   expect(cluster?.status?.['lastSnapshot']).toMatchObject({ name: expect.stringMatching(/^theirs-nightly-\d+$/) });
   await reader.follow(common, 'A restore');
@@ -95,7 +99,7 @@ async function chart(): Promise<void> {
   await withReader(theirs, page, async (reader) => {
     await restore(reader, kubectl, written);
     await prove(kubectl, written);
-    await reader.follow(common, 'Remove the copy');
+    await reader.type(recipe('remove-restored'));
     await move(reader, kubectl, { ...theirs.target, user: { name: 'root', password: theirs.password } }, written);
   });
   await removeNamespace(kubectl);
@@ -106,14 +110,14 @@ async function move(reader: Reader, kubectl: Kubectl, old: Target, { expected }:
   const page = 'docs/external/moving.md';
   const [manifests] = /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))!;
   writeFileSync(join(reader.folder, 'move.yaml'), `${manifests}        tls: {mode: Disabled}\n`);
-  const [givePassword, moveService] = commandsOf(pageOf(page), 'Keeping the address');
+  const [givePassword] = commandsOf(pageOf(page), 'Keeping the address');
   const staying = patientClient({ endpoints: [old.url], user: old.user });
   const key = Buffer.from('lock');
   try {
     await staying.range({ key });
     await reader.type(givePassword!);
     await reader.follow(page, 'The pause', 'Stop the old etcd');
-    await reader.type(moveService!);
+    await reader.type(recipe('move-service'));
     await expect(staying.put({ key }, { deadlineMs: 5_000 })).rejects.toThrow();
   } finally {
     staying.close();
@@ -162,7 +166,18 @@ async function kamaji(): Promise<void> {
   const kubectl = await newNamespace('kamaji-etcd');
   const theirs = await installKamaji(kubectl);
   const written = await writeData(theirs.target, '/tenant-a/registry/configmaps', 200);
-  await withReader(theirs, page, (reader) => restore(reader, kubectl, written));
+  await withReader(theirs, page, async (reader) => {
+    await restore(reader, kubectl, written);
+    const client = patientClient({ endpoints: [theirs.target.url], tls: theirs.target.tls });
+    await client.deleteRange({ key: Buffer.from('/tenant-a/'), rangeEnd: Buffer.from('/tenant-a0') });
+    client.close();
+    const user = await newPluginUser(kubectl);
+    const putBack = () => user.type('restore theirs newest backup --prefix /tenant-a/ --yes');
+    await expect(putBack()).rejects.toThrow('allowPutBack');
+    await reader.type(recipe('allow-put-back'));
+    await putBack();
+    expect(differences(written.expected, (await readData(theirs.target)).items)).toEqual([]);
+  });
   await removeNamespace(kubectl);
 }
 
@@ -183,7 +198,7 @@ async function machines(): Promise<void> {
       /^raftsman_member_database_size_bytes\{namespace="machines",raftcluster="theirs"/.test(line),
     );
     expect(sizes).toHaveLength(3);
-    await reader.follow(common, 'Remove the copy');
+    await reader.type(recipe('remove-restored'));
     await kubectl.run(['delete', 'raftcluster', 'theirs']);
     expect(differences(written.expected, (await readData(theirs.target)).items)).toEqual([]);
   });
@@ -221,7 +236,7 @@ test.concurrent(
   patienceMs,
 );
 test.concurrent('a chart’s StatefulSet, with root’s password under the chart’s own key, and its clients move', chart);
-test.concurrent('Kamaji: two Secrets, and users without passwords', kamaji, patienceMs);
+test.concurrent('Kamaji: two Secrets, users without passwords, and a tenant that is put back', kamaji, patienceMs);
 test.concurrent(
   'three machines: also their metrics, and a defragmentation of one after the other',
   machines,

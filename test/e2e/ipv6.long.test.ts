@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { nameImages, registry } from './anew.ts';
 import { lacksServerTime, recordJobPods } from './job-pods.ts';
 import { kubeconfig, localName, newNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
 
 test('with only IPv6, the README leads to a restored cluster with the same data', async () => {
@@ -13,7 +13,7 @@ test('with only IPv6, the README leads to a restored cluster with the same data'
   const reader = await Reader.of(kubeconfig(), { REGISTRY: registry });
   const jobPods = await recordJobPods(kubectl);
   try {
-    await reader.type(withoutBuild(commandsOf(pageOf('README.md'), 'Install it')[0]!));
+    await reader.type(withoutBuild(recipe('install-from-readme')));
     await followReadme(reader, kubectl);
     expect(jobPods.list().map(({ verb }) => verb)).toContain('save');
     expect(jobPods.list().filter((pod) => pod.hasFailed || lacksServerTime(pod))).toEqual([]);

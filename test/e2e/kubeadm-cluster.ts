@@ -12,7 +12,7 @@ import { untilArchived } from './archiving.ts';
 import { install } from './install.ts';
 import { Kubectl } from './kubectl.ts';
 import { example } from './namespace.ts';
-import { commandsOf, pageOf } from './pages.ts';
+import { commandsOf, pageOf, recipe } from './pages.ts';
 import { image } from './setup.ts';
 
 const page = pageOf('docs/recover/control-plane.md');
@@ -20,8 +20,8 @@ const page = pageOf('docs/recover/control-plane.md');
 const setUpPage = pageOf('docs/external/kubeadm.md');
 export const [rehearsal] = commandsOf(setUpPage, '5. Rehearse') as [string];
 
-/** The first block of commands below a heading of the page, or a later one. */
-export const blockOf = (heading: string, at = 0): string => commandsOf(page, heading)[at]!;
+/** The first block of commands below a heading of the page. */
+export const blockOf = (heading: string): string => commandsOf(page, heading)[0]!;
 
 /** The page's rollback, with the reader's own time. */
 export const goBackTo = (time: string): string => blockOf('Going back in time').replace(/--at '.*'/, `--at '${time}'`);
@@ -120,14 +120,13 @@ export class KubeadmCluster {
 
   async #keepFiles(): Promise<void> {
     const [first] = this.machines;
-    await type(first!, commandsOf(setUpPage, '4. Keep what a restore needs')[0]!);
+    await type(first!, recipe('keep-kubeadm-files'));
     for (const file of ['secrets.yaml', 'kubernetes.tar'])
       await first!.copyOut(`/root/${file}`, join(this.#safe, 'root', file));
   }
 
   async #bringRaftsman(machine: KubeadmMachine): Promise<void> {
     await machine.copyIn(join(this.#safe, 'root'), '/root');
-    const [unpack] = commandsOf(pageOf('docs/reference/standalone.md'), 'Getting `raftsman`');
-    await type(machine, unpack!.replaceAll('amd64', ownArchitecture));
+    await type(machine, recipe('unpack-standalone').replaceAll('amd64', ownArchitecture));
   }
 }

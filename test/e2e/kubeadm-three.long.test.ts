@@ -16,6 +16,7 @@ import {
   typeRefused,
 } from './kubeadm-cluster.ts';
 import { Judge } from './kubeadm-judge.ts';
+import { recipe } from './pages.ts';
 import { awaitImage } from './setup.ts';
 
 let site: Site;
@@ -42,7 +43,7 @@ test('a rollback waits until the other members are out of the way, and then they
   const refusal = await typeRefused(first!, confirmed);
   expect(refusal).toContain('✗ other members etcd still runs');
   const moveAway = printedAfter(refusal, 'To stop another node');
-  expect(moveAway).toBe(blockOf('Three control plane nodes'));
+  expect(moveAway).toBe(recipe('move-control-plane-away'));
   await Promise.all(others.map((machine) => type(machine, moveAway)));
   await expect(type(first!, restore)).rejects.toThrow('add --others-moved-away');
 
@@ -58,7 +59,7 @@ test('a rollback waits until the other members are out of the way, and then they
   });
   for (const machine of others) {
     const join = printedAfter(said, `On ${machine.address}:`);
-    expect(join).toBe(blockOf('Three control plane nodes', 1).replaceAll('ADDRESS', machine.address));
+    expect(join).toBe(recipe('join-control-plane-again').replaceAll('ADDRESS', machine.address));
     await type(machine, join);
     expect(await machine.run('cat /etc/kubernetes/manifests/etcd.yaml')).toContain(
       `peer-urls=https://${machine.address}:`,
@@ -82,7 +83,7 @@ test('the joined members are a majority without the restored one', async () => {
 test('a new machine takes the place of the lost one', async () => {
   const [lost, other] = [site.machine(1), site.machine(2)];
   await cluster.replace(lost);
-  const said = await other.run(blockOf('A majority is left').replaceAll('NODE', lost.name));
+  const said = await other.run(recipe('remove-control-plane-node').replaceAll('NODE', lost.name));
   await lost.run('cp -a --parents kubernetes/enc /etc');
   await type(lost, /^kubeadm join .*/m.exec(said)![0]);
   await lost.run(

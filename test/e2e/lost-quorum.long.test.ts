@@ -7,7 +7,8 @@
  *
  * `make disasters` runs this, and prints how long each part takes.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -20,13 +21,16 @@ import { raftRecovery } from '../../src/api/kinds.ts';
 import type { RaftRecoveryStatus } from '../../src/api/recovery.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { patientClient } from '../etcd/client.ts';
+import { spawnNode } from '../member/members.ts';
+import { freePorts } from '../setup/ports.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { digestOfBulk, megabytes, pairs, writeBulk } from './bulk.ts';
 import { writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig, localName, newNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import { digestsOf } from './restoring.ts';
 import { imageArchive } from './setup.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
 
@@ -36,7 +40,8 @@ type Engine = 'Embedded' | 'Etcd';
 const cuts: Engine[][] = megabytes > 0 ? [['Embedded'], ['Etcd']] : [['Embedded', 'Etcd']];
 
 const local = localName();
-const [ask, accept] = commandsOf(pageOf('docs/recover/lost-majority.md'), 'With a manifest') as [string, string];
+const [ask] = commandsOf(pageOf('docs/recover/lost-majority.md'), 'With a manifest') as [string];
+const accept = recipe('accept-loss');
 const seconds = (from: number, to: number) => `${((to - from) / 1000).toFixed(1)} s`;
 
 let kubectl: Kubectl;
@@ -289,6 +294,47 @@ class Disaster {
       const keys = lost.map(({ key }) => key);
       expect(notIn(join(volume, 'before-1'), keys)).toEqual([]);
     }
+    if (this.engine === 'Embedded') {
+      const old = await Promise.all(this.lost.map((member) => this.#readOldData(member)));
+      expect(lost.filter(({ key }) => !old.some((data) => data.get(key) === key))).toEqual([]);
+    }
+  }
+
+  /** What the writers had stored in the old data of a member, by the manual's commands. */
+  async #readOldData(member: string): Promise<Map<string, string>> {
+    const [copy, start] = recipe('read-old-data').replaceAll('old', `old-${member}`).split('\n');
+    await this.#reader.type(copy!.replace('demo-0', member));
+    const [url, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    const flags = start!.replace('dir=', `dir=${this.#reader.folder}/`).split(' ').slice(2);
+    const node = spawnNode(flags, {
+      ...{ ETCD_LISTEN_CLIENT_URLS: url, ETCD_ADVERTISE_CLIENT_URLS: url },
+      ...{ ETCD_LISTEN_PEER_URLS: peer, ETCD_INITIAL_ADVERTISE_PEER_URLS: peer },
+    });
+    const client = patientClient({ endpoints: [url!] });
+    try {
+      return await until('the old data', () => read(client, WRITTEN, 'utf8', 0), { seen: () => node.output });
+    } finally {
+      client.close();
+      await node.stop();
+    }
+  }
+
+  async giveUpOldData(): Promise<void> {
+    const before = await digestsOf(this.cluster);
+    await this.#reader.type(recipe('give-up-old-data').replace('demo', this.cluster.name));
+    await until('the old data to go', () => !this.#volumes.some((volume) => existsSync(join(volume, 'before-1'))));
+    await this.cluster.calm(3);
+    expect(await digestsOf(this.cluster)).toEqual(before);
+  }
+
+  /** Kubernetes keeps the pod of a node that is switched off, until the node is deleted. */
+  async releaseMember(node: FurtherNode): Promise<void> {
+    const member = this.lost[1]!;
+    const { uid } = (await this.cluster.pod(member))!.metadata;
+    await this.#reader.type(recipe('release-dead-node').replace('NODE', `${node.name} --ignore-not-found`));
+    await until('a new pod', async () => ![uid, undefined].includes((await this.cluster.pod(member))?.metadata.uid));
+    const [url] = await this.cluster.urls();
+    expect(await this.#with('the data', url!, (client) => read(client, 'data/', 'hex', 0))).toEqual(this.#data);
   }
 
   async end(): Promise<void> {
@@ -337,6 +383,11 @@ test.each(cuts.map((engines) => [engines.join(' and '), engines] as const))(
 
       await Promise.all([runsOn.reconnect(), switched.switchOn(), each((one) => one.becomeWhole())]);
       await each((one) => one.compare());
+      await each((one) => one.giveUpOldData());
+      // The next cut would need the node.
+      if (engines !== cuts.at(-1)) return;
+      await switched.switchOff();
+      await each((one) => one.releaseMember(switched));
     } finally {
       await each((one) => one.end());
     }

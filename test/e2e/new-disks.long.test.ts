@@ -16,14 +16,15 @@ import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, localName, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release } from './operator.ts';
-import { commandsOf, pageOf } from './pages.ts';
+import { commandsOf, pageOf, recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { bringReleased, pinnedEngine, type Released } from './released.ts';
 import { expectData, keepPods, runRestore, writeBatch } from './restoring.ts';
 import { underClients } from './service-clients.ts';
 import { image, imageArchive } from './setup.ts';
 
-const [changeStorage, moveMember] = commandsOf(pageOf('docs/run/disks.md'), 'New disks') as [string, string];
+const changeStorage = recipe('change-storage');
+const moveMember = commandsOf(pageOf('docs/run/disks.md'), 'New disks')[1]!;
 const engines = ['Embedded', 'Etcd'];
 let kubectl: Kubectl;
 let user: PluginUser;

@@ -7,7 +7,7 @@ import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { oldestKubernetes, readyKubernetes } from '../../hack/kubernetes/parts.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { Kubectl } from './kubectl.ts';
-import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
 
 let cluster: Cluster;
@@ -28,7 +28,7 @@ test(`on Kubernetes ${oldestKubernetes}, the README leads to a restored cluster 
 
   const reader = await Reader.of(kubeconfig, { REGISTRY: registry });
   try {
-    await reader.type(withoutBuild(commandsOf(pageOf('README.md'), 'Install it')[0]!));
+    await reader.type(withoutBuild(recipe('install-from-readme')));
     await followReadme(reader, kubectl);
   } finally {
     reader.leave();

@@ -30,6 +30,20 @@ export async function withoutRaftsman(): Promise<void> {
   await uninstall(release(), { hooks: false });
 }
 
+/** Runs `work` while no operator runs. */
+export async function withoutOperator(work: () => Promise<unknown>): Promise<void> {
+  const system = anywhere().in(systemNamespace);
+  await nothingWasRefused();
+  await system.run(['scale', 'deployment/raftsman', '--replicas=0']);
+  try {
+    await system.until('the operator to end', patienceMs, async () => (await system.list('pods')).length === 0);
+    await work();
+  } finally {
+    await system.run(['scale', 'deployment/raftsman', '--replicas=1']);
+    await operatorReady(system, patienceMs);
+  }
+}
+
 /**
  * Throws if the operator's log says that the API server has refused it something: then the chart lacks a right. Each line is reported once,
  * so that it fails the file that has caused it and not all later ones. A log ends with its pod, so call this before replacing the operator.

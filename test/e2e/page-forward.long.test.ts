@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { Reader, recipe } from './pages.ts';
 
 const NAME = 'e2e-page-forward';
 const HOME = '--namespace=raftsman-system';
@@ -17,7 +17,7 @@ let plugin: ChildProcess | undefined;
 beforeAll(async () => {
   kubectl = await newNamespace(NAME);
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
-  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  await reader.type(recipe('copy-plugin'));
 });
 
 afterAll(async () => {

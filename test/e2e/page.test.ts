@@ -7,7 +7,7 @@ import { openTab, startChromium } from '../operator/page/browser.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { Reader, recipe } from './pages.ts';
 
 let kubectl: Kubectl;
 let reader: Reader;
@@ -19,7 +19,7 @@ beforeAll(async () => {
   await kubectl.apply(example('cluster.yaml'));
   await kubectl.apply(example('store-volume.yaml'));
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
-  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  await reader.type(recipe('copy-plugin'));
   browser = await startChromium();
   await ready(kubectl, 'demo');
 });

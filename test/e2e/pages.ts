@@ -1,5 +1,6 @@
 /** Follows pages of the manual: types their commands into a shell, unchanged. */
-import { copyFileSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { deepStrictEqual } from 'node:assert';
+import { copyFileSync, globSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { run } from '../../hack/kubernetes/command.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
@@ -14,6 +15,16 @@ export function commandsOf(page: string, heading: string): string[] {
   const section = page.split(/^## /m).find((one) => one.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`the page has no heading "${heading}"`);
   return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text!);
+}
+
+/** The block of commands that follows `<!-- recipe: NAME -->` in the manual. Write the name literally: commands.test.ts looks for it. */
+export function recipe(name: string): string {
+  const marked = new RegExp(`^( *)<!-- recipe: ${name} -->\\n *\`\`\`sh\\n(.*?)^ *\`\`\``, 'ms');
+  for (const file of globSync(['README.md', 'docs/**/*.md'], { cwd: root })) {
+    const [, indent, block] = marked.exec(pageOf(file)) ?? [];
+    if (block !== undefined) return block.replace(new RegExp(`^${indent}`, 'gm'), '');
+  }
+  throw new Error(`the manual has no recipe ${name}`);
 }
 
 /** The lines that build nothing, for a node that already has the image. */
@@ -61,6 +72,24 @@ export class Reader {
   type(block: string): Promise<string> {
     const own = Object.entries(this.#places).reduce((text, [place, here]) => text.replaceAll(place, here), block);
     return run('bash', ['-euc', own], { cwd: this.folder, env: this.env });
+  }
+
+  /** Types a setup step, and then again. The second time, commands may be refused, but must change no object that the reader has made. */
+  async typeTwice(block: string, read = () => this.#readSetup()): Promise<string> {
+    const said = await this.type(block);
+    const before = await read();
+    // A user's shell continues after an error.
+    await this.type(`set +e\n${block}\ntrue`);
+    deepStrictEqual(await read(), before);
+    return said;
+  }
+
+  async #readSetup(): Promise<unknown> {
+    const kinds = 'secrets,serviceaccounts,raftclusters,raftsnapshotstores,raftsnapshotpolicies,raftcompactionpolicies';
+    const columns = '.kind,.metadata.name,.metadata.uid,.metadata.labels,.spec,.data'.replace(/\.[^,]+/g, 'X:$&');
+    // The clusters of restore tests come and go.
+    const own = "--selector='app.kubernetes.io/managed-by!=raftsman'";
+    return (await this.type(`kubectl get ${kinds} ${own} --output=custom-columns=${columns}`)).split('\n');
   }
 
   /** Types the blocks below these headings of a page. Returns the output of the last command. */

@@ -1,6 +1,6 @@
 /** A user with the plugin from the operator's image, as the manual installs it. */
 import type { Kubectl } from './kubectl.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { Reader, recipe } from './pages.ts';
 
 export interface PluginUser {
   /** Types `kubectl raftsman` and these words. Resolves to standard output and standard error, and throws with both if it fails. */
@@ -13,7 +13,7 @@ export interface PluginUser {
 export async function newPluginUser({ kubeconfig, namespace }: Kubectl): Promise<PluginUser> {
   const reader = await Reader.of(kubeconfig!, { '~/.local/bin': 'bin' });
   await reader.type(`kubectl config set-context --current --namespace ${namespace}`);
-  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  await reader.type(recipe('copy-plugin'));
   const run = (line: string) =>
     reader.type(`PATH=$PWD/bin:$PATH\nsaid=$(${line} 2>&1) || { echo "$said" >&2; exit 1; }\necho "$said"`);
   return {

@@ -11,7 +11,7 @@ import { issueLeaf, newAuthority } from '../../src/operator/tls/x509.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 
 const hidden = 'a-password-in-a-variable';
 let kubectl: Kubectl;
@@ -58,7 +58,7 @@ beforeAll(async () => {
   await kubectl.apply(example('store-volume.yaml'));
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
   await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
-  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  await reader.type(recipe('copy-plugin'));
   await ready(kubectl, 'demo', patienceMs);
 }, 2 * patienceMs);
 

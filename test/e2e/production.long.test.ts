@@ -1,25 +1,29 @@
 /** Follows the manual from an installed operator to production, repairs wrong values, loses the region, and a busy namespace. Also under a rule that demands a label. */
-import { writeFileSync } from 'node:fs';
+
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { parse, stringify } from 'yaml';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import type { RaftSnapshot } from '../../src/api/snapshot.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../setup/folder.ts';
+import { mainFile } from '../setup/program.ts';
 import { until } from '../setup/until.ts';
 import { demandLabel } from './admission.ts';
 import { newKubernetes, registry } from './anew.ts';
-import { rewriteKeys, untilArchived } from './archiving.ts';
+import { rewriteKeys, untilArchived, watchArchiving } from './archiving.ts';
 import { differences, digest, readData, type Written, writeData } from './data.ts';
 import { condition, Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
+import { testUpkeepRecipes } from './upkeep-recipes.ts';
 
 /** Twice `everySeconds`, and time for the copy. */
 const MAX_LOST_MS = 30_000;
@@ -68,6 +72,15 @@ async function newReader({ kubeconfig, namespace }: Kubectl, { bucket, endpoint,
   return reader;
 }
 
+/** Adds the context of another kubeconfig under a name. */
+function addContext(file: string, name: string, from: string): void {
+  const [own, other] = [file, from].map((one) => parse(readFileSync(one, 'utf8')));
+  own.clusters.push({ ...other.clusters[0], name });
+  own.users.push({ ...other.users[0], name });
+  own.contexts.push({ name, context: { cluster: name, user: name } });
+  writeFileSync(file, stringify(own));
+}
+
 /** Writes five new keys a second. Returns when each revision was acknowledged. */
 async function writeSteadily({ url, tls }: Target, forMs: number) {
   const client = patientClient({ endpoints: [url], tls });
@@ -89,7 +102,8 @@ const report = (what: string, ms: number) => process.stderr.write(`${what}: ${(m
 test('one Secret and one apply give a healthy cluster with continuous backup and a passed restore test', async () => {
   const reader = await newReader(kubectl, firstBucket!);
   const start = Date.now();
-  await reader.follow('docs/start/production.md', 'One file');
+  const [oneFile] = commandsOf(pageOf('docs/start/production.md'), 'One file');
+  await reader.typeTwice(oneFile!);
   report('from the Secret to a passed restore test', Date.now() - start);
 
   const snapshots = (await kubectl.list('raftsnapshots')) as unknown as RaftSnapshot[];
@@ -115,8 +129,10 @@ test.each([
   expect(differences(expected, (await onCluster(kubectl, 'demo', readData)).items)).toEqual([]);
 });
 
+describe('the recipes for a cluster in use', () => testUpkeepRecipes(() => ({ kubectl, bucket: firstBucket! })));
+
 test('after the loss of a region, a second Kubernetes has all but the last seconds, and backs up again', async () => {
-  await (await newReader(kubectl, secondBucket)).follow(regionPage, 'Prepare');
+  await (await newReader(kubectl, secondBucket)).typeTwice(recipe('prepare-second-region'));
   const writes = await onCluster(kubectl, 'demo', (target) => writeSteadily(target, 1.5 * MAX_LOST_MS));
   // Copies are read from the first bucket, so a pod that ends in good order cannot save its last changes either.
   const lostAt = Date.now();
@@ -159,6 +175,38 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   await untilArchived(there, 'demo');
   await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
   expect((await until('the data', () => onCluster(there, 'demo', readData))).items).toEqual(items);
+});
+
+test('a rehearsal beside the running cluster has its data, and its end leaves production alone', async () => {
+  const { namespace } = kubectl;
+  const production = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: secondRegion!.kubeconfig, namespace });
+  const { items, revision } = await onCluster(production, 'demo', async (target) => {
+    await writeData(target, '/rehearsed', 20);
+    return readData(target);
+  });
+  const pod = await watchArchiving(production, 'demo');
+  await pod.untilStored(revision).finally(pod.close);
+  // As for a user, the current context is production's.
+  const reader = await newReader(production, secondBucket);
+  addContext(reader.kubeconfig, 'rehearsal', kubeconfig());
+  const page = pageOf('docs/recover/rehearsal.md');
+  writeFileSync(join(reader.folder, 'kustomization.yaml'), /^```yaml\n(.*?)^```/ms.exec(page)![1]!);
+  await reader.type('cp examples/production.yaml .');
+  const [keys] = commandsOf(page, '1. Use keys that can only read');
+  await reader.type(keys!.replace('READER', 'ACCESS-KEY'));
+  const [apply] = commandsOf(page, '2. Apply the overlay');
+  await reader.type(apply!.replace('kubectl raftsman', `${process.execPath} ${mainFile}`));
+  await ready(kubectl, 'demo');
+  expect((await until('the data', () => onCluster(kubectl, 'demo', readData))).items).toEqual(items);
+
+  await reader.type(recipe('end-rehearsal'));
+  expect(await kubectl.get('namespace', namespace)).toBeUndefined();
+  expect((await onCluster(production, 'demo', readData)).items).toEqual(items);
+  await production.run(['annotate', 'raftsnapshotstore/backups', 'raftsman.dev/check=after']);
+  await untilArchived(production, 'demo');
+  expect((await production.get('raftcluster', 'demo'))?.status?.['health']).toEqual({ state: 'Healthy' });
+  await secondRegion!.stop();
+  secondRegion = undefined;
 });
 
 describe('under an admission rule that demands the label team', () => {

@@ -1,6 +1,7 @@
 /**
  * Follows the pages about Vault, Nomad and Consul with real servers: from a running cluster to a scheduled snapshot and a restore test, then
- * through the loss of all data to a restore whose contents are compared. The commands come unchanged from the pages.
+ * through the loss of all data to a restore whose contents are compared. The commands come from the pages. Vault and Consul
+ * use TLS, and get another CA with the loss.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,18 +12,41 @@ import type { Admin } from '../engines/products/real-servers.ts';
 import { until } from '../setup/until.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
-import { kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { ProductPod } from './theirs/products.ts';
 
 const restoring = 'docs/external/product-restore.md';
 const patienceMs = 600_000;
 
+/** `access` and `lost`: the recipes for the first login, and for new servers. `keys`: the end of a restore test's message. */
 const chapters: Readonly<Record<Product, { readonly access: string; readonly lost: string; readonly keys: string }>> = {
-  Vault: { access: 'Let Jobs log in', lost: 'Vault is gone', keys: ', and was unsealed with it' },
-  Nomad: { access: 'Create a token', lost: 'A token for a restore', keys: ', and unwrapped the keys of its variables' },
-  Consul: { access: 'Create a token', lost: 'Consul is gone', keys: '' },
+  Vault: {
+    access: commandsOf(pageOf('docs/external/vault.md'), 'Let Jobs log in')[0]!,
+    lost: recipe('vault-is-gone'),
+    keys: ', and was unsealed with it',
+  },
+  Nomad: {
+    access: recipe('nomad-access'),
+    lost: recipe('nomad-restore-token'),
+    keys: ', and unwrapped the keys of its variables',
+  },
+  Consul: { access: recipe('consul-access'), lost: recipe('consul-is-gone'), keys: '' },
 };
+
+/** Describes the servers, with the changes that their page names for TLS. */
+async function describeServers(reader: Reader, product: Product, pod: ProductPod): Promise<void> {
+  const name = product.toLowerCase();
+  const [plain] = commandsOf(pageOf(`docs/external/${name}.md`), 'Tell Raftsman where it is');
+  const block = plain!.replace(/http:[^\]]+/, pod.url);
+  if (product === 'Nomad') return void (await reader.typeTwice(block));
+  // As Consul's chart stores its CA. Vault's page has no commands for that, so they are the same here.
+  await reader.type(`kubectl create secret generic ${name}-${name}-ca-cert --from-literal=tls.crt='${pod.ca}'`);
+  await reader.typeTwice(recipe('consul-ca').replaceAll('consul', name));
+  await reader.typeTwice(
+    block.replace('access]', 'access, consul-ca]').replace('    login:', '    secretNames: [vault-ca]\n    login:'),
+  );
+}
 
 /** What the reader has done before: logged in to Vault, or set the variables of the other two. */
 async function asAdministrator(reader: Reader, kubectl: Kubectl, { product, url, token }: Admin): Promise<string> {
@@ -36,7 +60,6 @@ test.concurrent.each([...products])(
   '%s: a scheduled snapshot, a restore test, the alert of a disaster, and all data back',
   async (product) => {
     const name = product.toLowerCase();
-    const page = `docs/external/${name}.md`;
     const kubectl = await newNamespace(name);
     const pod = new ProductPod(product, kubectl);
     await pod.install();
@@ -45,7 +68,6 @@ test.concurrent.each([...products])(
     const written = await first.all();
     expect(Object.keys(written)).toHaveLength(30);
     const reader = await Reader.of(kubeconfig(), {
-      'http://nomad.example.com:4646': pod.url,
       'policy-external.yaml': 'policy-product.yaml',
     });
     const file = (fileName: string, text: string) => writeFileSync(join(reader.folder, fileName), `${text}\n`);
@@ -58,8 +80,12 @@ test.concurrent.each([...products])(
       );
     try {
       const login = await asAdministrator(reader, kubectl, first);
-      for (const block of commandsOf(pageOf(page), chapters[product].access)) await reader.type(`${login}\n${block}`);
-      await reader.follow(page, 'Tell Raftsman where it is');
+      await reader.typeTwice(`${login}\n${chapters[product].access}`);
+      if (product !== 'Vault') {
+        const tokens = JSON.stringify(await first.ask('GET', 'acl/tokens'));
+        expect(tokens.match(/"(Name|Description)":"raftsman","(Type|Policies)"/g)).toHaveLength(1);
+      }
+      await describeServers(reader, product, pod);
       await reader.follow('docs/external/README.md', 'Check the connection', 'A snapshot every night');
       expect((await kubectl.get('raftcluster', 'theirs'))?.status).toMatchObject({
         membersReady: '1/1',
@@ -70,7 +96,7 @@ test.concurrent.each([...products])(
 
       if (product === 'Vault') {
         file('unseal-keys', first.keys.join('\n'));
-        await reader.follow(page, 'Keep the unseal keys');
+        await reader.typeTwice(recipe('vault-unseal-keys'));
       }
       const proof = await reader.follow(restoring, 'A restore test');
       expect(proof).toContain(`${product} ${productVersions[product]} has taken archive`);
@@ -89,15 +115,19 @@ test.concurrent.each([...products])(
       const second = await pod.begin();
       await second.put('only-in-the-new-one', 'is lost');
       file('token', second.token);
-      await reader.follow(page, chapters[product].lost);
-      const [ask, accept] = commandsOf(pageOf(restoring), 'A restore');
+      file('ca.crt', pod.ca);
+      const { lost } = chapters[product];
+      await reader.typeTwice(pod.hasTls ? lost.replace('\n', ' --from-file=ca.crt\n') : lost);
+      const [ask] = commandsOf(pageOf(restoring), 'A restore');
       const asked = await reader.type(ask!.replace('SNAPSHOT', snapshot));
       expect(asked).toContain('The archive is of ANOTHER cluster');
       expect(asked.includes('only 2 of the 3 unseal keys of the day of the snapshot open it')).toBe(
         product === 'Vault',
       );
       expect(await second.all()).toEqual({ 'only-in-the-new-one': 'is lost' });
-      const accepted = reader.type(accept!.replace('replace-9f3c1a', /replace-[0-9a-f]{6}/.exec(asked)![0]));
+      const accepted = reader.type(
+        recipe('accept-product-restore').replace('replace-9f3c1a', /replace-[0-9a-f]{6}/.exec(asked)![0]),
+      );
       accepted.catch(() => {});
       if (product === 'Vault') {
         await says('raftrestore', 'back', 'Complete', 'is sealed: unseal it');
@@ -114,6 +144,8 @@ test.concurrent.each([...products])(
       expect(await until('the data', () => second.all())).toEqual(written);
       await kubectl.untilCondition('raftcluster', 'theirs', { type: 'Ready', status: 'True' }, patienceMs);
       expect((await kubectl.get('raftcluster', 'theirs'))?.status?.['operation']).toBeUndefined();
+      await kubectl.apply(example('snapshot.yaml', { 'clusterName: demo': 'clusterName: theirs' }));
+      await kubectl.untilCondition('raftsnapshot', 'demo-first', { type: 'Complete', status: 'True' }, patienceMs);
     } catch (error) {
       const seen = await kubectl.run(['describe', 'raftclusters,raftsnapshots,raftrestores']);
       throw new Error(`${(error as Error).message}\n${seen}`, { cause: error });

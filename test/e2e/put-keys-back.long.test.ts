@@ -8,7 +8,7 @@ import { differences, type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf } from './pages.ts';
+import { recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { WRITTEN, Writers } from './writers.ts';
 
@@ -108,9 +108,8 @@ test('the recipe for a store inside the cluster prints keys; in the operator’s
   await until('a write', () => user.type('connect demo -- etcdctl put /shop/apples three'));
   await kubectl.apply(example('snapshot.yaml'));
   await kubectl.run(['wait', 'raftsnapshot/demo-first', '--for=condition=Complete', '--timeout=3m']);
-  const [block] = commandsOf(pageOf('docs/back-up/stores/s3.md'), 'A server that only your cluster can reach');
-  const recipe = block!.replace('default/demo', `${kubectl.namespace}/demo`);
-  expect(await user.reader.type(recipe)).toMatch(/\/shop\/apples +2 +2 +1 +5$/m);
-  const inOperator = /^kubectl exec .*/m.exec(recipe)![0].replace('archives', '-n raftsman-system deployment/raftsman');
+  const block = recipe('archive-in-a-pod').replace('default/demo', `${kubectl.namespace}/demo`);
+  expect(await user.reader.type(block)).toMatch(/\/shop\/apples +2 +2 +1 +5$/m);
+  const inOperator = /^kubectl exec .*/m.exec(block)![0].replace('archives', '-n raftsman-system deployment/raftsman');
   await expect(user.reader.type(inOperator)).rejects.toThrow('Set TMPDIR');
 });

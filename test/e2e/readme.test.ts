@@ -4,7 +4,7 @@ import { nameImages, registry } from './anew.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
 import { withoutRaftsman } from './operator.ts';
-import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
 
 let kubectl: Kubectl;
@@ -19,7 +19,7 @@ afterAll(() => removeNamespace(kubectl));
 test('the README leads from a clone to a cluster, a backup and a restored cluster with the same data', async () => {
   const reader = await Reader.of(kubeconfig(), { REGISTRY: registry });
   try {
-    await reader.type(withoutBuild(commandsOf(pageOf('README.md'), 'Install it')[0]!));
+    await reader.type(withoutBuild(recipe('install-from-readme')));
     await followReadme(reader, kubectl);
   } finally {
     reader.leave();

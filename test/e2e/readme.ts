@@ -3,7 +3,7 @@ import { expect } from '@jest/globals';
 import { until } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
-import { commandsOf, pageOf, type Reader } from './pages.ts';
+import { commandsOf, pageOf, type Reader, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 
 export async function followReadme(reader: Reader, kubectl: Kubectl): Promise<void> {
@@ -11,7 +11,7 @@ export async function followReadme(reader: Reader, kubectl: Kubectl): Promise<vo
   const [, story, ...more] = commandsOf(pageOf('README.md'), 'Install it');
   expect(more).toEqual([]);
   const type = (block: string) => reader.type(`HOME=$PWD\nPATH=~/.local/bin:$PATH\n${block}`);
-  await type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  await type(recipe('copy-plugin'));
   const [create, put, restore] = story!.split(/^(.* etcdctl put .*\n)/m);
   await type(create!);
   // A busy machine can cost a cluster its leader at any moment. A reader would then repeat the write.

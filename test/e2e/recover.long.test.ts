@@ -1,4 +1,5 @@
 /** Tests the most important case: after everything else is gone, the archive brings back the data, key by key. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -7,11 +8,12 @@ import { tool } from '../../hack/kubernetes/go-build.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import { restoredRevision } from '../../src/archives/format/restored-revision.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
+import { until } from '../setup/until.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';
 import { Kubectl, type Printed } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
@@ -95,8 +97,17 @@ test('a cluster whose objects and disks are deleted comes back as one of the oth
   await kubectl.untilCondition('raftrestore', 'demo-of-etcd', { type: 'Complete', status: 'True' }, 120_000);
   const { items } = await onCluster(kubectl, 'demo-of-etcd', readData);
   expect(digest(items)).toBe(digest(before.items));
+  const spec = { clusterName: 'demo-of-etcd', storeName: 'backups', schedule: '* * * * *' };
+  await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftSnapshotPolicy', metadata: { name: 'nightly' }, spec }));
   await archive('demo-of-etcd', 'etcd-plain', 'plain');
   await archive('demo-of-etcd', 'etcd-first');
+  await kubectl.run([
+    'wait',
+    'raftsnapshotpolicy/nightly',
+    '--for=jsonpath={.status.lastSuccessfulTime}',
+    '--timeout=5m',
+  ]);
+  await kubectl.run(['delete', 'raftsnapshotpolicy/nightly']);
 });
 
 test('only the bucket is left: the commands of the page bring clusters of both engines back in a new Kubernetes', async () => {
@@ -119,7 +130,10 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   writeFileSync(join(reader.folder, 'archive-keys.yaml'), keys);
   try {
     const page = 'docs/recover/only-the-bucket.md';
-    const listed = await reader.follow(page, '1. Install the operator', '2. Create the store', '3. List the snapshots');
+    await reader.follow(page, '1. Install the operator');
+    const [createStore] = commandsOf(pageOf(page), '2. Create the store');
+    await reader.typeTwice(createStore + recipe('apply-saved-keys'));
+    const listed = await reader.follow(page, '3. List the snapshots');
     const restore = commandsOf(pageOf(page), '4. Restore each cluster').at(-1)!;
     for (const name of ['demo-plain +demo', 'demo-first +demo', 'etcd-plain +demo-of-etcd', 'etcd-first +demo-of-etcd'])
       expect(listed).toMatch(new RegExp(`^${name} +True +Succeeded`, 'm'));
@@ -138,6 +152,15 @@ test('only the bucket is left: the commands of the page bring clusters of both e
     const [said, saidOfEtcd] = await Promise.all([reader.type(embedded), reader.type(ofEtcd), ...plain]);
     expect(said).toMatch(/^demo +demo +True +True +Succeeded/m);
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
+
+    const listDeletable = async () =>
+      (await there.list('raftsnapshots')).flatMap(({ metadata, spec }) =>
+        spec!['deletionPolicy'] === 'Delete' ? metadata.name.replace(/-\d+$/, '') : [],
+      );
+    expect(await listDeletable()).toEqual([]);
+    await reader.type(recipe('own-earlier-archives'));
+    await until('an archive that retention may delete', async () => (await listDeletable()).length > 0);
+    expect(new Set(await listDeletable())).toEqual(new Set(['nightly']));
   } finally {
     reader.leave();
   }

@@ -2,6 +2,7 @@
  * Releases to a registry on the node, deletes the clones, and then uses only the release, by the manual's commands.
  * @needs go root debian history conda
  */
+
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -20,13 +21,15 @@ import { cloneRepository, commitWorkTree, isolateTools, makeRelease, newKeys } f
 import { type Gate, openGate } from '../hack/release/gate.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs, until } from '../setup/until.ts';
+import { differences, readData, writeData } from './data.ts';
 import { install, operatorReady, systemNamespace } from './install.ts';
-import { anywhere, example, kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
+import { anywhere, example, kubeconfig, localName, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
-import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
 import { bringReleased } from './released.ts';
 import { expectSmallImage } from './small-image.ts';
+import { onCluster } from './target.ts';
 import { followTutorial } from './tutorial.ts';
 import { Upgraded } from './upgraded.ts';
 
@@ -94,7 +97,7 @@ test('a registry that goes away midway gets no tag, and another clone then relea
 
 test('the signatures hold, but not for another key or a changed file', async () => {
   const reader = await newReader();
-  const verify = () => reader.follow('docs/start/release.md', 'Verify it');
+  const verify = () => reader.type(recipe('verify-release'));
   expect(await verify()).toContain('install.yaml: OK');
   await reader.type('echo >> install.yaml');
   await expect(verify()).rejects.toThrow('did NOT match');
@@ -188,7 +191,7 @@ test(`an upgrade from ${withChanges.commit} loses no acknowledged write, and the
   try {
     await each((one) => one.begin());
     await each((one) => one.archiveChanges());
-    await reader.type(withoutBuild(commandsOf(pageOf('docs/start/upgrade.md'), 'Upgrade')[0]!));
+    await reader.type(withoutBuild(recipe('upgrade-from-release')));
     await operatorReady(anywhere(), patienceMs);
     expect(await operatorImage()).toBe(images.to);
     await each((one) => one.becomeNew());
@@ -199,3 +202,25 @@ test(`an upgrade from ${withChanges.commit} loses no acknowledged write, and the
     await removeNamespace(kubectl);
   }
 }, 1_800_000);
+
+test('after an uninstall the cluster serves its data, and "Remove everything" leaves nothing', async () => {
+  const [reader, kubectl] = await Promise.all([newReader(), newNamespace('e2e-release-end')]);
+  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
+  await kubectl.apply(example('cluster.yaml'));
+  await ready(kubectl, 'demo');
+  const { expected } = await onCluster(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
+  await kubectl.apply(example('snapshot.yaml'));
+  await kubectl.untilCondition('raftsnapshot', 'demo-first', { type: 'Complete', status: 'True' }, patienceMs);
+  await nothingWasRefused();
+
+  await reader.type(recipe('uninstall'));
+  expect(await operatorImage()).toBe('');
+  expect(differences(expected, (await onCluster(kubectl, 'demo', readData)).items)).toEqual([]);
+
+  await reader.type(recipe('remove-all-finalizers'));
+  await reader.type(recipe('remove-everything'));
+  expect(await kubectl.run(['get', 'crd,namespaces', '--output=name'])).not.toContain('raftsman');
+  const left = await kubectl.run(['get', 'statefulsets,pods,services,pvc,secrets', '--output=name']);
+  expect(left).toBe('secret/archive-credentials\n');
+  await removeNamespace(kubectl);
+});

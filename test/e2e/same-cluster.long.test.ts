@@ -2,6 +2,7 @@
  * A cluster of each engine begins under a release without CA seeds, and comes back in three ways. Applications in another namespace have read their
  * Secrets once, and work again by themselves each time.
  */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { apiVersion } from '../../src/api/meta.ts';
@@ -16,6 +17,7 @@ import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
 import { localValues, release, withoutRaftsman } from './operator.ts';
+import { recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { beforeSeeds, bringReleased, pinnedEngine, type Released } from './released.ts';
 import { image } from './setup.ts';
@@ -227,3 +229,59 @@ test(
     ),
   LONG_MS,
 );
+
+test(
+  'root gets a new password, and keeps it when older saved Secrets are applied',
+  () =>
+    atBoth(async (site) => {
+      const { type, reader } = await newPluginUser(site.there);
+      const setPassword = async (password: string) => {
+        await reader.type(recipe('set-roots-password').replace('NEW-PASSWORD', password));
+        site.password = password;
+        await site.read();
+      };
+      await type('save-secrets demo --file demo-secrets.yaml');
+      await setPassword('second');
+      await reader.type(recipe('keep-roots-password') + recipe('apply-saved-secrets'));
+      await until('the advice', async () => (await type('status demo')).includes('set-password=true'), {
+        everyMs: 2_000,
+      });
+      await site.read();
+      await site.expectWhole(() => setPassword('third'));
+    }),
+  LONG_MS,
+);
+
+test(
+  'a new CA keeps the data, and refuses the old certificate',
+  () =>
+    atBoth(async (site) => {
+      const { reader } = await newPluginUser(site.there);
+      const old = await site.asRoot(async ({ tls }) => tls!);
+      const { items, revision } = await site.read();
+      await reader.typeTwice(recipe('replace-ca'));
+      const isRefused = ({ tls, ...target }: Target) =>
+        readData({ ...target, tls: { ...old, ca: tls!.ca } }).then(
+          () => false,
+          () => readData({ ...target, tls }).then(() => true),
+        );
+      await until('the refusal', () => site.asRoot(isRefused), { everyMs: 5_000, withinMs: 900_000 });
+      await ready(site.there, 'demo');
+      expect((await site.read()).items.filter(({ modRevision }) => modRevision <= revision)).toEqual(items);
+    }),
+  LONG_MS,
+);
+
+test('one cluster after the other is removed, and its backups stay', async () => {
+  for (const [at, { there }] of sites.entries()) {
+    const { reader } = await newPluginUser(there);
+    await reader.type(recipe('remove-cluster') + recipe('remove-disks-and-secrets'));
+    await until('nothing to be left', async () => (await reader.type(recipe('check-removal'))) === '');
+    const left = await there.run(['get', 'raftsman,pods,secrets', '--output=name']);
+    expect(left).toContain('/by-hand-1\n');
+    expect(
+      left.split('\n').filter((name) => !/^(raft(snapshot|snapshotstore|restore|compaction)\.|$)/.test(name)),
+    ).toEqual(['secret/archive-credentials']);
+    for (const other of sites.slice(at + 1)) await other.read();
+  }
+});

@@ -5,7 +5,7 @@ import { expect } from '@jest/globals';
 import { until } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import { anywhere } from './namespace.ts';
-import { commandsOf, pageOf, type Reader } from './pages.ts';
+import { commandsOf, pageOf, type Reader, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 
 const page = pageOf('docs/start/tutorial.md');
@@ -22,7 +22,8 @@ export async function followTutorial(reader: Reader): Promise<void> {
   const exported = page.match(/^export .*\n/gm)!.join('');
   const type = (block: string) => reader.type(`HOME=$PWD\n${exported}${block}`);
   try {
-    for (const block of step('1. Install')) await type(block);
+    await type(step('1. Install')[0]!);
+    await type(recipe('tutorial-plugin'));
     expect(await type(step('2. Create a cluster')[0]!)).toContain('Needs you: No backup');
     const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'tutorial', 300));
     // A busy machine can cost a cluster its leader at any moment. A reader would then repeat a write.
@@ -50,7 +51,8 @@ export async function followTutorial(reader: Reader): Promise<void> {
     // One transaction: a restore of the whole cluster would raise the revision by a billion.
     expect(restored.revision).toBe(damaged.revision + 1);
 
-    await type(step('7. Clean up')[0]!);
+    untyped.delete(recipe('tutorial-clean-up'));
+    await type(recipe('tutorial-clean-up'));
     expect(await kubectl.list('raftclusters')).toEqual([]);
     expect([...untyped]).toEqual([]);
   } finally {

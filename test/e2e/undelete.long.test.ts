@@ -2,6 +2,7 @@
  * A namespace is deleted on a real node, and comes back while Kubernetes keeps running. The stories go on from each other. They run on a
  * Kubernetes that keeps its state in an etcd, and on one that keeps it in the embedded engine.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -10,12 +11,14 @@ import { ownStorage } from '../../hack/kubernetes/own-storage.ts';
 import { CONTROL_PLANE, readStorageAccess, type StorageAccess } from '../../hack/kubernetes/storage-access.ts';
 import type { RaftRestore } from '../../src/api/restore.ts';
 import { patientClient } from '../etcd/client.ts';
+import { mainFile } from '../setup/program.ts';
 import { patienceMs } from '../setup/until.ts';
 import { newKubernetes } from './anew.ts';
 import { isCompacted, policyWithChanges, untilArchived, watchArchiving } from './archiving.ts';
 import { install, operatorReady, systemNamespace } from './install.ts';
 import { Kubectl } from './kubectl.ts';
 import { example, helm, kubeconfig, localName, removeNamespace } from './namespace.ts';
+import { recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
 import { deleteShop, openShop, readShop, SECRET_VALUE, SHOP_OBJECTS, type ShopState } from './shop.ts';
@@ -104,6 +107,23 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
     ]);
     expect(told).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
     expect(await readShop(shop)).toEqual(before);
+  });
+
+  test('a changed object is replaced with its earlier state, and loses the field that was added', async () => {
+    const revision = await shop.run([
+      'create',
+      'configmap',
+      'app',
+      '--from-literal=size=1',
+      '-o=jsonpath={.metadata.resourceVersion}',
+    ]);
+    await shop.run(['patch', 'configmap', 'app', '--patch={"data":{"size":"2","added":"yes"}}']);
+    const block = recipe('replace-object')
+      .replace('raftsman', `${process.execPath} ${mainFile}`)
+      .replace('FILE', `--endpoints ${storage.url} --tls-dir ${storage.tlsFolder}`)
+      .replace('shop --at 2h', `${shop.namespace} --at ${revision}`);
+    await user.reader.type(block);
+    expect((await shop.get('configmap', 'app'))?.data).toEqual({ size: '1' });
   });
 
   test('a namespace that no snapshot has, and whose deletion is compacted, comes back from archived changes', async () => {

@@ -1,12 +1,14 @@
 /** Restores across a change of the operator's version: what a release began is finished and undone, and it takes the clusters back. */
+
 import { afterEach, expect, test } from '@jest/globals';
 import { patienceMs } from '../setup/until.ts';
 import { digest, readData } from './data.ts';
-import { install } from './install.ts';
+import { install, operatorReady } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';
-import { example, newNamespace, removeNamespace } from './namespace.ts';
+import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release, withoutRaftsman } from './operator.ts';
+import { Reader, recipe } from './pages.ts';
 import { beforeChanges, beforeInterim, bringReleased, pinnedEngine, type Released, released } from './released.ts';
 import { expectData, keepPods, newCluster, orderRestore, outcomeOf, runRestore, writeBatch } from './restoring.ts';
 import { image } from './setup.ts';
@@ -16,7 +18,11 @@ let kubectl: Kubectl;
 let old: Released;
 const clusters: LiveCluster[] = [];
 
-const installOld = () => install({ ...release(), ...old, values: localValues }, patienceMs);
+async function downgrade(): Promise<void> {
+  const reader = await Reader.of(kubeconfig(), { 'OLDER-CHART': old.chart, 'OLDER-TAG': old.image.split(':')[1]! });
+  await reader.type(recipe('downgrade'));
+  await operatorReady(kubectl, patienceMs);
+}
 
 afterEach(async () => {
   await Promise.all(clusters.splice(0).map((cluster) => cluster.close()));
@@ -91,7 +97,7 @@ test.each([released, beforeInterim, beforeChanges])(
   'a restore that $version has begun is finished, its restores are undone, and $version then serves the same data',
   async (from) => {
     [old] = await Promise.all([bringReleased(from), withoutRaftsman()]);
-    await installOld();
+    await install({ ...release(), ...old, values: localValues }, patienceMs);
     kubectl = await newNamespace(`e2e-upgrade-restores-${from.commit}`);
     const stories = ['Embedded', 'Etcd'].map(story);
     const goOn = () => Promise.all(stories.map((one) => one.next()));
@@ -100,7 +106,7 @@ test.each([released, beforeInterim, beforeChanges])(
       await install({ ...release(), image, values: localValues }, patienceMs);
       await kubectl.apply(example('store-s3.yaml'));
       await goOn();
-      await installOld();
+      await downgrade();
       await goOn();
     } finally {
       await Promise.allSettled(stories.map((one) => one.return()));

@@ -5,7 +5,7 @@ import { install, operatorReady } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, operatorImage, release, withoutRaftsman } from './operator.ts';
-import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { Reader, recipe, withoutBuild } from './pages.ts';
 import { bringReleased, type Released } from './released.ts';
 import { image } from './setup.ts';
 import { Upgraded } from './upgraded.ts';
@@ -33,7 +33,7 @@ export function testUpgrade(from: { version: string; commit: string }): void {
       expect(await operatorImage()).toBe(old.image);
       expect((await each((one) => one.images())).flat()).toEqual(Array(6).fill(expect.arrayContaining([old.image])));
 
-      await reader.type(withoutBuild(commandsOf(pageOf('docs/start/upgrade.md'), 'Upgrade')[1]!));
+      await reader.type(withoutBuild(recipe('upgrade-with-docker')));
       await operatorReady(kubectl, patienceMs);
       expect(await operatorImage()).toBe(image);
       await each((one) => one.becomeNew());

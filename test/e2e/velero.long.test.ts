@@ -2,6 +2,7 @@
  * Velero restores a namespace beside the original, and after its loss. The node enforces no NetworkPolicy, so only Raftsman keeps a copy away
  * from production. `velero.ts` says which parts of Velero are stand-ins.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type EngineType, engineTypes } from '../../src/api/engine.ts';
@@ -11,11 +12,12 @@ import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { findFollowPod, policyWithChanges, untilArchived } from './archiving.ts';
 import { differences, digest, type KeyValue, readData, writeData } from './data.ts';
-import { install, operatorReady, systemNamespace } from './install.ts';
+import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { anywhere, example, newNamespace, removeNamespace } from './namespace.ts';
-import { localValues, nothingWasRefused, release, withOperator } from './operator.ts';
+import { localValues, release, withOperator, withoutOperator } from './operator.ts';
+import { Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { beforeGuards, bringReleased } from './released.ts';
 import { image } from './setup.ts';
@@ -126,20 +128,6 @@ async function readState(cluster: LiveCluster) {
   return { name: cluster.name, terms, revision, processes };
 }
 
-/** Runs `work` while no operator runs. */
-async function withoutOperator(work: () => Promise<void>): Promise<void> {
-  const system = anywhere().in(systemNamespace);
-  await nothingWasRefused();
-  await system.run(['scale', 'deployment/raftsman', '--replicas=0']);
-  try {
-    await system.until('the operator to end', patienceMs, async () => (await system.list('pods')).length === 0);
-    await work();
-  } finally {
-    await system.run(['scale', 'deployment/raftsman', '--replicas=1']);
-    await operatorReady(system, patienceMs);
-  }
-}
-
 async function untilLogged(kubectl: Kubectl, pod: string, words: RegExp): Promise<void> {
   const read = () => kubectl.run(['logs', pod, '--all-containers', '--ignore-errors']);
   await until(`${words} in the log of ${pod}`, async () => words.test(await read()), { everyMs: 1_000, seen: read });
@@ -166,6 +154,14 @@ async function expectStopped(production: Production, copy: Kubectl, { members }:
   expect(claims.sort()).toEqual(members.map((member) => `data-${member} Bound`).sort());
 }
 
+/** Leaves no object of the duplicate's clusters in its namespace. */
+async function removeByRecipe(production: Production, duplicate: Kubectl): Promise<void> {
+  const reader = await Reader.of(duplicate.kubeconfig!);
+  await each(production, ({ name }) => reader.type(recipe('remove-duplicate').replaceAll('demo', name)));
+  const kinds = 'raftclusters,statefulsets,pods,services,pdb,networkpolicies,pvc';
+  expect(await duplicate.run(['get', kinds, '--selector=!job-name', '--output=name'])).toBe('');
+}
+
 /** Makes a copy with `restore`, waits until the operator has stopped it, and deletes it. Production must not notice any of this. */
 async function expectHarmless(
   production: Production,
@@ -179,6 +175,7 @@ async function expectHarmless(
   const written = await whileWriting(production, async () => {
     await restore(copy);
     await expectStopped(production, copy, backup);
+    if (namespace === 'staging') await removeByRecipe(production, copy);
     await removeNamespace(copy);
   });
   // Each revision is one of the test's own writes, so no other write has reached production.

@@ -2,6 +2,7 @@
  * Somebody deletes keys in a cluster that a client writes to all the time. The commands of the manual's page bring them back and undo that again,
  * and a snapshot takes the place of the cluster's data. `make disasters` runs it, and prints for how long the client had to wait.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
@@ -9,13 +10,14 @@ import type { EtcdClient } from '../../src/etcd/client.ts';
 import { accepts } from '../../src/tools/jobs/prepare/start-order.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
+import { mainFile } from '../setup/program.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { digest, type KeyValue, readData, writeData } from './data.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
@@ -207,6 +209,27 @@ test.each(['Embedded', 'Etcd'])(
       expect(after.metadata.generation).toBe(before.metadata.generation);
       expect(after.status?.lineage).toBe(4);
       expect(await bulkNow()).toBe(bulk);
+
+      const compare = recipe('compare-members')
+        .replace('kubectl raftsman', `${process.execPath} ${mainFile}`)
+        .replace('REVISION', `${(await onCluster(kubectl, name, readAll)).revision}`);
+      const hashOf = async (at: number) =>
+        /, (\d+)/.exec(
+          await reader.type(compare.replace('demo --member demo-0', `${name} --member ${name}-${at}`)),
+        )![1];
+      expect(new Set(await Promise.all([0, 1, 2].map(hashOf))).size).toBe(1);
+
+      const untilKept = (lineages: string) =>
+        cluster.until(`to keep the lineages "${lineages}"`, patienceMs, ({ status }) => {
+          const waiting = status?.keptAside?.filter((one) => Date.parse(one.until ?? '9999') > Date.now()) ?? [];
+          return waiting.map(({ lineage }) => lineage).join() === lineages;
+        });
+      const [ofRestore, upToLineage] = recipe('give-up-data-kept-aside').split('\n');
+      await untilKept('1,2,3');
+      await reader.type(ofRestore!.replace('NAME', oops));
+      await untilKept('2,3');
+      await reader.type(upToLineage!.replace('demo', name));
+      await untilKept('');
     } finally {
       for (const one of writers) one.end();
       reader.leave();

@@ -4,7 +4,7 @@ import { versions } from '../../../hack/kubernetes/parts.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { Bucket } from '../../archives/changes/archived-cluster.ts';
 import { writeHistory } from '../../archives/state/random-history.ts';
-import { commandsOf } from '../../e2e/pages.ts';
+import { commandsOf, recipe } from '../../e2e/pages.ts';
 import { mainFile } from '../../setup/program.ts';
 import { follow } from '../../tools/jobs/followed-member.ts';
 import { readKeys, startMember } from '../../tools/jobs/moment/rebuilt-moments.ts';
@@ -35,7 +35,7 @@ test.each(engines)('a plain etcd serves the last moment of a lost cluster: %s', 
   const own = exporting.replace('NAMESPACE', 'ns').replace('--store store.yaml', (await bucket.flags()).join(' '));
   expect(await user.type(own)).toContain(`: ${keys.length} keys at`);
   const plain = await user.startEtcd(/add `(.*?)` to `etcdutl`/.exec(page)![1]);
-  expect(await user.type(commandsOf(page, '3. Compare')[0]!)).toBe(`"Count" : ${keys.length}\n`);
+  expect(await user.type(recipe('leave-count-keys'))).toBe(`"Count" : ${keys.length}\n`);
 
   expect(await readKeys(plain)).toEqual(keys);
   const leases = keys.map((one) => JSON.parse(one).lease as string).filter((id) => id !== '0');

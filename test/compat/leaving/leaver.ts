@@ -8,7 +8,7 @@ import { run } from '../../../hack/kubernetes/command.ts';
 import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 import { versions } from '../../../hack/kubernetes/parts.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { pageOf, recipe } from '../../e2e/pages.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { calmElections } from '../../setup/elections.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -40,7 +40,7 @@ export class Leaver {
 
   /** `more`: flags for etcdutl. Resolves to a client with root's certificate. */
   async startEtcd(more = ''): Promise<EtcdClient> {
-    const [block = ''] = commandsOf(page, '2. Start etcd');
+    const block = recipe('leave-start-etcd');
     const addresses = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
     const machines = ['a', 'b', 'c'].map((name, at) => ({ name, clients: addresses[at]!, peers: addresses[at + 3]! }));
     const env = { ...(await this.#variables()), ETCD_ELECTION_TIMEOUT: `${calmElections.electionMilliseconds}` };

@@ -14,12 +14,12 @@ import { methods } from '../../../src/etcd/methods.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';
 import { writeHistory } from '../../archives/state/random-history.ts';
-import { commandsOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Ground, kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { readKeys } from '../../tools/jobs/moment/rebuilt-moments.ts';
 import { forwardingTo, oneFile } from '../../tools/plugin/launch.ts';
-import { Leaver, page } from './leaver.ts';
+import { Leaver } from './leaver.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -76,9 +76,9 @@ test.each(engines)('$type: a plain etcd serves the keys, history, leases and use
     const content = await contentOf(old, revision);
     expect(content.leases).not.toEqual([]);
 
-    await user.type(commandsOf(page, '1. Get a snapshot file')[0]!);
+    await user.type(recipe('leave-save-snapshot'));
     const plain = await user.startEtcd();
-    const [count = '', compare = ''] = commandsOf(page, '3. Compare');
+    const [count, compare] = [recipe('leave-count-keys'), recipe('leave-compare-keys')];
     expect(await user.type(count)).toBe(`"Count" : ${content.keys.length}\n`);
     expect(await user.type(compare)).toBe('equal\n');
     expect(await contentOf(plain, revision)).toEqual(content);
@@ -87,7 +87,7 @@ test.each(engines)('$type: a plain etcd serves the keys, history, leases and use
     await old.put({ key: Buffer.from('/late') });
     await expect(user.type(compare)).rejects.toThrow('"/late"');
 
-    await user.type(`export ETCDCTL_COMMAND_TIMEOUT=60s\n${commandsOf(page, '4. Move the clients')[0]}`);
+    await user.type(`export ETCDCTL_COMMAND_TIMEOUT=60s\n${recipe('leave-remove-users')}`);
     const names = await user.type('etcdctl user list');
     expect(names).not.toContain('raftsman-operator');
     const api = user.connectAs(/^.*\.api\..*$/m.exec(names)![0]);

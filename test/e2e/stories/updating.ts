@@ -4,6 +4,8 @@ import { podReady } from '../../../src/operator/resources/pods/pods.ts';
 import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';
 import { condition } from '../kubectl.ts';
+import { kubeconfig } from '../namespace.ts';
+import { Reader, recipe } from '../pages.ts';
 
 /** The pods by name, with their creation times. After an update, all pods are newer than its beginning. */
 async function made(day: Day): Promise<Map<string, { uid: string; at: string }>> {
@@ -17,13 +19,13 @@ async function made(day: Day): Promise<Map<string, { uid: string; at: string }>>
  * Changes the spec, and waits until every member was replaced. The next one must not be replaced before the last one is back. The member
  * that led at the beginning comes last.
  */
-async function rolled(day: Day, title: string, spec: object): Promise<void> {
+async function rolled(day: Day, title: string, change: () => Promise<unknown>): Promise<void> {
   const before = await made(day);
   const leader = await day.cluster.leader();
   const order: string[] = [];
   let fewest = before.size;
   await day.step(title, async () => {
-    await day.cluster.edit(spec);
+    await change();
     await day.cluster.until('to have replaced every member', patienceMs, async () => {
       const pods = await day.cluster.pods();
       for (const { metadata } of pods) {
@@ -45,10 +47,12 @@ export function updating(day: () => Day): void {
     'a change of resources and flags replaces one member at a time, the leader last',
     async () => {
       const { flags } = day().engine;
-      await rolled(day(), 'update of resources and flags', {
-        engine: { flags },
-        podTemplate: { resources: { requests: { cpu: '15m', memory: '48Mi' } } },
-      });
+      await rolled(day(), 'update of resources and flags', () =>
+        day().cluster.edit({
+          engine: { flags },
+          podTemplate: { resources: { requests: { cpu: '15m', memory: '48Mi' } } },
+        }),
+      );
     },
     storyMs,
   );
@@ -112,7 +116,12 @@ export function updatingVersions(day: () => Day): void {
     async () => {
       for (const version of day().engine.updates) {
         const known = new Set((await day().kubectl.list('raftsnapshots')).map(({ metadata }) => metadata.uid));
-        await rolled(day(), `update to ${version}`, { engine: { version } });
+        const reader = await Reader.of(kubeconfig(), { demo: `${day().cluster.name} -n ${day().kubectl.namespace}` });
+        // The second line watches until the reader ends it.
+        const [patch] = recipe('update-version')
+          .replace(/"[\d.]+"/, `"${version}"`)
+          .split('\n');
+        await rolled(day(), `update to ${version}`, () => reader.type(patch!));
         const { status } = await day().cluster.get();
         expect(status?.version).toBe(version);
         const fresh = (await day().kubectl.list('raftsnapshots')).filter(

@@ -1,5 +1,7 @@
 /** One server of Vault, Nomad or Consul in a namespace, with the names that the charts of Vault and Consul give. */
+
 import { basename } from 'node:path';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import { productImage } from '../../../hack/kubernetes/products.ts';
 import { toStderr } from '../../../hack/kubernetes/progress.ts';
 import type { Product } from '../../../src/api/external.ts';
@@ -15,7 +17,11 @@ const serviceOf: Readonly<Record<Product, string>> = {
   Consul: 'consul-consul-server',
 };
 
+const TLS_PORT = 8443;
+
 export class ProductPod {
+  /** The certificate of the present cluster's CA. */
+  ca = '';
   readonly #product: Product;
   readonly #kubectl: Kubectl;
   readonly #name: string;
@@ -28,7 +34,39 @@ export class ProductPod {
 
   /** Its address for pods. */
   get url(): string {
-    return `http://${serviceOf[this.#product]}.${this.#kubectl.namespace}.svc:${dialects[this.#product].port}`;
+    const port = this.#product === 'Consul' ? 8501 : dialects[this.#product].port;
+    return `${this.hasTls ? 'https' : 'http'}://${serviceOf[this.#product]}.${this.#kubectl.namespace}.svc:${port}`;
+  }
+
+  /** Whether its Service offers only TLS. The administrator uses the pod's plain port. */
+  get hasTls(): boolean {
+    return this.#product !== 'Nomad';
+  }
+
+  /** Each new cluster has another CA. */
+  async #configure(): Promise<void> {
+    const { port } = dialects[this.#product];
+    const usual = configOf(this.#product, '/data', '0.0.0.0', [port, port + 1, port + 2]) as Record<string, object>;
+    const forVault = {
+      address: `0.0.0.0:${TLS_PORT}`,
+      tls_cert_file: '/config/tls.crt',
+      tls_key_file: '/config/tls.key',
+    };
+    const withTls = {
+      Vault: { listener: [usual['listener'], { tcp: forVault }] },
+      Consul: {
+        ports: { ...usual['ports'], https: TLS_PORT },
+        tls: { https: { cert_file: '/config/tls.crt', key_file: '/config/tls.key' } },
+      },
+      Nomad: {},
+    }[this.#product];
+    const authority = newAuthority(this.#name);
+    const { certificate, key } = issue(authority, { commonName: this.#name, hosts: [new URL(this.url).hostname] });
+    this.ca = authority.certificate;
+    const data = { 'server.json': JSON.stringify({ ...usual, ...withTls }), 'tls.crt': certificate, 'tls.key': key };
+    await this.#kubectl.apply(
+      JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: this.#name }, data }),
+    );
   }
 
   async install(): Promise<void> {
@@ -65,21 +103,27 @@ export class ProductPod {
         { name: 'data', emptyDir: {} },
       ],
     };
-    const config = configOf(product, '/data', '0.0.0.0', [port, port + 1, port + 2]);
     const items = [
       { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } },
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { 'server.json': JSON.stringify(config) } },
       {
         apiVersion: 'v1',
         kind: 'Service',
         metadata: { name: serviceOf[product] },
-        spec: { selector: labels, ports: [{ port }] },
+        spec: {
+          selector: labels,
+          ports: [{ port: Number(new URL(this.url).port), targetPort: this.hasTls ? TLS_PORT : port }],
+        },
       },
       {
         apiVersion: 'apps/v1',
         kind: 'StatefulSet',
         metadata: { name },
-        spec: { serviceName: name, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+        spec: {
+          replicas: 0,
+          serviceName: name,
+          selector: { matchLabels: labels },
+          template: { metadata: { labels }, spec },
+        },
       },
       // With this, Vault's chart lets it review tokens.
       {
@@ -96,6 +140,7 @@ export class ProductPod {
   /** Starts the server without data, and makes a new cluster of it. */
   async begin(): Promise<Admin> {
     const kubectl = this.#kubectl;
+    await this.#configure();
     await kubectl.run(['scale', `statefulset/${this.#name}`, '--replicas=1']);
     const address = await kubectl.until(
       `${this.#name} to listen`,

@@ -9,7 +9,7 @@ import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { ownArchitecture } from '../../../hack/kubernetes/parts.ts';
 import { buildStandalone } from '../../../hack/release/standalone.ts';
 import { version } from '../../../src/base/version.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { TestCluster } from '../../member/members.ts';
 import { Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
@@ -32,10 +32,10 @@ beforeAll(async () => {
   await here.put(kinds.cluster, 'orders', small, serving('orders'));
   copyFileSync(await tool('kubectl'), join(machine.disk, 'usr/local/bin/kubectl'));
   copyFileSync(server.kubeconfig, join(machine.disk, 'kubeconfig'));
-  const [install] = commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it without Node.js');
+  const install = recipe('unpack-plugin');
   await machine.type(`mkdir -p ~/.kube && mv /kubeconfig ~/.kube/config
     kubectl config set-context --current --namespace ${here.namespace}
-    ${install!.replaceAll('amd64', ownArchitecture)}`);
+    ${install.replaceAll('amd64', ownArchitecture)}`);
   expect(globSync('{,usr/,usr/local/}{bin/node,lib/*/libatomic*}', { cwd: machine.disk })).toEqual([]);
 });
 

@@ -12,7 +12,7 @@ import { readLock, unpackNode } from '../../../hack/release/locked-node.ts';
 import { type Platform, platforms } from '../../../hack/release/platforms.ts';
 import { buildStandalone } from '../../../hack/release/standalone.ts';
 import { version } from '../../../src/base/version.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { newBareMachine } from './bare-machine.ts';
 
@@ -24,8 +24,7 @@ beforeAll(() => buildStandalone(platforms, archives));
 /** A server whose user has followed the manual with this archive. */
 async function newServer(platform: Platform) {
   const server = await newBareMachine([join(archives, `${nameOf(platform)}.tar.gz`)]);
-  const [install] = commandsOf(pageOf('docs/reference/standalone.md'), 'Getting `raftsman`');
-  await server.type(install!.replaceAll('linux-amd64', platform));
+  await server.type(recipe('unpack-standalone').replaceAll('linux-amd64', platform));
   return server;
 }
 

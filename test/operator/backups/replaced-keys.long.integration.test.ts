@@ -8,7 +8,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import { pods, secrets } from '../../../src/kube/kinds.ts';
 import { judgeArchive } from '../../../src/operator/resources/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
-import { commandsOf, pageOf, Reader } from '../../e2e/pages.ts';
+import { Reader, recipe } from '../../e2e/pages.ts';
 import { released } from '../../e2e/released.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
@@ -141,7 +141,9 @@ test.concurrent.each(places)(
         expect(ended).toMatchObject({ reason: 'Rejected', message: expect.stringContaining('"second"') });
       }
 
-      await (await newReader(ground)).type((await readCure(ground, '1 archive')).at(-1)!);
+      const printed = (await readCure(ground, '1 archive')).at(-1)!;
+      const ofManual = recipe('accept-lost-key').replace(/backups (\S+=)\S+/, `s $1${/(?<=-key=)\S+/.exec(printed)}`);
+      await (await newReader(ground)).type(place === 'bucket' ? printed : ofManual);
       await awaitHealth(ground, 'The newest backup cannot be restored');
       await takeSnapshot(ground, 'three');
       await awaitHealth(ground, 'Healthy');
@@ -180,7 +182,7 @@ test.concurrent('autoRestore fails and names the key, takes nothing older, and w
     expect(await ground.get(pods, 'c-0')).toBeUndefined();
 
     const reader = await newReader(ground, { 'raftsnapshotstore backups': 'raftsnapshotstore s' });
-    await reader.type(commandsOf(pageOf('docs/back-up/encryption.md'), 'A replaced or removed key')[0]!);
+    await reader.type(recipe('add-old-key'));
     expect(await restore(ground, 'again', last, into)).toMatchObject({ reason: 'Succeeded' });
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
   }));

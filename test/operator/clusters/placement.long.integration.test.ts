@@ -1,4 +1,5 @@
 /** Protection, hibernation and disks that grow, with a real API server and controller-manager. */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import {
@@ -13,6 +14,7 @@ import {
   storageClasses,
 } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
+import { Reader, recipe } from '../../e2e/pages.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
@@ -154,7 +156,8 @@ test.concurrent('disks grow one after another while the members run, and later m
     const old = await client.get(statefulSets, { namespace, name: 'c' });
     const disks = async () => (await client.listAll(persistentVolumeClaims, { namespace })).items;
 
-    await change(ground, { storage: { size: '128Mi' } });
+    const reader = await Reader.of(server.kubeconfig, { demo: `c --namespace ${namespace}`, '20Gi': '128Mi' });
+    await reader.type(recipe('grow-disks'));
     for (const [at, name] of ['data-c-0', 'data-c-1', 'data-c-2'].entries()) {
       await until(async () => sizes(await disks()).filter((size) => size === '128Mi').length === at + 1);
       const cluster = await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'GrowDisk' });

@@ -7,7 +7,7 @@ import { apiVersion } from '../../../src/api/meta.ts';
 import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
 import { CLUSTER } from '../../../src/operator/resources/labels.ts';
 import { REPLACING_FINALIZER } from '../../../src/operator/resources/replacement/lock.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { type ApiServer, apiServer } from '../../kube/api-server.ts';
 import { newFolder } from '../../setup/folder.ts';
 
@@ -27,7 +27,7 @@ const applyCrds = () => type('kubectl apply --server-side -f crds && kubectl wai
 
 test('"Remove everything" removes the CRDs, and deletes no CA as long as they exist', async () => {
   await applyCrds();
-  const blocks = commandsOf(pageOf('docs/start/upgrade.md'), 'Uninstall').slice(1);
+  const blocks = [recipe('remove-all-finalizers'), recipe('remove-everything')];
   await expect(type(blocks[0]!)).rejects.toThrow('no objects passed to patch');
   const namespace = await server.namespace('shop');
   const createHeld = (kind: string, finalizer: string, spec: object) => {
@@ -43,17 +43,17 @@ test('"Remove everything" removes the CRDs, and deletes no CA as long as they ex
   const ca = { name: 'c-ca', namespace, labels: { [CLUSTER]: 'c' } };
   await type('kubectl create -f -', JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: ca }));
   const listLeft = () => type(`kubectl get crd,secret --namespace ${namespace} -o name`);
-  const recipe = blocks.join('');
+  const both = blocks.join('');
 
   // This user may delete Secrets and claims, but no CRDs.
   await type(`kubectl create clusterrole tidy --verb=get,list,watch,delete --resource=pvc,secret
     kubectl create clusterrole look --verb=get,list --resource=crd
     for role in tidy look; do kubectl create clusterrolebinding $role --clusterrole=$role --user=ann; done
     until kubectl auth can-i list crd --as=ann; do :; done`);
-  await expect(type(recipe.replaceAll('kubectl ', 'kubectl --as=ann '))).rejects.toThrow(/forbidden/);
+  await expect(type(both.replaceAll('kubectl ', 'kubectl --as=ann '))).rejects.toThrow(/forbidden/);
   expect(await listLeft()).toContain('secret/c-ca');
 
-  await type(recipe);
+  await type(both);
   expect(await listLeft()).toBe('');
 });
 

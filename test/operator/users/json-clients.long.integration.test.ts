@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
 
@@ -48,8 +48,8 @@ test.concurrent.each([
     const signIn = () => post(ground, 'auth/authenticate', { name: 'root', password });
     expect((await signIn()).status).toBe(atFirst);
 
-    const commands = commandsOf(pageOf('docs/run/users.md'), 'Creating users for your clients').join('');
-    const [, patch] = /^kubectl patch raftcluster demo --type=merge -p '(.*)'$/m.exec(commands) ?? [];
+    const [, patch] =
+      /^kubectl patch raftcluster demo --type=merge -p '(.*)'$/m.exec(recipe('client-without-name')) ?? [];
     await client.patch(kinds.cluster, { namespace, name: 'demo' }, JSON.parse(patch!));
     await until(async () => (await ground.events('demo')).includes('CertificatesRenewed'));
     const { token } = JSON.parse((await signIn()).text);

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { run } from '../../../hack/kubernetes/command.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
-import { commandsOf, pageOf } from '../../e2e/pages.ts';
+import { recipe } from '../../e2e/pages.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
 
@@ -38,8 +38,7 @@ test('an application gets its prefix, and gains nothing by leaving out its passw
       `--endpoints=${ground.node.endpoint('demo-0', 'https')}`,
     );
     const etcdctl = async (line: string) => run(await tool('etcdctl'), [...flags, ...line.split(' ')]);
-    const recipe = commandsOf(pageOf('docs/run/users.md'), 'Creating users for your clients').join('');
-    for (const [, line] of recipe.matchAll(/^etcdctl (.*)$/gm))
+    for (const [, line] of recipe('create-user').matchAll(/^etcdctl (.*)$/gm))
       await etcdctl(line!.replace('"root:$password"', `root:${atob(root!.data!['password']!)}`));
 
     await expect(etcdctl('get /billing/card')).rejects.toThrow('permission denied');

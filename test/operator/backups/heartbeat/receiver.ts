@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { HEARTBEAT_LABEL } from '../../../../src/api/policy.ts';
 import type { Secret } from '../../../../src/kube/kinds.ts';
 
-export async function startReceiver() {
+export async function startReceiver(address = '127.0.0.1') {
   const calls: IncomingMessage[] = [];
   const server = createServer((request, response) => {
     calls.push(request);
@@ -13,10 +13,10 @@ export async function startReceiver() {
     const body = new URLSearchParams(request.url!.split('?')[1]).get('body');
     if (body === 'endless') response.write('OK');
     else if (status) response.writeHead(status, { location: '/200/token' }).end(body ?? 'token');
-  }).listen(0, '127.0.0.1');
+  }).listen(0, address);
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  return { calls, port, url: `http://127.0.0.1:${port}`, close: () => server.close().closeAllConnections() };
+  return { calls, port, url: `http://${address}:${port}`, close: () => server.close().closeAllConnections() };
 }
 
 export const secretWith = (url: string, namespace = 'default'): Secret => ({

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { secrets } from '../../../../src/kube/kinds.ts';
 import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
 import { openNamedKeys } from '../../../../src/tools/archive/named-keys.ts';
-import { commandsOf, pageOf, Reader } from '../../../e2e/pages.ts';
+import { commandsOf, pageOf, Reader, recipe } from '../../../e2e/pages.ts';
 import { serving } from '../../../tools/plugin/typing.ts';
 import { Place, small } from '../../page/world.ts';
 import { kinds, type Plane, plane } from '../../resources/plane.ts';
@@ -43,9 +43,8 @@ test.concurrent('the manual’s steps change neither a key nor its saved copy wh
   const { here, reader, readKeys, findLack } = await begin('manual', '2026-12');
   await here.put(kinds.cluster, 'demo', small, serving('demo'));
   await here.put(kinds.policy, 'nightly', { clusterName: 'demo', storeName: 'backups', schedule: '0 2 * * *' });
-  const blocks = ['Create a key', 'Save the key', 'Change the key'].flatMap((heading) =>
-    commandsOf(pageOf('docs/back-up/encryption.md'), heading),
-  );
+  const [save] = commandsOf(pageOf('docs/back-up/encryption.md'), 'Save the key');
+  const blocks = [recipe('create-key'), save!, recipe('change-key')];
   const files = ['demo-secrets.yaml', 'demo-secrets-2027-06.yaml'].map((name) => join(reader.folder, name));
   const read = async () => ({ keys: await readKeys(), saved: files.map((file) => readFileSync(file, 'utf8')) });
   for (const block of blocks) await reader.type(block);

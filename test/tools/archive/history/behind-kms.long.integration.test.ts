@@ -10,7 +10,7 @@ import { run } from '../../../../hack/kubernetes/command.ts';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import { silent } from '../../../../hack/kubernetes/progress.ts';
 import { unpackReady } from '../../../../hack/kubernetes/ready.ts';
-import { commandsOf, pageOf } from '../../../e2e/pages.ts';
+import { commandsOf, pageOf, recipe } from '../../../e2e/pages.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePorts } from '../../../setup/ports.ts';
@@ -44,7 +44,8 @@ test('a second API server reads a Secret from a snapshot, after the KMS has move
     await unpackReady(silent),
     process.env['PATH'],
   ].join(':');
-  const [start, read] = commandsOf(pageOf('docs/recover/look.md'), 'Objects behind a KMS') as [string, string];
+  const start = recipe('start-second-api-server');
+  const read = commandsOf(pageOf('docs/recover/look.md'), 'Objects behind a KMS')[1]!;
   const kubectl = read.replace(/get .* yaml /, '').trim();
   const serve = async (archive: string, commands: string) => {
     const cwd = newFolder();

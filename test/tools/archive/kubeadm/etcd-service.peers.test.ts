@@ -7,14 +7,15 @@ import { expect, test } from '@jest/globals';
 import { run } from '../../../../hack/kubernetes/command.ts';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import { readData, writeData } from '../../../e2e/data.ts';
-import { commandsOf, pageOf } from '../../../e2e/pages.ts';
+import { commandsOf, pageOf, recipe } from '../../../e2e/pages.ts';
 import { calmElections, electionFlags } from '../../../setup/elections.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePorts } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 import { archive } from '../run.ts';
 
-const [exporting, restoring] = commandsOf(pageOf('docs/recover/control-plane.md'), 'An etcd that runs as a service');
+const [exporting] = commandsOf(pageOf('docs/recover/control-plane.md'), 'An etcd that runs as a service');
+const restoring = recipe('restore-etcd-service');
 
 test('the recipe assumes no data folder, since packages differ', () => {
   expect(restoring).not.toContain('/var/lib');
