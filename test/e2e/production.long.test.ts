@@ -147,9 +147,8 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   const { namespace } = kubectl;
   const there = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: secondRegion.kubeconfig, namespace });
   const reader = await newReader(there, secondBucket);
-  const bucketPage = 'docs/recover/only-the-bucket.md';
   const start = Date.now();
-  await reader.follow(bucketPage, '1. Install the operator');
+  await reader.type(recipe('install-after-loss'));
   await reader.type(`kubectl create namespace ${namespace}`);
   const [apply, wait] = commandsOf(pageOf(regionPage), 'Restore')[0]!.split(/^(?=kubectl wait)/m);
   await reader.type(apply!);

@@ -6,8 +6,10 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import { apiVersion } from '../../src/api/meta.ts';
+import type { RaftRestore } from '../../src/api/restore.ts';
 import { restoredRevision } from '../../src/archives/format/restored-revision.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
+import { mainFile } from '../setup/program.ts';
 import { until } from '../setup/until.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';
@@ -130,15 +132,16 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   writeFileSync(join(reader.folder, 'archive-keys.yaml'), keys);
   try {
     const page = 'docs/recover/only-the-bucket.md';
-    await reader.follow(page, '1. Install the operator');
-    const [createStore] = commandsOf(pageOf(page), '2. Create the store');
-    await reader.typeTwice(createStore + recipe('apply-saved-keys'));
-    const listed = await reader.follow(page, '3. List the snapshots');
-    const restore = commandsOf(pageOf(page), '4. Restore each cluster').at(-1)!;
+    await reader.type(recipe('install-after-loss'));
+    await reader.typeTwice(recipe('create-store-again') + recipe('apply-saved-keys'));
+    const listed = await reader.follow(page, 'List the snapshots');
+    const [restore] = commandsOf(pageOf(page), 'With a manifest');
     for (const name of ['demo-plain +demo', 'demo-first +demo', 'etcd-plain +demo-of-etcd', 'etcd-first +demo-of-etcd'])
       expect(listed).toMatch(new RegExp(`^${name} +True +Succeeded`, 'm'));
-    const embedded = restore.replaceAll('CLUSTER', 'demo');
-    const ofEtcd = restore.replaceAll('CLUSTER', 'demo-of-etcd').replace('replicas: 3', `replicas: 3${etcd}`);
+    const embedded = recipe('restore-from-bucket')
+      .replace('kubectl raftsman', `${process.execPath} ${mainFile}`)
+      .replace('CLUSTER', 'demo');
+    const ofEtcd = restore!.replaceAll('CLUSTER', 'demo-of-etcd').replace('replicas: 3', `replicas: 3${etcd}`);
     // The newest archives are encrypted. The older ones are restored by name.
     const plain = ['demo-plain', 'etcd-plain'].map((name) =>
       there.apply(
@@ -150,7 +153,7 @@ test('only the bucket is left: the commands of the page bring clusters of both e
       ),
     );
     const [said, saidOfEtcd] = await Promise.all([reader.type(embedded), reader.type(ofEtcd), ...plain]);
-    expect(said).toMatch(/^demo +demo +True +True +Succeeded/m);
+    expect(said).toContain(`Restored ${Number(taken.status!['keys']).toLocaleString('en')} keys`);
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
 
     const listDeletable = async () =>
@@ -171,7 +174,9 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   }
   const { revision, keys: count, hash } = taken.status!;
   const restored = { revision: restoredRevision(Number(revision)), keys: count, hash };
-  expect((await there.get('raftrestore', 'demo'))?.status?.['restored']).toMatchObject(restored);
+  const restores = (await there.list('raftrestores')) as unknown as RaftRestore[];
+  const ofDemo = restores.find(({ spec }) => spec.target.newCluster?.name === 'demo');
+  expect(ofDemo?.status?.restored).toMatchObject(restored);
   const more = await onCluster(there, 'demo', (target) => writeData(target, 'more', 10));
   expect(more.revision).toBeGreaterThan(restored.revision);
   await removed;
