@@ -268,6 +268,8 @@ export const firstTokenOf = (token: string, lineage: Pick<Lineage, 'number'> | u
   lineage === undefined ? token : token.replace(new RegExp(`/${lineage.number}$`), '');
 
 function objectIn(text: string): Readonly<Record<string, unknown>> {
+  // Most clusters have no such records, and an exception is slow.
+  if (text === '') return {};
   try {
     return fieldsOf(JSON.parse(text));
   } catch {
