@@ -8,6 +8,7 @@ import type { Dependencies, Views } from '../resources/dependencies.ts';
 import { isMember, lineageOn } from '../resources/labels.ts';
 import { replacementOf } from '../resources/replacement/lock.ts';
 import { type Turn, turnOf } from '../resources/replacement/users-turn.ts';
+import type { TlsState } from '../resources/tls-state.ts';
 import { lineageOfStatus, wantsUsers } from '../resources/users-state.ts';
 import type { RootSecret, Roster } from './users-messages.ts';
 import { type Found, type Identity, isConfirmed, type UsersObserved } from './users-plan.ts';
@@ -86,11 +87,13 @@ export function observeUsers(
     )
     .flatMap((pod) => certificates.endpoint(cluster, pod) ?? []);
   const present = endpoints.length === 0 ? 'absent' : 'present';
+  const tls = certificates.of(cluster);
+  let identity: Identity | undefined;
   const observed: UsersObserved = {
     cluster,
     turn: turnOf(cluster, views),
-    members: certificates.of(cluster) === undefined ? 'unknown' : present,
-    identity: identityOf(deps, cluster),
+    members: tls === undefined ? 'unknown' : present,
+    identity: () => (identity ??= identityOf(cluster, tls)),
     isRenewed: memory.inherited !== undefined,
     secretBefore: secretBefore(memory),
     before: { report: users.of(cluster), admission: users.admission(cluster) },
@@ -114,20 +117,19 @@ function secretBefore({ inherited: { rootSecret, roster } = {} }: Memory): Users
 }
 
 /** The user that members take the operator for. If people bring the certificates, it is the name in theirs. Undefined without TLS. */
-export function operatorUserOf(deps: Dependencies, cluster: Live<RaftCluster>): string | undefined {
+export function operatorUserOf(cluster: RaftCluster, tls: TlsState | undefined): string | undefined {
   const { mode } = cluster.spec.tls;
   if (mode === 'Disabled') return undefined;
-  return mode === 'Secrets' ? certifiedAs(deps, cluster) : OPERATOR_USER;
+  return mode === 'Secrets' ? certifiedAs(tls) : OPERATOR_USER;
 }
 
-function identityOf(deps: Dependencies, cluster: Live<RaftCluster>): Identity {
+function identityOf(cluster: RaftCluster, tls: TlsState | undefined): Identity {
   if (cluster.spec.tls.mode === 'Disabled') return 'password';
-  const name = operatorUserOf(deps, cluster);
+  const name = operatorUserOf(cluster, tls);
   if (name === undefined) return 'nameless';
-  return name === certifiedAs(deps, cluster) ? 'certificate' : 'pending';
+  return name === certifiedAs(tls) ? 'certificate' : 'pending';
 }
 
-function certifiedAs({ certificates }: Dependencies, cluster: Live<RaftCluster>): string | undefined {
-  const known = certificates.of(cluster);
-  return known?.kind === 'on' && known.credentials ? commonNameOf(known.credentials.cert) : undefined;
+function certifiedAs(tls: TlsState | undefined): string | undefined {
+  return tls?.kind === 'on' && tls.credentials ? commonNameOf(tls.credentials.cert) : undefined;
 }

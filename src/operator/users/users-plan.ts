@@ -75,7 +75,8 @@ export interface UsersObserved {
   readonly turn: Turn;
   /** `unknown`: the operator does not know yet how to connect to them. */
   readonly members: 'unknown' | 'absent' | 'present';
-  readonly identity: Identity;
+  /** A function, because it parses a certificate, and a cluster without users does not need it. */
+  readonly identity: () => Identity;
   /** A restore has replaced the data, and the operator has not brought their users to what spec says yet. */
   readonly isRenewed: boolean;
   /** Whether root's Secret had root's password when that restore began. */
@@ -154,7 +155,7 @@ function planAfterFailure(observed: UsersObserved): UsersPlan {
 function planEntry(observed: UsersObserved): UsersPlan {
   const { cluster, turn, identity, found } = observed;
   // Only this reason tells other controllers that authentication is on.
-  if (identity === 'nameless')
+  if (identity() === 'nameless')
     return conclude(observed, { ...nameless(secretsOf(cluster).operator), reason: 'AuthenticationRequired' });
   if (found.entry === undefined) return work(observed, 'enter');
   if (found.entry !== 'entered') return conclude(observed, found.entry);
@@ -166,11 +167,11 @@ function planFromSpec(observed: UsersObserved): UsersPlan {
   const wanted = wantsUsers(cluster);
   // Clients of a new cluster wait for its users (client-gate.ts), and one member may never start.
   const mayChange = (cluster.status?.formed === true || wanted === true) && !cluster.spec.paused;
-  if (wanted && identity === 'nameless') return conclude(observed, nameless(secretsOf(cluster).operator));
+  if (wanted && identity() === 'nameless') return conclude(observed, nameless(secretsOf(cluster).operator));
   // To turn users on without its own certificate would shut the operator out.
-  if ((wanted !== undefined && !mayChange) || (wanted && identity === 'pending'))
+  if ((wanted !== undefined && !mayChange) || (wanted && identity() === 'pending'))
     return conclude(observed, lastReport(observed));
-  if (identity === 'password' && isRenewed && !cluster.spec.paused && !found.isPasswordRenewed)
+  if (isRenewed && identity() === 'password' && !cluster.spec.paused && !found.isPasswordRenewed)
     return work(observed, 'renewPassword');
   const next = wanted === undefined ? planAsTheyAre(observed, mayChange) : planAuthentication(observed, wanted);
   if (typeof next === 'string') return work(observed, next);
@@ -193,7 +194,7 @@ function planAuthentication(observed: UsersObserved, wanted: boolean): Work | Us
   if (found.areOn === undefined) return 'askWhetherOn';
   if (!wanted) return found.areOn ? 'turnOff' : turnedOff;
   if (!found.areOn) {
-    const isPlain = identity === 'password';
+    const isPlain = identity() === 'password';
     if (found.hasPassword === undefined) return isPlain && awaitsConsent(cluster) ? 'readPassword' : 'choosePassword';
     return isPlain && !found.hasPassword ? rootSecretRequired(cluster) : 'turnOn';
   }

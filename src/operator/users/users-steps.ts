@@ -83,7 +83,7 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   async enter(): Promise<Found> {
     const asked = this.#asked;
     const entered = { entry: 'entered', access: undefined } as const;
-    const name = operatorUserOf(this.#deps, asked.cluster);
+    const name = operatorUserOf(asked.cluster, this.#deps.certificates.of(asked.cluster));
     if (name === undefined) {
       const signIn = await findRootPassword(this.#deps, asked, this.#memory.passwords);
       if (signIn === 'accepted') return entered;
@@ -121,7 +121,8 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
     const { cluster } = this.#given;
     this.#expectTurn();
     if (this.#isPlain) useRootPassword(this.#deps, cluster, this.#password);
-    await turnOn(this.#deps, this.#asked, operatorUserOf(this.#deps, cluster), this.#password);
+    const name = operatorUserOf(cluster, this.#deps.certificates.of(cluster));
+    await turnOn(this.#deps, this.#asked, name, this.#password);
     return { areOn: true };
   }
 

@@ -59,7 +59,7 @@ function observe({ turn, wanted, identity, cluster, data, past }: Case): UsersOb
     cluster: { ...base, spec, status } as UsersObserved['cluster'],
     turn,
     members: 'present',
-    identity,
+    identity: () => identity,
     isRenewed: data !== 'same',
     secretBefore: ({ same: 'unknown', restored: 'holds', staleSecret: 'wrong', unwatched: 'unknown' } as const)[data],
     before: { report: undefined, admission: admitUnless({ users: true, authentication: true }) },
