@@ -104,7 +104,7 @@ export function spareMemoryAtRest({
 }
 
 /**
- * For processes that pass archives on. Otherwise, V8 counts the bytes of archives separately, and walks its heap for every
+ * For processes that use many buffers, as for archives. Otherwise, V8 counts their bytes separately, and walks its heap for every
  * few megabytes, which takes a fifth of the CPU time. To be called once the program is loaded: V8 accepts compiled code only
  * with the flags that it was compiled with, and the image has one set of compiled code for all commands.
  */

@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import { Gauge } from '@prometheus-io/client';
 import type { EngineType } from '../../api/cluster.ts';
 import { createLog, type Log } from '../../base/log.ts';
-import { doWithoutLastCompiler, spareMemoryAtRest } from '../../base/release-memory.ts';
+import { collectLess, doWithoutLastCompiler, spareMemoryAtRest } from '../../base/release-memory.ts';
 import { version } from '../../base/version.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { openEngine } from '../../engines/register.ts';
@@ -344,6 +344,8 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
   }
   const log = createLog({ level: given.logLevel, format: given.logFormat }).with({ component: 'operator' });
   doWithoutLastCompiler();
+  // Lists of objects and connections to members also take many buffers.
+  collectLess();
   // When V8 looks for garbage at rest, it walks the heap twice. The second time finds next to nothing here.
   setFlagsFromString('--memory-reducer-gc-count=1');
   spareMemoryAtRest({ largestHeapBytes, withIdleCode: true, lookEveryMs });
