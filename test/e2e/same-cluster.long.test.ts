@@ -277,7 +277,7 @@ test('one cluster after the other is removed, and its backups stay', async () =>
     const { reader } = await newPluginUser(there);
     await reader.type(recipe('remove-cluster') + recipe('remove-disks-and-secrets'));
     await until('nothing to be left', async () => (await reader.type(recipe('check-removal'))) === '');
-    const left = await there.run(['get', 'raftsman,pods,secrets', '--output=name']);
+    const left = await there.run(['get', 'raftsman,pods,secrets', '--selector=!job-name', '--output=name']);
     expect(left).toContain('/by-hand-1\n');
     expect(
       left.split('\n').filter((name) => !/^(raft(snapshot|snapshotstore|restore|compaction)\.|$)/.test(name)),

@@ -71,16 +71,10 @@ export function writePlan(putting: PutBackContext, putBack: PutBack, now: Date):
     return { actions: [...actions, ...remedy(job, state, undefined)], requeueAfterMs: leftMs };
   }
   if (progress?.phase === 'Checking')
-    return planProgress(
-      putting,
-      'Checking',
-      'the objects are written, and the Job watches whether Kubernetes keeps them',
-      now,
-      {
-        putBack: { ...putBack, step: 'Checking', since: putBack.step === 'Checking' ? putBack.since : timestamp(now) },
-        percent: SERVING_PERCENT,
-      },
-    );
+    return planProgress(putting, 'Checking', 'the Job has written its plan, and checks the result', now, {
+      putBack: { ...putBack, step: 'Checking', since: putBack.step === 'Checking' ? putBack.since : timestamp(now) },
+      percent: SERVING_PERCENT,
+    });
   const share = progress?.phase === 'Writing' ? (progress.percent ?? 0) / 100 : 0;
   const percent = VERIFIED_PERCENT + Math.floor(share * (SERVING_PERCENT - VERIFIED_PERCENT));
   return putBack.step === 'Checking' ? { actions: [] } : planProgress(putting, 'Writing', WRITING, now, { percent });
