@@ -8,9 +8,9 @@ import { tool } from '../../hack/kubernetes/go-build.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import type { RaftRestore } from '../../src/api/restore.ts';
 import { restoredRevision } from '../../src/archives/format/restored-revision.ts';
+import { S3Store } from '../../src/archives/stores/s3/s3.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { mainFile } from '../setup/program.ts';
-import { until } from '../setup/until.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';
 import { Kubectl, type Printed } from './kubectl.ts';
@@ -57,6 +57,12 @@ async function archive(clusterName: string, name: string, storeName = 'backups')
   return kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, 120_000);
 }
 
+async function isStored(key: string): Promise<boolean> {
+  const place = { bucket: bucket.bucket, endpoint: bucket.endpoint, prefix: 'demo', forcePathStyle: true };
+  const store = new S3Store(place, bucket);
+  return (await store.head(key).finally(() => store.close())) !== undefined;
+}
+
 test('a cluster whose objects and disks are deleted comes back as one of the other engine, with every key, value, revision and version', async () => {
   await kubectl.apply(example('cluster.yaml'));
   const plain = example('store-s3.yaml', {
@@ -99,17 +105,8 @@ test('a cluster whose objects and disks are deleted comes back as one of the oth
   await kubectl.untilCondition('raftrestore', 'demo-of-etcd', { type: 'Complete', status: 'True' }, 120_000);
   const { items } = await onCluster(kubectl, 'demo-of-etcd', readData);
   expect(digest(items)).toBe(digest(before.items));
-  const spec = { clusterName: 'demo-of-etcd', storeName: 'backups', schedule: '* * * * *' };
-  await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftSnapshotPolicy', metadata: { name: 'nightly' }, spec }));
   await archive('demo-of-etcd', 'etcd-plain', 'plain');
   await archive('demo-of-etcd', 'etcd-first');
-  await kubectl.run([
-    'wait',
-    'raftsnapshotpolicy/nightly',
-    '--for=jsonpath={.status.lastSuccessfulTime}',
-    '--timeout=5m',
-  ]);
-  await kubectl.run(['delete', 'raftsnapshotpolicy/nightly']);
 });
 
 test('only the bucket is left: the commands of the page bring clusters of both engines back in a new Kubernetes', async () => {
@@ -156,14 +153,13 @@ test('only the bucket is left: the commands of the page bring clusters of both e
     expect(said).toContain(`Restored ${Number(taken.status!['keys']).toLocaleString('en')} keys`);
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
 
-    const listDeletable = async () =>
-      (await there.list('raftsnapshots')).flatMap(({ metadata, spec }) =>
-        spec!['deletionPolicy'] === 'Delete' ? metadata.name.replace(/-\d+$/, '') : [],
-      );
-    expect(await listDeletable()).toEqual([]);
+    const key = (await there.get('raftsnapshot', 'etcd-first'))!.status!['key'] as string;
+    await there.run(['delete', 'raftsnapshot', 'etcd-first']);
+    expect(await isStored(key)).toBe(true);
     await reader.type(recipe('own-earlier-archives'));
-    await until('an archive that retention may delete', async () => (await listDeletable()).length > 0);
-    expect(new Set(await listDeletable())).toEqual(new Set(['nightly']));
+    await there.untilCondition('raftsnapshot', 'etcd-first', { type: 'Complete', status: 'True' }, 120_000);
+    await there.run(['delete', 'raftsnapshot', 'etcd-first']);
+    expect(await isStored(key)).toBe(false);
   } finally {
     reader.leave();
   }
