@@ -466,10 +466,14 @@ function wrongCommands(script: string): string[] {
 
 /** Whether a script deletes, patches, replaces or overwrites something, or calls a program whose commands are not checked. */
 function isRisky(script: string): boolean {
-  const changing = /^(delete|patch|replace|edit|drain|upgrade|rollback|uninstall|--overwrite|--force)\b/;
+  const changing = /^(delete|patch|replace|edit|drain|upgrade|rollback|uninstall|--overwrite|--force|--replicas=0)\b/;
+  const changesInPod = / -- .*\b(del|write)\b/.test(script);
+  const appliesSecrets = /kubectl apply -f \S*secrets|create secret[^\n]*(\\\n.*)*\| *kubectl apply/.test(script);
   const redirects = /(^|\s)\d?>/.test(script.replace(/'[^']*'|\s#.*/g, ''));
   return (
     redirects ||
+    changesInPod ||
+    appliesSecrets ||
     commandsIn(script).some(({ words: [program, ...words] }) => {
       const isOurs = program === 'raftsman' || words[0] === 'raftsman';
       return Object.hasOwn(unchecked, program!) || (!isOurs && words.some((word) => changing.test(word)));
@@ -514,6 +518,9 @@ describe('the README and the pages under docs/', () => {
     ['helm uninstall raftsman', true],
     ['kubectl get secret keys -o yaml >keys.yaml', true],
     ['talosctl reset', true],
+    ['kubectl raftsman connect demo -- etcdctl del /shop', true],
+    ['kubectl apply -f demo-secrets.yaml', true],
+    ['kubectl create secret generic a --dry-run=client -o yaml | kubectl apply -f -', true],
     ['kubectl apply -f examples/cluster.yaml    # 3 > 2', false],
     ['kubectl raftsman replace demo demo-0', false],
   ])('count `%s` as risky: %s', (script, wanted) => {

@@ -77,7 +77,7 @@ export async function watchArchiving(kubectl: Kubectl, cluster: string) {
     parseFollowReport(await (await fetch(pod.url + REPORT_PATH)).text())?.clusters[0]?.archivedRevision ?? 0;
   const untilStored = (revision: number) =>
     until(`revision ${revision} in the store`, async () => (await readArchived()) >= revision);
-  return { untilStored, close: pod.close };
+  return { readArchived, untilStored, close: pod.close };
 }
 
 /** Rewrites eight keys with this many bytes, and compacts as a Kubernetes does, but only what is in the store. */

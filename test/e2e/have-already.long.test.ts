@@ -79,7 +79,7 @@ async function kubeadm(): Promise<void> {
   const written = await writeData(theirs.target, '/registry/configmaps/shop', 200);
   await withReader(theirs, page, async (reader) => {
     await restore(reader, kubectl, written);
-    await reader.follow(page, 'When certificates are renewed');
+    await reader.type(recipe('renew-kubeadm-secret'));
     const { labels } = (await kubectl.get('secret', 'etcd-access'))!.metadata;
     expect(labels).toEqual({ 'raftsman.dev/cluster-credentials': 'true' });
     await saveStore(join(reader.folder, 'secrets.yaml'));
@@ -116,7 +116,8 @@ async function move(reader: Reader, kubectl: Kubectl, old: Target, { expected }:
   try {
     await staying.range({ key });
     await reader.type(givePassword!);
-    await reader.follow(page, 'The pause', 'Stop the old etcd');
+    await reader.follow(page, 'The pause');
+    await reader.type(recipe('stop-old-etcd'));
     await reader.type(recipe('move-service'));
     await expect(staying.put({ key }, { deadlineMs: 5_000 })).rejects.toThrow();
   } finally {

@@ -192,7 +192,7 @@ test('a rehearsal beside the running cluster has its data, and its end leaves pr
   writeFileSync(join(reader.folder, 'kustomization.yaml'), /^```yaml\n(.*?)^```/ms.exec(page)![1]!);
   await reader.type('cp examples/production.yaml .');
   const [keys] = commandsOf(page, '1. Use keys that can only read');
-  await reader.type(keys!.replace('READER', 'ACCESS-KEY'));
+  await reader.typeTwice(keys!.replace('READER', 'ACCESS-KEY'), () => kubectl.list('secrets'));
   const [apply] = commandsOf(page, '2. Apply the overlay');
   await reader.type(apply!.replace('kubectl raftsman', `${process.execPath} ${mainFile}`));
   await ready(kubectl, 'demo');

@@ -22,7 +22,7 @@ const patienceMs = 600_000;
 /** `access` and `lost`: the recipes for the first login, and for new servers. `keys`: the end of a restore test's message. */
 const chapters: Readonly<Record<Product, { readonly access: string; readonly lost: string; readonly keys: string }>> = {
   Vault: {
-    access: commandsOf(pageOf('docs/external/vault.md'), 'Let Jobs log in')[0]!,
+    access: recipe('vault-access'),
     lost: recipe('vault-is-gone'),
     keys: ', and was unsealed with it',
   },

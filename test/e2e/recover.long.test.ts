@@ -126,18 +126,19 @@ test('only the bucket is left: the commands of the page bring clusters of both e
     'ACCESS-KEY': bucket.credentials.accessKeyId,
     'SECRET-KEY': bucket.credentials.secretAccessKey,
   });
-  writeFileSync(join(reader.folder, 'archive-keys.yaml'), keys);
+  writeFileSync(join(reader.folder, 'demo-secrets.yaml'), keys);
   try {
     const page = 'docs/recover/only-the-bucket.md';
     await reader.type(recipe('install-after-loss'));
     await reader.typeTwice(recipe('create-store-again') + recipe('apply-saved-keys'));
+    const embedded = recipe('restore-from-bucket')
+      .replace('kubectl raftsman', `${process.execPath} ${mainFile}`)
+      .replace('CLUSTER', 'demo');
+    const said = await reader.type(embedded);
     const listed = await reader.follow(page, 'List the snapshots');
     const [restore] = commandsOf(pageOf(page), 'With a manifest');
     for (const name of ['demo-plain +demo', 'demo-first +demo', 'etcd-plain +demo-of-etcd', 'etcd-first +demo-of-etcd'])
       expect(listed).toMatch(new RegExp(`^${name} +True +Succeeded`, 'm'));
-    const embedded = recipe('restore-from-bucket')
-      .replace('kubectl raftsman', `${process.execPath} ${mainFile}`)
-      .replace('CLUSTER', 'demo');
     const ofEtcd = restore!.replaceAll('CLUSTER', 'demo-of-etcd').replace('replicas: 3', `replicas: 3${etcd}`);
     // The newest archives are encrypted. The older ones are restored by name.
     const plain = ['demo-plain', 'etcd-plain'].map((name) =>
@@ -149,7 +150,7 @@ test('only the bucket is left: the commands of the page bring clusters of both e
         }),
       ),
     );
-    const [said, saidOfEtcd] = await Promise.all([reader.type(embedded), reader.type(ofEtcd), ...plain]);
+    const [saidOfEtcd] = await Promise.all([reader.type(ofEtcd), ...plain]);
     expect(said).toContain(`Restored ${Number(taken.status!['keys']).toLocaleString('en')} keys`);
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
 

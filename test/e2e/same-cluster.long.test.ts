@@ -3,6 +3,8 @@
  * Secrets once, and work again by themselves each time.
  */
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { apiVersion } from '../../src/api/meta.ts';
@@ -45,18 +47,18 @@ class Site {
     this.there = there;
   }
 
-  applyFile(): Promise<string> {
+  applyFile = () => this.there.apply(this.formatFile());
+
+  formatFile(): string {
     const engine = { ...pinnedEngine(this.type), [this.type.toLowerCase()]: { users: { enabled: true } } };
     const allowed = [{ namespace: shop.namespace, prefix: '/shop/', permission: 'ReadWrite' }];
-    return this.there.apply(
-      productionOnOneNode({
-        'mycompany-backups': bucket.bucket,
-        '# endpoint: https://s3.example.com': `endpoint: ${bucket.endpoint}`,
-        '# forcePathStyle': 'forcePathStyle',
-        'replicas: 3': `replicas: 3\n  engine: ${JSON.stringify(engine)}\n  allowedClients: ${JSON.stringify(allowed)}`,
-        '  verification: {mode: Restore}\n': '',
-      }),
-    );
+    return productionOnOneNode({
+      'mycompany-backups': bucket.bucket,
+      '# endpoint: https://s3.example.com': `endpoint: ${bucket.endpoint}`,
+      '# forcePathStyle': 'forcePathStyle',
+      'replicas: 3': `replicas: 3\n  engine: ${JSON.stringify(engine)}\n  allowedClients: ${JSON.stringify(allowed)}`,
+      '  verification: {mode: Restore}\n': '',
+    });
   }
 
   asRoot<T>(work: (target: Target) => Promise<T>): Promise<T> {
@@ -192,14 +194,16 @@ test(
       site.expectSame(async () => {
         const { there } = site;
         const { type, reader } = await newPluginUser(there);
-        await type('save-secrets demo --file saved.yaml');
+        await type('save-secrets demo --file demo-secrets.yaml');
+        writeFileSync(join(reader.folder, 'production.yaml'), site.formatFile());
         await removeNamespace(there);
         await newNamespace(there.namespace);
         // A user may remember the Secrets only when the cluster asks for them.
         if (site.type === 'Etcd')
           await site.applyFile().then(() => until('a CA', () => there.get('secret', 'demo-ca')));
-        await reader.type('kubectl apply -f saved.yaml');
-        await site.applyFile();
+        // The namespace exists already, with its rules for pods. The last line watches until the reader ends it.
+        const lines = recipe('apply-files-again').trim().split('\n').slice(1, -1);
+        await reader.typeTwice(lines.join('\n').replaceAll('NAMESPACE', there.namespace));
       }),
     ),
   LONG_MS,
@@ -241,6 +245,10 @@ test(
         await site.read();
       };
       await type('save-secrets demo --file demo-secrets.yaml');
+      // The operator never sets a password that it remembers. This one stands for a password from before that memory.
+      await reader.type(
+        `sed -i 's,${btoa(site.password)},${btoa('forgotten')},' demo-secrets.yaml && grep ${btoa('forgotten')} demo-secrets.yaml`,
+      );
       await setPassword('second');
       await reader.type(recipe('keep-roots-password') + recipe('apply-saved-secrets'));
       await until('the advice', async () => (await type('status demo')).includes('set-password=true'), {

@@ -14,7 +14,7 @@ import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { asNode20 } from '../tools/plugin/old-node.ts';
-import { untilArchived } from './archiving.ts';
+import { untilArchived, watchArchiving } from './archiving.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -112,6 +112,8 @@ interface Before {
   /** What the writers leave alone. No snapshot has all of it. */
   readonly known: readonly KeyValue[];
   readonly writes: readonly Acknowledged[];
+  /** A revision that was reported as stored right before the loss. */
+  readonly stored: number;
 }
 
 async function loseUnderWriters(cluster: LiveCluster, { order, strike }: (typeof losses)[number]): Promise<Before> {
@@ -120,19 +122,23 @@ async function loseUnderWriters(cluster: LiveCluster, { order, strike }: (typeof
   await writeData({ url, ...cluster.connection() }, `/${order}`, 300);
   const known = withoutWritten(await readMember(cluster, url));
   const writers = new Writers(cluster);
+  const pod = await watchArchiving(there, 'demo');
+  let stored: number;
   try {
     // If nothing were archived meanwhile, more would be lost than the promise allows.
     await sleep(2.8 * EVERY_SECONDS * 1000);
+    stored = await pod.readArchived().finally(pod.close);
     await strike(there);
     await there.run(['delete', 'namespace', there.namespace, '--ignore-not-found', `--timeout=${patienceMs}ms`]);
   } finally {
     await writers.end();
   }
-  return { known, writes: writers.acknowledged };
+  return { known, writes: writers.acknowledged, stored };
 }
 
 /** Compares every member with what was acknowledged up to the restored revision. Resolves to the writes after it. */
-async function compareMembers(cluster: LiveCluster, { known, writes }: Before, restored: number) {
+async function compareMembers(cluster: LiveCluster, { known, writes, stored }: Before, restored: number) {
+  expect(restored).toBeGreaterThanOrEqual(stored);
   const kept = writes.filter(({ revision }) => revision <= restored);
   expect(kept.length).toBeGreaterThan(100);
   for (const url of await cluster.urls()) {

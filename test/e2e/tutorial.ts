@@ -30,8 +30,8 @@ export async function followTutorial(reader: Reader): Promise<void> {
     await until('the first keys', () => type(step('3. Connect')[0]!));
     expect(await type(step('4. Schedule snapshots')[0]!)).toMatch(/^demo-minutely-\S+ +(complete|verified) /m);
 
-    const [mistake, look] = step('5. Delete by mistake');
-    await until('the mistake', () => type(mistake!));
+    const [, look] = step('5. Delete by mistake');
+    await until('the mistake', () => type(recipe('tutorial-mistake')));
     const damaged = await onCluster(kubectl, 'demo', readData);
     const expected = new Map(written.expected).set('/orders/1', Buffer.from('paid').toString('hex'));
     expect(differences(expected, damaged.items)).toEqual([]);

@@ -61,7 +61,7 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     await withoutOperator(() => type(recipe('remove-finalizer').replaceAll('NAME', 'kept')));
     await cluster.calm(3);
     expect(await kubectl.get('raftsnapshot', 'kept')).toBeUndefined();
-    await user.reader.typeTwice(recipe('save-store'));
+    await user.reader.type(recipe('save-store'));
     const verify = `${process.execPath} ${mainFile} archive verify --store store.yaml --key ${key}`;
     expect(await type(verify)).toContain(`${(await read()).length} keys`);
   });
@@ -114,6 +114,7 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     const countChanges = () => globSync('*/*.changes/**/*.*', { cwd: folder }).length;
     const before = countChanges();
 
+    await user.reader.typeTwice(onVolume(recipe('start-pod-on-volume')));
     await type(onVolume(recipe('preview-changes-on-volume')));
     expect(countChanges()).toBe(before);
     await type(onVolume(recipe('delete-changes-on-volume')));
@@ -148,6 +149,16 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     const second = await listPods();
     await type(byRollout!);
     await untilReplaced(second);
+    expect(await read()).toEqual(data);
+  });
+
+  test('a cluster hibernates, and wakes with its data', async () => {
+    const data = await read();
+    const [sleep, wake] = recipe('hibernate').split('\n');
+    await type(sleep!);
+    await cluster.until('to have no pods', patienceMs, async () => (await cluster.pods()).length === 0);
+    await type(wake!);
+    await cluster.calm(3);
     expect(await read()).toEqual(data);
   });
 

@@ -38,8 +38,12 @@ test('an application gets its prefix, and gains nothing by leaving out its passw
       `--endpoints=${ground.node.endpoint('demo-0', 'https')}`,
     );
     const etcdctl = async (line: string) => run(await tool('etcdctl'), [...flags, ...line.split(' ')]);
-    for (const [, line] of recipe('create-user').matchAll(/^etcdctl (.*)$/gm))
-      await etcdctl(line!.replace('"root:$password"', `root:${atob(root!.data!['password']!)}`));
+    const lines = recipe('create-user')
+      .replaceAll('"root:$password"', `root:${atob(root!.data!['password']!)}`)
+      .match(/(?<=^etcdctl ).*/gm)!;
+    for (const line of lines) await etcdctl(line);
+    // A second time, they may be refused.
+    for (const line of lines) await etcdctl(line).catch(() => {});
 
     await expect(etcdctl('get /billing/card')).rejects.toThrow('permission denied');
     await expect(etcdctl('--user shop:PASSWORD get /billing/card')).rejects.toThrow('permission denied');

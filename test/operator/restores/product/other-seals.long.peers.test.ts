@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import { tryArchive } from '../../../../src/engines/products/throw-away.ts';
 import { describeUnsealing } from '../../../../src/operator/restores/product/keys-advice.ts';
-import { commandsOf, pageOf } from '../../../e2e/pages.ts';
+import { recipe } from '../../../e2e/pages.ts';
 import { RealServer } from '../../../engines/products/real-servers.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
@@ -140,8 +140,7 @@ test.concurrent.each<[string, Row]>([
 });
 
 test.concurrent('the policy of the manual may restore, also an archive with other keys', async () => {
-  const [command = ''] = commandsOf(pageOf('docs/external/product-restore.md'), "Let Vault's Jobs restore");
-  const policy = /<<HCL\n(.*)HCL/s.exec(command)![1]!;
+  const policy = /<<HCL\n(.*)HCL/s.exec(recipe('let-vault-restore'))![1]!;
   await using vault = await begin([3, 2]);
   const backup = { product: vault.product, url: vault.url, token: await vault.tokenWith(policy) };
   await vault.put('a', 'right');
