@@ -151,7 +151,7 @@ test('only the bucket is left: the commands of the page bring clusters of both e
       ),
     );
     const [saidOfEtcd] = await Promise.all([reader.type(ofEtcd), ...plain]);
-    expect(said).toContain(`Restored ${Number(taken.status!['keys']).toLocaleString('en')} keys`);
+    expect(said).toContain(`Restored ${taken.status!['keys']} keys`);
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
 
     const key = (await there.get('raftsnapshot', 'etcd-first'))!.status!['key'] as string;

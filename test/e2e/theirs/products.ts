@@ -56,11 +56,12 @@ export class ProductPod {
       Vault: { listener: [usual['listener'], { tcp: forVault }] },
       Consul: {
         ports: { ...usual['ports'], https: TLS_PORT },
-        tls: { https: { cert_file: '/config/tls.crt', key_file: '/config/tls.key' } },
+        cert_file: '/config/tls.crt',
+        key_file: '/config/tls.key',
       },
       Nomad: {},
     }[this.#product];
-    const authority = newAuthority(this.#name);
+    const authority = newAuthority(`${this.#name}-ca`);
     const { certificate, key } = issue(authority, { commonName: this.#name, hosts: [new URL(this.url).hostname] });
     this.ca = authority.certificate;
     const data = { 'server.json': JSON.stringify({ ...usual, ...withTls }), 'tls.crt': certificate, 'tls.key': key };
