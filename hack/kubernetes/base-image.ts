@@ -28,6 +28,7 @@ const APPLETS = [
   'env',
   'id',
   'sleep',
+  'tar',
   'wget',
 ] as const;
 
@@ -75,7 +76,7 @@ export async function baseFiles(busybox: string): Promise<ImageFile[]> {
 export async function baseArchive(progress: Progress): Promise<string> {
   const busybox = join(await unpackDebian('node', progress), 'bin', 'busybox');
   const version = execFileSync(realpathSync(process.execPath), ['--version'], { encoding: 'utf8' }).trim();
-  const archive = join(cacheRoot(), 'images', `base-node-${version}-5.tar`);
+  const archive = join(cacheRoot(), 'images', `base-node-${version}-6.tar`);
   return withLock('images', async () => {
     if (!existsSync(archive)) {
       await progress.step(`base image from Node ${version}`, async () =>

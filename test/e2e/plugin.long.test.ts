@@ -181,7 +181,7 @@ test('restore says what it will do, asks, takes the cluster back, and undoes tha
   expect(ending.join(' ')).not.toContain('undoOf');
   expect(await etcdctl('get / --prefix')).toBe('/shop/a\n1\n/shop/b\ntwo words\n');
   expect(await tried('kubectl raftsman restore demo -n e2e-plugin undo --yes')).toMatch(
-    /^Restored the data of 20.* UTC\. The cluster has 2 keys now\.$.*\n0\n$/ms,
+    /^RaftRestore \S+: Restored the data of 20.* UTC\. .*^The cluster has 2 keys now\.$.*\n0\n$/ms,
   );
   expect(await etcdctl('get / --prefix')).toBe('/later\n1\n/shop/b\ntwo words\n');
   for (const moment of [
