@@ -226,7 +226,7 @@ test.each(['Embedded', 'Etcd'])(
         });
       const [ofRestore, upToLineage] = recipe('give-up-data-kept-aside').split('\n');
       await untilKept('1,2,3');
-      await reader.type(ofRestore!.replace('NAME', oops));
+      await reader.type(ofRestore!.replace('NAME', 'oops'));
       await untilKept('2,3');
       await reader.type(upToLineage!.replace('demo', name));
       await untilKept('');
