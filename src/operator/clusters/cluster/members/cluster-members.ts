@@ -8,9 +8,8 @@ import type { Crash, EngineProfile } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
-import { BROUGHT_BACK } from '../../../resources/labels.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
-import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
+import { isBeingFilled, isFromVelero } from '../../../resources/pods/brought-back.ts';
 import { findOwn, lastEndOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
@@ -146,7 +145,7 @@ function adviseOnLaterCopy(
   pod: Live<Pod> | undefined,
 ): string {
   const runs = ['Serving', 'Slow', 'Hung'].includes(state);
-  if (!runs || leaderId === undefined || pod?.metadata.labels?.[BROUGHT_BACK] === undefined) return '';
+  if (!runs || leaderId === undefined || !pod || !isFromVelero(pod)) return '';
   const command = pluginCommand('replace', namedAs(cluster), pod.metadata.name);
   return `. Velero may have copied its volume later than the others, which serve without its last writes. If this lasts, give it their data: ${command}`;
 }

@@ -8,6 +8,7 @@ import { quantity } from '../../../../kube/quantity.ts';
 import { advise } from '../../../resources/advice.ts';
 import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { memberNames } from '../../../resources/names.ts';
+import { isFromVelero } from '../../../resources/pods/brought-back.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
 import { obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import { sizeMember } from '../../../resources/pods/sizing.ts';
@@ -130,8 +131,9 @@ function mayMakeRoom({ cluster, settings }: ClusterObserved, unplaced: ListedMem
 function cannotRun(member: ListedMember, now: Date): boolean {
   const pod = member.observed?.pod;
   if (serves(member) || pod === undefined) return false;
-  // The operator's own requests may have been lost, so the kubelet must agree.
-  const hangs = member.observed?.state === 'Hung' && !podReady(pod);
+  // The operator's own requests may have been lost, so the kubelet must agree. It cannot if Velero has copied this volume last: etcd
+  // then passes its probe while its log is longer than the leader's, but never answers a client.
+  const hangs = member.observed?.state === 'Hung' && (!podReady(pod) || isFromVelero(pod));
   return hangs || isHopeless(pod) || isStuck(pod, now);
 }
 

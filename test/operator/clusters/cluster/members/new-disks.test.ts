@@ -2,7 +2,14 @@ import { expect, test } from '@jest/globals';
 import { decide } from '../../../../../src/operator/clusters/cluster/cluster-decision.ts';
 import { factsOf, objectsInput } from '../../../../../src/operator/clusters/cluster/cluster-facts.ts';
 import { clusterObjects } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import { EXTRA, NO_EXTRA_MEMBER, OUTDATED, REPLACE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
+import {
+  BROUGHT_BACK,
+  EXTRA,
+  NO_EXTRA_MEMBER,
+  OUTDATED,
+  REPLACE,
+  TEMPLATE,
+} from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, now, viewsOf } from '../../../resources/objects.ts';
 import { actionsOf, running, token } from '../scene.ts';
 
@@ -22,6 +29,8 @@ interface Story {
   readonly unready?: number;
   /** It listens, and has stopped answering the operator. */
   readonly hung?: number;
+  /** Velero has created its pod. */
+  readonly restored?: number;
   /** Its pod is ready, but it has not answered the operator. */
   readonly unheard?: number;
   /** Why the scheduler finds no node for the learner, and for how long. */
@@ -32,6 +41,11 @@ interface Story {
 }
 
 const noAnswer = { failures: 9, error: 'no answer', reason: 'timeout' } as const;
+
+const byVelero = (pod: ReturnType<typeof memberPod>) => ({
+  ...pod,
+  metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [BROUGHT_BACK]: 'nightly' } },
+});
 
 function observe({ disks, replicas = 3, leader = 0, annotations, podTemplate, ...story }: Story) {
   const storage = { size: '1Gi', storageClassName: 'new' };
@@ -72,6 +86,7 @@ function observe({ disks, replicas = 3, leader = 0, annotations, podTemplate, ..
           ...(at === story.broken && { waiting: { reason: 'CreateContainerError' } }),
         }),
       )
+      .map((pod, at) => (at === story.restored ? byVelero(pod) : pod))
       .map((pod, at) => (at === story.learner && story.unplaced ? withoutNode(pod, story.unplaced) : pod)),
     disks: words.map((word, at) => {
       const disk = diskOf('c', at, token, true);
@@ -142,7 +157,9 @@ test.each<[string, Story, string]>([
   ['an order for a member that cannot run', { disks: 'new new new', annotations: order(earlier), broken: 1 }, 'removeMember c-1'],
   ['an order for a member that hangs', { disks: 'new new new', annotations: order(earlier), hung: 1, unready: 1 }, 'removeMember c-1'],
   ['not while Kubernetes finds it ready', { disks: 'new new new', annotations: order(earlier), hung: 1 }, 'MemberDown'],
-  ['nor for another member than the one that hangs', { disks: 'new new new', annotations: order(earlier), hung: 2, unready: 2 }, 'MemberDown'],
+  ['unless Velero has restored it', { disks: 'new new new', annotations: order(earlier), hung: 1, restored: 1 }, 'removeMember c-1'],
+  ['an order for a restored member that serves', { disks: 'new new new', annotations: order(earlier), restored: 1 }, 'addMember c-3'],
+  ['an order for another member than the one that hangs', { disks: 'new new new', annotations: order(earlier), hung: 2, unready: 2 }, 'MemberDown'],
   ['an order that was carried out', { disks: 'new new new', annotations: order(before) }, 'nothing'],
   ['an order for later', { disks: 'new new new', annotations: order(later) }, 'ReplaceScheduled'],
   ['an order without a time', { disks: 'new new new', annotations: order('1') }, 'ReplaceInvalid'],
