@@ -168,6 +168,7 @@ async function expectHarmless(
   backup: Backup,
   namespace: string,
   restore: (copy: Kubectl) => Promise<void>,
+  removeClusters?: (production: Production, copy: Kubectl) => Promise<void>,
 ): Promise<string[]> {
   const copy = anywhere().in(namespace);
   await each(production, (cluster) => cluster.calm(3));
@@ -175,7 +176,7 @@ async function expectHarmless(
   const written = await whileWriting(production, async () => {
     await restore(copy);
     await expectStopped(production, copy, backup);
-    if (namespace === 'staging') await removeByRecipe(production, copy);
+    await removeClusters?.(production, copy);
     await removeNamespace(copy);
   });
   // Each revision is one of the test's own writes, so no other write has reached production.
@@ -290,11 +291,11 @@ describe('a backup with both engines', () => {
   });
 
   test('a restore into a second namespace costs no write and no election, and leaves the bucket as it is', async () => {
-    const after = await expectHarmless(production, backup, 'staging', async ({ namespace }) => {
+    const restore = async ({ namespace }: Kubectl) => {
       await velero.restoreWithVolumes(backup, namespace);
       await delay(WATCH_MS);
-    });
-    expect(after).toEqual(archives);
+    };
+    expect(await expectHarmless(production, backup, 'staging', restore, removeByRecipe)).toEqual(archives);
   });
 
   test('the copied members end by themselves while no operator runs', async () => {
