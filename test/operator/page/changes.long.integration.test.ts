@@ -157,7 +157,14 @@ test('a pod that does not answer does not look quiet', async () => {
   const { metadata } = (await listFollowers())[0]!;
   ground.node.kill(metadata.name, 'SIGSTOP');
   try {
-    await tab.page.locator('.facts .badge.warn').waitFor();
+    const seen = async () =>
+      JSON.stringify({
+        stopped: metadata.name,
+        followers: (await listFollowers()).map((pod) => pod.metadata.name),
+        metric: await measure('at_risk_seconds'),
+        facts: await tab.page.locator('.facts').textContent(),
+      });
+    await until('a warning', () => tab.page.locator('.facts .badge.warn').isVisible(), { everyMs: 1_000, seen });
     expect(await measure('at_risk_seconds')).toBeGreaterThan(await measure('at_risk_limit_seconds'));
     await shows('Changes are not archived: pod not answering');
     expect(await tab.page.locator('.timeline rect.risk').count()).toBe(1);
