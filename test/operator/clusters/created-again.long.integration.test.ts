@@ -1,9 +1,11 @@
-/** A RaftCluster is deleted, and created again on its disks with a field that the API server does not let change. */
+/** A RaftCluster is deleted, and created again on its disks. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../src/kube/kinds.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
-import { kinds, type Plane, plane, small } from '../resources/plane.ts';
+import { kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { awaitEnd, roomy } from '../restores/changes/archiving.ts';
+import { into, ready, snapshot, write } from '../restores/new-cluster/losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -50,3 +52,34 @@ test.concurrent.each([
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
   }),
 );
+
+test.concurrent('an old RaftRestore that is created again with its cluster asks before it takes the data back', () =>
+  server.on('old-restore', async (ground) => {
+    const { client, namespace } = ground;
+    const restore = { source: { snapshotName: 'n' }, target: into };
+    await volumeStore(ground, 's');
+    await ground.create(kinds.cluster, 'c', roomy);
+    await ready(ground);
+    const saved = await write(ground, 'saved');
+    await snapshot(ground, 'n');
+    await ground.create(kinds.restore, 'old', restore);
+    expect(await awaitEnd(ground, 'old')).toMatchObject({ reason: 'Succeeded' });
+    await ready(ground);
+    const later = await write(ground, 'later');
+
+    await client.delete(kinds.restore, { namespace, name: 'old' });
+    await client.delete(kinds.cluster, { namespace, name: 'c' });
+    await ground.until(kinds.restore, 'old', (one) => !one);
+    await ground.until(pods, 'c-0', (one) => !one);
+    await ground.create(kinds.cluster, 'c', roomy);
+    await ground.create(kinds.restore, 'old', restore);
+    await ready(ground);
+    const { status } = await ground.condition(kinds.restore, 'old', 'Complete', { reason: 'NeedsAcknowledgement' });
+    expect(findCondition(status!.conditions, 'Complete')?.message).toContain('with this name and source');
+    expect(await everythingOf(ground, 'c-0')).toEqual(later);
+
+    await client.patch(kinds.restore, { namespace, name: 'old' }, { spec: { acknowledge: status!.acknowledge } });
+    expect(await awaitEnd(ground, 'old')).toMatchObject({ reason: 'Succeeded' });
+    await ready(ground);
+    expect(await everythingOf(ground, 'c-0')).toEqual(saved);
+  }));

@@ -7,6 +7,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(270_030_920, 1));
   });
 
+  test('asks before it repeats a restore on the disks of a cluster that was created again', async () => {
+    expectNoFailures(await runSeeds(270_040_208, 1));
+  });
+
   test('serves the data of the volumes if the objects come back from before a restore', async () => {
     expectNoFailures(await runSeeds(1, 8, '--only', 'comeBack,archive,moment'));
   });

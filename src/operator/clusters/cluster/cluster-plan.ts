@@ -19,6 +19,7 @@ import {
   LINEAGE,
   MEMBER,
   OUTDATED,
+  RESTORES,
   SERVED_WITH,
   TOKEN,
 } from '../../resources/labels.ts';
@@ -26,6 +27,7 @@ import { DISK, diskNames, diskOf, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods/pods.ts';
 import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
+import { buildRestoresNote } from '../../resources/replacement/restores-note.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import type { AutoRestoreAction } from './auto-restore/auto-restore-plan.ts';
@@ -126,7 +128,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
     actions: [
       ...inOrder({
         owners: owners(observed, facts),
-        marks: acts && facts.formed ? marks(observed, facts, decision) : [],
+        marks: acts && facts.formed ? marks(observed, facts, decision, remembered.pastRestores) : [],
         status: toWrite ? [{ kind: 'status', status: toWrite }] : [],
         objects: acts
           ? [
@@ -396,7 +398,9 @@ function marks(
   { cluster, disks, children }: ClusterObserved,
   { ownership: { token }, lineage, members }: ClusterFacts,
   { membership: { marks: known }, newDisks: { extra } }: Decision,
+  past: StatusInput['pastRestores'],
 ): ClusterAction[] {
+  const restores = buildRestoresNote(disks, past);
   const born = bornWith(children.statefulSet);
   const regular = diskNames(cluster.metadata.name, cluster.spec.replicas);
   return disks
@@ -425,6 +429,7 @@ function marks(
         ...(annotations?.[FORMED] === token ? {} : { [FORMED]: token }),
         ...(version !== undefined && { [DATA_VERSION]: version }),
         ...(served !== undefined && { [SERVED_WITH]: served }),
+        ...(restores !== undefined && restores !== annotations?.[RESTORES] && { [RESTORES]: restores }),
         ...(member === undefined ? {} : { [MEMBER]: member, ...(lineage && { [LINEAGE]: String(lineage.number) }) }),
       };
       return Object.keys(added).length === 0

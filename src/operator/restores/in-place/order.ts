@@ -13,6 +13,7 @@ import { notFound } from '../../resources/not-found.ts';
 import { isOfRecovery } from '../../resources/replacement/kept-aside.ts';
 import { holderName } from '../../resources/replacement/lock.ts';
 import { formatRestoreQuestion, REBUILD } from '../../resources/replacement/question.ts';
+import { readNotedRestores } from '../../resources/replacement/restores-note.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 
@@ -95,7 +96,9 @@ function doubtOf(observed: WithCluster): string | undefined {
   const { pastRestores = [], keptAside = [], lineage = 1, autoRestore } = target.status ?? {};
   const cluster = `RaftCluster "${target.metadata.name}"`;
   const source = hashOf(spec.source);
-  const namesake = pastRestores.findLast((past) => past.name === metadata.name && past.source === source);
+  const namesake = [...readNotedRestores(observed.disks), ...pastRestores].findLast(
+    (past) => past.name === metadata.name && past.source === source,
+  );
   if (namesake)
     return `a RaftRestore with this name and source has replaced the data of ${cluster} already, at ${namesake.time}. This one would take the cluster back again, and all writes since then would go`;
   if (autoRestore?.restoreName === metadata.name)

@@ -3,7 +3,7 @@ import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { CONFIRMED, LINEAGE } from '../../../../src/operator/resources/labels.ts';
+import { CONFIRMED, LINEAGE, RESTORES } from '../../../../src/operator/resources/labels.ts';
 import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
 import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
 import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
@@ -369,6 +369,7 @@ const pastOf = (name: string, source: Source, time = before) => ({
   lineage: 2,
   from: { lineage: 1, revision: 90 },
 });
+const notingDisk = (note: string) => diskOf('c', 0, 'token', true, { annotations: { [RESTORES]: note } });
 const inSecond = { orderedFor: { uid: 'uid-of-c', lineage: 2 } };
 const replaced = { ...serving, lineage: 2, keptAside: [] };
 
@@ -410,6 +411,12 @@ describe('a restore that has not begun', () => {
       'one with its name and source has run before',
       inSecond,
       target({}, { ...replaced, pastRestores: [pastOf('r', moment)] }),
+      /already, at 2026-11-21/,
+    ],
+    [
+      'its disks note such a restore from before the cluster was created again',
+      inSecond,
+      { ...target({}, replaced), disks: [notingDisk(`${before}/r/${hashOf(moment)}`)] },
       /already, at 2026-11-21/,
     ],
     [

@@ -1,0 +1,29 @@
+/**
+ * The last restores of a cluster, as its disks note them. A RaftCluster that is created again on the same disks has lost
+ * `status.pastRestores`, and a GitOps tool may create an old RaftRestore again together with it. Pure.
+ */
+import { MAX_PAST_RESTORES, type PastRestore } from '../../../api/cluster-status.ts';
+import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
+import { RESTORES } from '../labels.ts';
+
+type Noted = Pick<PastRestore, 'time' | 'name' | 'source'>;
+
+const format = ({ time, name, source }: Noted): string => `${time}/${name}/${source}`;
+
+export function readNotedRestores(disks: readonly PersistentVolumeClaim[]): Noted[] {
+  return disks
+    .flatMap(({ metadata }) => metadata.annotations?.[RESTORES]?.split(' ') ?? [])
+    .flatMap((entry) => {
+      const [time, name, source] = entry.split('/');
+      return time && name && source ? [{ time, name, source }] : [];
+    });
+}
+
+/** The annotation that each disk should have. A new disk gets what the others have noted. Undefined if there was no restore. */
+export function buildRestoresNote(
+  disks: readonly PersistentVolumeClaim[],
+  pastRestores: readonly PastRestore[] = [],
+): string | undefined {
+  const entries = new Set([...readNotedRestores(disks), ...pastRestores].map(format));
+  return [...entries].sort().slice(-MAX_PAST_RESTORES).join(' ') || undefined;
+}
