@@ -39,6 +39,10 @@ export class KeptScreen extends Screen {
     this.printed.push(...lines);
   }
 
+  override write(text: string): void {
+    this.printed.push(text);
+  }
+
   override tell(text: string, ...commands: readonly string[]): void {
     this.told.push(text, ...commands);
   }

@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
+import { changes } from '../../../../src/tools/plugin/history/changes.ts';
 import { undelete } from '../../../../src/tools/plugin/restore/undelete.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../../operator/resources/plane.ts';
@@ -100,19 +101,19 @@ test.concurrent(
     const [lost, revoked] = [await make('v1', 'ConfigMap', 'lost'), await make('v1', 'ServiceAccount', 'revoked')];
     const since = (await kubernetes.live.revision()) + 1;
     await kubernetes.remove(lost);
-    // The operator has dated the deletion once two lists show the same time for it.
-    const times: number[] = [];
-    await until(
+    const list = `changes c --since ${since} --prefix /registry/configmaps/revoked/lost -o json`;
+    const madeBy = await until(
+      'the operator to date the deletion',
       async () => {
-        const [{ time }] = JSON.parse((await type(ground, 'undelete c --in revoked -o json').ended).printed);
-        times.unshift(Date.parse(time.replace('<', '')));
-        return times[0] === times[1] && times[0]! < Date.now() - 5000;
+        const { printed } = await start({ server, namespace: ground.namespace }, changes, list).ended;
+        return JSON.parse(printed).changes[0].madeBy;
       },
       { everyMs: 2000 },
     );
     await kubernetes.remove(revoked);
-    await type(ground, `undelete c --in revoked --since ${since} --until ${new Date(times[0]!).toISOString()} --yes`)
-      .ended;
+    // `madeBy` is rounded up. The period would then last until the operator's next look, which has seen both deletions.
+    const end = new Date(Date.parse(madeBy) - 1000).toISOString();
+    await type(ground, `undelete c --in revoked --since ${since} --until ${end} --yes`).ended;
     await expectBack(lost);
     expect(await kubernetes.get(revoked)).toBeUndefined();
   }),
