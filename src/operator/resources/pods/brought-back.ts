@@ -26,7 +26,8 @@ export const findOriginalOfPods = (object: KubeObject, spec: Pick<Pod['spec'], '
     (spec?.containers ?? []).flatMap(({ args = [] }) => args.filter((arg) => arg.includes('//$(POD_NAME).'))),
   );
 
-export const isFromVelero = ({ metadata }: Pod): boolean => metadata.labels?.[BROUGHT_BACK] !== undefined;
+export const isFromVelero = (object: KubeObject | undefined): boolean =>
+  object?.metadata.labels?.[BROUGHT_BACK] !== undefined;
 
 /** The init container that Velero adds for file system backup. It was called `restic-wait` up to Velero 1.9. */
 export const isRestoreWait = ({ name }: { readonly name?: string }): boolean =>

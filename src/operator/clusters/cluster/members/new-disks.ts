@@ -131,9 +131,9 @@ function mayMakeRoom({ cluster, settings }: ClusterObserved, unplaced: ListedMem
 function cannotRun(member: ListedMember, now: Date): boolean {
   const pod = member.observed?.pod;
   if (serves(member) || pod === undefined) return false;
-  // The operator's own requests may have been lost, so the kubelet must agree. It cannot if Velero has copied this volume last: etcd
-  // then passes its probe while its log is longer than the leader's, but never answers a client.
-  const hangs = member.observed?.state === 'Hung' && (!podReady(pod) || isFromVelero(pod));
+  // The operator's own requests may have been lost, so the kubelet must agree. But the kubelet does not notice if Velero has copied
+  // this volume last. While its log is longer than the leader's, etcd passes its probe and answers no client.
+  const hangs = member.observed?.state === 'Hung' && (!podReady(pod) || [pod, member.disk].some(isFromVelero));
   return hangs || isHopeless(pod) || isStuck(pod, now);
 }
 

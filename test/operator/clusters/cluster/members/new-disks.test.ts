@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import type { KubeObject } from '../../../../../src/kube/objects.ts';
 import { decide } from '../../../../../src/operator/clusters/cluster/cluster-decision.ts';
 import { factsOf, objectsInput } from '../../../../../src/operator/clusters/cluster/cluster-facts.ts';
 import { clusterObjects } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
@@ -31,6 +32,8 @@ interface Story {
   readonly hung?: number;
   /** Velero has created its pod. */
   readonly restored?: number;
+  /** Velero has created its claim, and the StatefulSet its pod. */
+  readonly restoredDisk?: number;
   /** Its pod is ready, but it has not answered the operator. */
   readonly unheard?: number;
   /** Why the scheduler finds no node for the learner, and for how long. */
@@ -42,9 +45,9 @@ interface Story {
 
 const noAnswer = { failures: 9, error: 'no answer', reason: 'timeout' } as const;
 
-const byVelero = (pod: ReturnType<typeof memberPod>) => ({
-  ...pod,
-  metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [BROUGHT_BACK]: 'nightly' } },
+const byVelero = <T extends KubeObject>(one: T): T => ({
+  ...one,
+  metadata: { ...one.metadata, labels: { ...one.metadata.labels, [BROUGHT_BACK]: 'nightly' } },
 });
 
 function observe({ disks, replicas = 3, leader = 0, annotations, podTemplate, ...story }: Story) {
@@ -89,7 +92,8 @@ function observe({ disks, replicas = 3, leader = 0, annotations, podTemplate, ..
       .map((pod, at) => (at === story.restored ? byVelero(pod) : pod))
       .map((pod, at) => (at === story.learner && story.unplaced ? withoutNode(pod, story.unplaced) : pod)),
     disks: words.map((word, at) => {
-      const disk = diskOf('c', at, token, true);
+      const own = diskOf('c', at, token, true);
+      const disk = at === story.restoredDisk ? byVelero(own) : own;
       const marks = {
         ...(word.includes('!') && { [OUTDATED]: 'class' }),
         ...(word.includes('+') && { [EXTRA]: 'true' }),
@@ -158,6 +162,7 @@ test.each<[string, Story, string]>([
   ['an order for a member that hangs', { disks: 'new new new', annotations: order(earlier), hung: 1, unready: 1 }, 'removeMember c-1'],
   ['not while Kubernetes finds it ready', { disks: 'new new new', annotations: order(earlier), hung: 1 }, 'MemberDown'],
   ['unless Velero has restored it', { disks: 'new new new', annotations: order(earlier), hung: 1, restored: 1 }, 'removeMember c-1'],
+  ['also after its pod was deleted', { disks: 'new new new', annotations: order(earlier), hung: 1, restoredDisk: 1 }, 'removeMember c-1'],
   ['an order for a restored member that serves', { disks: 'new new new', annotations: order(earlier), restored: 1 }, 'addMember c-3'],
   ['an order for another member than the one that hangs', { disks: 'new new new', annotations: order(earlier), hung: 2, unready: 2 }, 'MemberDown'],
   ['an order that was carried out', { disks: 'new new new', annotations: order(before) }, 'nothing'],
