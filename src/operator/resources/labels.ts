@@ -86,7 +86,7 @@ export const MEMBER = 'raftsman.dev/member';
 export const DATA_VERSION = 'raftsman.dev/data-version';
 /** On disks: the engine and TLS mode with which a member has last served on it. */
 export const SERVED_WITH = 'raftsman.dev/served-with';
-/** On disks: the last RaftRestores that replaced the cluster's data (restores-note.ts). */
+/** On disks: the last RaftRestores that gave the cluster its data (restores-note.ts). */
 export const RESTORES = 'raftsman.dev/restores';
 /** Set by users on root's Secret, to "true": root gets the password in it, once for each password. */
 export const SET_PASSWORD = 'raftsman.dev/set-password';

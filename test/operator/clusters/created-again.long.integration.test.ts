@@ -2,10 +2,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../src/kube/kinds.ts';
+import { RESTORES } from '../../../src/operator/resources/labels.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 import { awaitEnd, roomy } from '../restores/changes/archiving.ts';
-import { into, ready, snapshot, write } from '../restores/new-cluster/losing.ts';
+import { into, loseCluster, ready, snapshot, write } from '../restores/new-cluster/losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -53,25 +54,35 @@ test.concurrent.each([
   }),
 );
 
-test.concurrent('an old RaftRestore that is created again with its cluster asks before it takes the data back', () =>
-  server.on('old-restore', async (ground) => {
+test.concurrent.each([
+  ['has replaced its data', 'in-place', false],
+  ['has given it its first data', 'first', true],
+])('a RaftRestore that %s asks if it is created again with its cluster', (_, name, isFirst) =>
+  server.on(`old-${name}`, async (ground) => {
     const { client, namespace } = ground;
     const restore = { source: { snapshotName: 'n' }, target: into };
+    const spec = { ...roomy, ...(isFirst && { autoRestore: { storeName: 's', mode: 'Confirm' } }) };
     await volumeStore(ground, 's');
     await ground.create(kinds.cluster, 'c', roomy);
     await ready(ground);
     const saved = await write(ground, 'saved');
     await snapshot(ground, 'n');
+    if (isFirst) {
+      await loseCluster(ground);
+      await ground.create(kinds.cluster, 'c', spec);
+      await ground.until(kinds.cluster, 'c', (one) => !!one?.status?.autoRestore?.askedTime);
+    }
     await ground.create(kinds.restore, 'old', restore);
     expect(await awaitEnd(ground, 'old')).toMatchObject({ reason: 'Succeeded' });
     await ready(ground);
     const later = await write(ground, 'later');
+    await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !!one?.metadata.annotations?.[RESTORES]);
 
     await client.delete(kinds.restore, { namespace, name: 'old' });
     await client.delete(kinds.cluster, { namespace, name: 'c' });
     await ground.until(kinds.restore, 'old', (one) => !one);
     await ground.until(pods, 'c-0', (one) => !one);
-    await ground.create(kinds.cluster, 'c', roomy);
+    await ground.create(kinds.cluster, 'c', spec);
     await ground.create(kinds.restore, 'old', restore);
     await ready(ground);
     const { status } = await ground.condition(kinds.restore, 'old', 'Complete', { reason: 'NeedsAcknowledgement' });
@@ -82,4 +93,5 @@ test.concurrent('an old RaftRestore that is created again with its cluster asks 
     expect(await awaitEnd(ground, 'old')).toMatchObject({ reason: 'Succeeded' });
     await ready(ground);
     expect(await everythingOf(ground, 'c-0')).toEqual(saved);
-  }));
+  }),
+);

@@ -27,7 +27,7 @@ import { DISK, diskNames, diskOf, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods/pods.ts';
 import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
-import { buildRestoresNote } from '../../resources/replacement/restores-note.ts';
+import { buildRestoresNote, findFirstRestore } from '../../resources/replacement/restores-note.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import type { AutoRestoreAction } from './auto-restore/auto-restore-plan.ts';
@@ -395,12 +395,12 @@ function owners({ cluster, disks }: ClusterObserved, { ownership }: ClusterFacts
  * own writes. Kubernetes then tries again so late that the kubelet finds the claim unbound, and waits ten seconds more.
  */
 function marks(
-  { cluster, disks, children }: ClusterObserved,
+  { cluster, disks, children, replacers }: ClusterObserved,
   { ownership: { token }, lineage, members }: ClusterFacts,
   { membership: { marks: known }, newDisks: { extra } }: Decision,
-  past: StatusInput['pastRestores'],
+  past: StatusInput['pastRestores'] = [],
 ): ClusterAction[] {
-  const restores = buildRestoresNote(disks, past);
+  const restores = buildRestoresNote(disks, [...findFirstRestore(cluster, replacers?.restores), ...past]);
   const born = bornWith(children.statefulSet);
   const regular = diskNames(cluster.metadata.name, cluster.spec.replicas);
   return disks
