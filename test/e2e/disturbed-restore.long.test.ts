@@ -94,7 +94,7 @@ test('a member whose pod is made only after a restore from an archive has ended 
       await comeBack();
     }
     await expectData(cluster, { digests });
-    expect(outcome).toMatchObject({ reason: 'Succeeded', message: expect.stringMatching(/^2 of the 3 members/) });
+    expect(outcome).toMatchObject({ reason: 'Succeeded', message: expect.stringContaining('. 2 of the 3 members') });
   }));
 
 test('the majority is lost during a restore: it fails, and a recovery brings back all that was there before it', () =>
