@@ -6,7 +6,7 @@ import { RESTORES } from '../../../src/operator/resources/labels.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 import { awaitEnd, roomy } from '../restores/changes/archiving.ts';
-import { into, loseCluster, ready, snapshot, write } from '../restores/new-cluster/losing.ts';
+import { deleteCluster, into, loseCluster, ready, snapshot, write } from '../restores/new-cluster/losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -79,9 +79,8 @@ test.concurrent.each([
     await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !!one?.metadata.annotations?.[RESTORES]);
 
     await client.delete(kinds.restore, { namespace, name: 'old' });
-    await client.delete(kinds.cluster, { namespace, name: 'c' });
+    await deleteCluster(ground);
     await ground.until(kinds.restore, 'old', (one) => !one);
-    await ground.until(pods, 'c-0', (one) => !one);
     await ground.create(kinds.cluster, 'c', spec);
     await ground.create(kinds.restore, 'old', restore);
     await ready(ground);
