@@ -9,7 +9,15 @@ import { type KubernetesMinor, readyKubernetes } from '../../hack/kubernetes/par
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { unpackPackages } from '../../hack/kubernetes/ready.ts';
 import type { Manifest } from '../../src/api/kinds.ts';
-import { beforeChanges, beforeClients, beforeGuards, beforeInterim, beforeSeeds, released } from '../e2e/released.ts';
+import {
+  beforeChanges,
+  beforeClients,
+  beforeGuards,
+  beforeInterim,
+  beforeKeyTrials,
+  beforeSeeds,
+  released,
+} from '../e2e/released.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { examples } from './manifests.ts';
@@ -27,6 +35,7 @@ const releases = [
   beforeClients.commit,
   beforeSeeds.commit,
   beforeGuards.commit,
+  beforeKeyTrials.commit,
   released.commit,
 ];
 

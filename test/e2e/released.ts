@@ -10,7 +10,10 @@ import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
 import { localName, root } from './namespace.ts';
 
-export const released = { version: '0.8.0', commit: '48980d62' } as const;
+export const released = { version: '0.9.0', commit: '4cd19480' } as const;
+
+/** The last release that does not try encryption keys on archives. */
+export const beforeKeyTrials = { version: '0.8.0', commit: '48980d62' } as const;
 
 /** The last release whose pods do not check their namespace. */
 export const beforeGuards = { version: '0.7.0', commit: '1bf85c52' } as const;

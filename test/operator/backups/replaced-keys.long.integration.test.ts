@@ -9,7 +9,7 @@ import { pods, secrets } from '../../../src/kube/kinds.ts';
 import { judgeArchive } from '../../../src/operator/resources/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { Reader, recipe } from '../../e2e/pages.ts';
-import { released } from '../../e2e/released.ts';
+import { beforeKeyTrials } from '../../e2e/released.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
@@ -188,11 +188,11 @@ test.concurrent('autoRestore fails and names the key, takes nothing older, and w
   }));
 
 test.concurrent.each(places)(
-  `in a %s, the archives of ${released.version} are tried, and going back harms none`,
+  `in a %s, the archives of ${beforeKeyTrials.version} are tried, and going back harms none`,
   (place) =>
     server.on(`upgrade-${place}`, async (ground) => {
       await ground.stopOperator();
-      let stop = await startReleased(server, ground, released.commit);
+      let stop = await startReleased(server, ground, beforeKeyTrials.commit);
       try {
         await begin(ground, place, '2026-12');
         await takeSnapshot(ground, 'one');
@@ -210,7 +210,7 @@ test.concurrent.each(places)(
         await ground.condition(kinds.snapshot, 'one', 'Decrypts', { reason: 'EncryptionKeyRemovedEarlier' });
         await ground.stopOperator();
 
-        stop = await startReleased(server, ground, released.commit);
+        stop = await startReleased(server, ground, beforeKeyTrials.commit);
         await setKeys(ground, { second: keyOf(2) });
         await expectRestore(ground, 'back', { snapshotName: 'two' }, data);
         await stop();
