@@ -16,6 +16,8 @@ SITE_TOOLS := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/raftsman/site
 # The name of the local cluster of `demo`, `cluster-up` and `run`; CONTEXT uses a cluster of your own instead.
 CLUSTER ?= raftsman
 CONTEXT ?=
+# NODES=3 gives `cluster-up` three nodes, and volumes that attach to one node at a time
+NODES ?= 1
 IMAGE ?= raftsman:dev
 # `whole` makes `demo` fail if no Kubernetes starts, and `short` starts none
 DEMO ?=
@@ -115,8 +117,8 @@ demo: $(INSTALLED) ## The whole story on a real Kubernetes, in two minutes: clus
 down: $(INSTALLED) ## Remove all that `demo` and `cluster-up` made (with CONTEXT=name: what the demo made in your own cluster)
 	@$(if $(CONTEXT),$(RUN) hack/demo/demo.ts --context $(CONTEXT) --down,$(RUN) hack/kubernetes/main.ts down --name $(CLUSTER))
 
-cluster-up: $(INSTALLED) ## A local Kubernetes: one node, storage, DNS, an S3 server (root); CLUSTER=name for another beside it
-	@$(RUN) hack/kubernetes/main.ts up --name $(CLUSTER)
+cluster-up: $(INSTALLED) ## A local Kubernetes: one node, storage, DNS, an S3 server (root); NODES=3 for three; CLUSTER=name for another beside it
+	@$(RUN) hack/kubernetes/main.ts up --name $(CLUSTER) --nodes $(NODES)
 
 cluster-down: $(INSTALLED) ## Remove the local Kubernetes
 	@$(RUN) hack/kubernetes/main.ts down --name $(CLUSTER)

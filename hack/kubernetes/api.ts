@@ -97,7 +97,14 @@ export class Api {
 }
 
 const PLURALS: Readonly<Record<string, string>> = { StorageClass: 'storageclasses', Endpoints: 'endpoints' };
-const CLUSTER_WIDE = new Set(['Namespace', 'StorageClass', 'ClusterRole', 'ClusterRoleBinding', 'PersistentVolume']);
+const CLUSTER_WIDE = new Set([
+  'Namespace',
+  'StorageClass',
+  'CSIDriver',
+  'ClusterRole',
+  'ClusterRoleBinding',
+  'PersistentVolume',
+]);
 
 export function pathOf({ apiVersion, kind, metadata }: Manifest): string {
   const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;

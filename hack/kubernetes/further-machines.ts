@@ -1,13 +1,13 @@
 /** The sandboxes beside a cluster's first one: their folders, their links to the first, and their end. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { FurtherAddresses } from './addresses.ts';
 import { removeCgroups } from './cgroups.ts';
 import { run } from './command.ts';
 import { NODE_NAME } from './credentials.ts';
-import { cacheRoot, clusterFolder } from './places.ts';
+import { cacheRoot, clusterFolder, inside } from './places.ts';
 import type { ClusterRecord } from './record.ts';
-import { runInside, type Sandbox, startSandbox, stopSandbox } from './sandbox.ts';
+import { isAlive, runInside, type Sandbox, type SandboxFolders, startSandbox, stopSandbox } from './sandbox.ts';
 
 const nodesFolder = (cluster: string): string => join(clusterFolder(cluster), 'nodes');
 export const folderOf = (cluster: string, node: string): string =>
@@ -25,16 +25,35 @@ export function sandboxOf(cluster: string, node: string): Sandbox | undefined {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Sandbox) : undefined;
 }
 
+const furtherNames = (cluster: string): string[] =>
+  existsSync(nodesFolder(cluster)) ? readdirSync(nodesFolder(cluster)) : [];
+
+/** The further machines that are switched on. */
+export const runningMachines = (cluster: string): { readonly node: string; readonly sandbox: Sandbox }[] =>
+  furtherNames(cluster).flatMap((node) => {
+    const sandbox = sandboxOf(cluster, node);
+    return sandbox && isAlive(sandbox) ? [{ node, sandbox }] : [];
+  });
+
+/** A further machine sees the cache and its own folder, but not the cluster's. So it gets a link to a file of the cluster. */
+export function makeVisible(cluster: string, node: string, file: string): string {
+  if (file.startsWith(`${cacheRoot()}/`)) return file;
+  const link = join(folderOf(cluster, node), basename(file));
+  rmSync(link, { force: true });
+  linkSync(file.replace(inside.state, clusterFolder(cluster)), link);
+  return `${inside.state}/${basename(file)}`;
+}
+
 /** Starts the machine's sandbox, and links it to the first one. `startSandbox` explains the options. */
 export async function switchOn(
   { name: cluster, sandbox: first }: ClusterRecord,
   node: string,
   addresses: FurtherAddresses,
-  options: { readonly ephemeral: boolean; readonly root?: string },
+  options: SandboxFolders & { readonly ephemeral: boolean },
 ): Promise<Sandbox> {
   const folder = folderOf(cluster, node);
   rmSync(join(folder, 'sandbox.ready'), { force: true });
-  const sandbox = await startSandbox(cacheRoot(), folder, options.ephemeral, options.root);
+  const sandbox = await startSandbox(cacheRoot(), folder, options.ephemeral, options);
   writeFileSync(sandboxFile(cluster, node), JSON.stringify(sandbox));
   await addLink(first, sandbox, node, addresses);
   await openLink(first, node, addresses);
@@ -71,6 +90,5 @@ export async function removeMachine(cluster: string, node: string): Promise<void
 
 /** Ends the further machines of a cluster in any state, and removes their cgroups and folders. */
 export async function removeFurtherMachines(cluster: string): Promise<void> {
-  const nodes = existsSync(nodesFolder(cluster)) ? readdirSync(nodesFolder(cluster)) : [];
-  for (const node of nodes) await removeMachine(cluster, node);
+  for (const node of furtherNames(cluster)) await removeMachine(cluster, node);
 }

@@ -1,24 +1,35 @@
 /**
  * Nodes beside a cluster's first one, for tests that lose machines. Each has its own sandbox, containerd, kubelet, kube-proxy, pod range,
- * cgroup and volumes. Its only link leads to the first node, so further nodes reach each other through that one. They end with the process
- * that has started them, and are removed with their cluster.
+ * cgroup and volumes. Its only link leads to the first node, so further nodes reach each other through that one. They are removed with
+ * their cluster. Those of tests also end with the process that has started them.
  */
-import { chmodSync, existsSync, linkSync, mkdirSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { chmodSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { until } from '../../test/setup/until.ts';
 import { addressesOf, type FurtherAddresses, furtherAddressesOf, hasIPv4, type NodeNumber } from './addresses.ts';
 import { Api } from './api.ts';
 import { NODE_NAME, readAccess, writeNodeCredentials } from './credentials.ts';
 import { unpackDebian } from './debian.ts';
 import { Failure } from './failure.ts';
-import { cgroupName, folderOf, ip, openLink, removeMachine, switchOff, switchOn } from './further-machines.ts';
+import {
+  cgroupName,
+  folderOf,
+  ip,
+  makeVisible,
+  openLink,
+  removeMachine,
+  sandboxOf,
+  switchOff,
+  switchOn,
+} from './further-machines.ts';
 import { containerd, importArchive, pauseArchive } from './images.ts';
 import { type Machine, nodeIsReady, startAgents, startRuntime } from './node.ts';
-import { cachedInside, cacheRoot, clusterFolder, inside } from './places.ts';
+import { attachedFolder, cachedInside, clusterFolder, inside } from './places.ts';
 import { programsIn } from './programs.ts';
 import { silent } from './progress.ts';
 import { type ClusterRecord, readRecord } from './record.ts';
 import { checkAll, isAlive } from './sandbox.ts';
+import { startAttachedPlugin } from './storage.ts';
 
 /** Keeps all pods away from further nodes, except those that tolerate it. */
 export const furtherTaint = { key: 'local.raftsman.dev/further', effect: 'NoSchedule' } as const;
@@ -31,14 +42,14 @@ const READY_MS = 300_000;
 
 type Running = ClusterRecord & { readonly slot: number };
 
-function running(cluster: string): Running {
+export function running(cluster: string): Running {
   const record = readRecord(cluster);
   if (record?.slot === undefined || record.depth !== 'node' || !isAlive(record.sandbox))
     throw new Failure('NO_CLUSTER', `no whole node called ${cluster} is up: start one with \`up --name ${cluster}\``);
   return { ...record, slot: record.slot };
 }
 
-async function withApi<T>({ name, slot }: Running, work: (api: Api) => Promise<T>): Promise<T> {
+export async function withApi<T>({ name, slot }: Running, work: (api: Api) => Promise<T>): Promise<T> {
   const api = new Api(readAccess(clusterFolder(name), addressesOf(slot)));
   try {
     return await work(api);
@@ -47,25 +58,36 @@ async function withApi<T>({ name, slot }: Running, work: (api: Api) => Promise<T
   }
 }
 
+interface Traits {
+  /** It has no taint, and mounts volumes of the class `attached`. */
+  readonly isOrdinary: boolean;
+  /** It ends with this process. */
+  readonly ephemeral: boolean;
+}
+
 export class FurtherNode {
   /** The name of its Node, and of the first node's link to it. */
   readonly name: string;
   readonly #cluster: Running;
   readonly #addresses: FurtherAddresses;
   readonly #folder: string;
+  readonly #traits: Traits;
 
   /** Resolves when the node is ready. `archives`: the images that it gets, as Docker archives in the cache or in the cluster's folder. */
   static async start(cluster: string, number: NodeNumber, archives: readonly string[]): Promise<FurtherNode> {
-    if (!hasIPv4()) throw new Failure('NO_ADDRESSES', 'further nodes need IPv4, and this machine has none');
-    const node = new FurtherNode(running(cluster), number);
+    const node = new FurtherNode(running(cluster), number, { isOrdinary: false, ephemeral: true });
     if (existsSync(node.#folder)) throw new Failure('BAD_ARGUMENT', `cluster ${cluster} has a ${node.name} already`);
-    const own = { name: node.name, address: node.#addresses.node, folder: node.#folder };
-    writeNodeCredentials(clusterFolder(cluster), addressesOf(node.#cluster.slot), own);
-    await node.#boot([await pauseArchive(await unpackDebian('node', silent)), ...archives]);
+    await node.#create(archives);
     return node;
   }
 
-  private constructor(cluster: Running, number: NodeNumber) {
+  /** A node that takes any pod, and mounts volumes of the class `attached`. It need not exist yet: `ensureOn` starts it. */
+  static ordinary(cluster: string, number: NodeNumber, ephemeral: boolean): FurtherNode {
+    return new FurtherNode(running(cluster), number, { isOrdinary: true, ephemeral });
+  }
+
+  private constructor(cluster: Running, number: NodeNumber, traits: Traits) {
+    this.#traits = traits;
     this.name = `${NODE_NAME}-${number}`;
     this.#cluster = cluster;
     this.#addresses = furtherAddressesOf(cluster.slot, number);
@@ -103,16 +125,34 @@ export class FurtherNode {
     return this.#boot([]);
   }
 
+  /** Creates the node or switches it on, unless it runs. */
+  async ensureOn(): Promise<void> {
+    const sandbox = sandboxOf(this.#cluster.name, this.name);
+    if (sandbox === undefined) await this.#create([]);
+    else if (!isAlive(sandbox)) await this.switchOn();
+  }
+
   /** Removes the machine and its Node. Kubernetes deletes the Node's pods a minute later. */
   async remove(): Promise<void> {
     await removeMachine(this.#cluster.name, this.name);
     await withApi(this.#cluster, (api) => api.request('DELETE', `/api/v1/nodes/${this.name}`));
   }
 
+  async #create(archives: readonly string[]): Promise<void> {
+    if (!hasIPv4()) throw new Failure('NO_ADDRESSES', 'further nodes need IPv4, and this machine has none');
+    const own = { name: this.name, address: this.#addresses.node, folder: this.#folder };
+    writeNodeCredentials(clusterFolder(this.#cluster.name), addressesOf(this.#cluster.slot), own);
+    await this.#boot([await pauseArchive(await unpackDebian('node', silent)), ...archives]);
+  }
+
   async #boot(archives: readonly string[]): Promise<void> {
     const { name: cluster, slot, ready } = this.#cluster;
     const debian = cachedInside(await unpackDebian('node', silent));
-    const sandbox = await switchOn(this.#cluster, this.name, this.#addresses, { ephemeral: true });
+    const { isOrdinary, ephemeral } = this.#traits;
+    const sandbox = await switchOn(this.#cluster, this.name, this.#addresses, {
+      ephemeral,
+      attached: attachedFolder(cluster),
+    });
     const machine: Machine = {
       name: this.name,
       cgroup: cgroupName(cluster, this.name),
@@ -121,7 +161,7 @@ export class FurtherNode {
       address: this.#addresses.node,
       pods: this.#addresses.pods,
       dns: addressesOf(slot).dns,
-      taints: [furtherTaint],
+      taints: isOrdinary ? [] : [furtherTaint],
     };
     const parts = [startRuntime(machine, debian)];
     const check = () => checkAll(parts);
@@ -129,7 +169,9 @@ export class FurtherNode {
     const answers = () => containerd(sandbox, debian, ['version']).then(Boolean, () => false);
     await until(`containerd of ${this.name} to answer`, answers, { withinMs: READY_MS, everyMs: 100, check });
     parts.push(...startAgents(machine, programsIn(ready), debian));
-    for (const archive of archives) await importArchive(sandbox, debian, this.#visible(archive), check);
+    if (isOrdinary) parts.push(await startAttachedPlugin(sandbox, this.#folder, this.name));
+    for (const archive of archives)
+      await importArchive(sandbox, debian, makeVisible(cluster, this.name, archive), check);
     await withApi(this.#cluster, (api) =>
       until(`${this.name} to be ready`, () => nodeIsReady(api, machine).catch(() => false), {
         withinMs: READY_MS,
@@ -137,13 +179,6 @@ export class FurtherNode {
         check,
       }),
     );
-  }
-
-  /** The node sees the cache and its own folder, but not the cluster's. */
-  #visible(archive: string): string {
-    if (archive.startsWith(`${cacheRoot()}/`)) return archive;
-    linkSync(archive, join(this.#folder, basename(archive)));
-    return `${inside.state}/${basename(archive)}`;
   }
 }
 

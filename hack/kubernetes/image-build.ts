@@ -5,6 +5,7 @@ import { buildahSettings, makeRoom, openBuildah, takeArchive } from './buildah.t
 import { unpackDebian } from './debian.ts';
 import { debianArchive } from './debian-image.ts';
 import { Failure } from './failure.ts';
+import { makeVisible, runningMachines } from './further-machines.ts';
 import { containerd, importArchive } from './images.ts';
 import { withLock } from './lock.ts';
 import { npmVolumes } from './npm.ts';
@@ -12,10 +13,10 @@ import { ownArchitecture } from './parts.ts';
 import { cachedInside, cacheRoot } from './places.ts';
 import type { Progress } from './progress.ts';
 import { readRecord } from './record.ts';
-import { isAlive } from './sandbox.ts';
+import { isAlive, type Sandbox } from './sandbox.ts';
 
 export interface ImageRequest {
-  /** The cluster whose node gets the image. Default: none, and the archive is only built. */
+  /** The cluster whose nodes get the image. Default: none, and the archive is only built. */
   readonly name?: string;
   readonly file: string;
   readonly tag: string;
@@ -84,18 +85,25 @@ export async function pushImage(tag: string, { address, user, password }: Regist
   }
 }
 
-/** Loads a Docker archive from the cache into a running node. */
+/** Loads a Docker archive from the cache into all running nodes of a cluster. */
 export async function importImage(name: string, archive: string, progress: Progress): Promise<void> {
   const record = nodeRecord(name);
   const debian = cachedInside(await unpackDebian('node', progress));
-  await progress.step(`import it into ${name}`, () => importArchive(record.sandbox, debian, archive, () => {}));
+  const load = (sandbox: Sandbox, file: string) => importArchive(sandbox, debian, file, () => {});
+  await progress.step(`import it into ${name}`, () =>
+    Promise.all([
+      load(record.sandbox, archive),
+      ...runningMachines(name).map(({ node, sandbox }) => load(sandbox, makeVisible(name, node, archive))),
+    ]),
+  );
 }
 
-/** Gives an image on a node a second name, such as its public one. `image` is a name without a registry. */
+/** Gives an image on all running nodes a second name, such as its public one. `image` is a name without a registry. */
 export async function tagImage(name: string, image: string, tag: string, progress: Progress): Promise<void> {
   const record = nodeRecord(name);
   const debian = cachedInside(await unpackDebian('node', progress));
-  await containerd(record.sandbox, debian, ['images', 'tag', '--force', `docker.io/library/${image}`, tag]);
+  for (const { sandbox } of [record, ...runningMachines(name)])
+    await containerd(sandbox, debian, ['images', 'tag', '--force', `docker.io/library/${image}`, tag]);
 }
 
 function nodeRecord(name: string) {

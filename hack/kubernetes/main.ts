@@ -3,6 +3,8 @@ import { parseArgs } from 'node:util';
 import { abandonStart, findCluster, startCluster, stopCluster } from './cluster.ts';
 import { etcdArchive, etcdImage } from './etcd-image.ts';
 import { Failure } from './failure.ts';
+import { runningMachines, switchOff } from './further-machines.ts';
+import { running } from './further-nodes.ts';
 import { buildParts, tool } from './go-build.ts';
 import { toolPath } from './go-settings.ts';
 import { buildImage } from './image-build.ts';
@@ -26,16 +28,19 @@ import { type Progress, toStderr } from './progress.ts';
 import { chosenRelease } from './ready.ts';
 import { clusterNames, readRecord } from './record.ts';
 import { checkMachine, isAlive } from './sandbox.ts';
+import { growToThreeNodes } from './three-nodes.ts';
 
 const USAGE = `A local Kubernetes, from package registries alone.
 
   up    --name NAME [--depth control-plane|node]   start a cluster (default depth: node)
+        [--nodes 1|3]                              with 3, volumes attach to one node at a time, as in a cloud
+  switch-off node-2|node-3 --name NAME             end all processes of that node at once; \`up --nodes 3\` starts it again
   down  --name NAME | --all                        end it and remove everything of it
   list                                             the clusters of this machine
   env   --name NAME                                KUBECONFIG and PATH, for the shell: eval "$(… env --name NAME)"
   image --file DOCKERFILE --tag TAG [--name NAME] [--context FOLDER] [--output FILE]
-                                                   build an image and import it into the node
-  etcd-images [VERSION…] [--name NAME]             the images etcd:v${etcdVersions.join(', v')}, and import them into the node;
+                                                   build an image and import it into the nodes
+  etcd-images [VERSION…] [--name NAME]             the images etcd:v${etcdVersions.join(', v')}, and import them into the nodes;
                                                    \`default\` is the one that members run unless told
   tool NAME                                        the path of kubectl, helm, etcdctl …, built if need be
   build [PART…]                                    only fill the cache: with what a node needs, or with these parts:
@@ -50,6 +55,7 @@ has ready built (the default of \`up\` and \`tool\`). A minor version, such as 1
 interface Options {
   readonly name?: string;
   readonly depth?: string;
+  readonly nodes?: string;
   readonly all?: boolean;
   readonly file?: string;
   readonly tag?: string;
@@ -68,6 +74,7 @@ function parse(argv: readonly string[]): { command: string | undefined; rest: st
       options: {
         name: { type: 'string' },
         depth: { type: 'string' },
+        nodes: { type: 'string' },
         all: { type: 'boolean' },
         file: { type: 'string' },
         tag: { type: 'string' },
@@ -99,12 +106,16 @@ function depthOf(text: string): Depth {
 async function up(options: Options, progress: Progress): Promise<void> {
   const name = needed(options, 'name');
   const depth = depthOf(options.depth ?? 'node');
+  const { nodes = '1' } = options;
+  if (nodes !== '1' && (nodes !== '3' || depth !== 'node'))
+    throw new Failure('BAD_ARGUMENT', `--nodes ${nodes}: must be 1, or 3 with the depth node`);
   const stop = () => {
     process.stderr.write('\ninterrupted: removing what was begun\n');
     abandonStart(name).finally(() => process.exit(130));
   };
   process.once('SIGINT', stop).once('SIGTERM', stop);
   const cluster = await startCluster(name, { depth, progress });
+  if (nodes === '3') await growToThreeNodes(name, false, progress);
   progress.note(`cluster ${name} is up`);
   process.stdout.write(`KUBECONFIG=${cluster.kubeconfig}\n`);
 }
@@ -120,6 +131,18 @@ async function down(options: Options, progress: Progress): Promise<void> {
     checkMachine();
     await progress.step(`remove cluster ${name}`, () => stopCluster(name));
   }
+}
+
+async function switchNodeOff(nodes: readonly string[], options: Options, progress: Progress): Promise<void> {
+  const name = needed(options, 'name');
+  const known = runningMachines(running(name).name).map(({ node }) => node);
+  const [node, ...more] = nodes;
+  if (node === undefined || !known.includes(node) || more.length > 0)
+    throw new Failure(
+      'BAD_ARGUMENT',
+      `switch-off takes one running node beside the first: ${known.join(', ') || 'there is none'}`,
+    );
+  await progress.step(`switch off ${node}`, () => switchOff(name, node));
 }
 
 function list(): void {
@@ -176,7 +199,7 @@ async function main(argv: readonly string[]): Promise<void> {
     if (command === undefined && !options.help) process.exitCode = 2;
     return;
   }
-  if (rest.length > 0 && !['build', 'tool', 'etcd-images', 'kubeadm'].includes(command))
+  if (rest.length > 0 && !['build', 'tool', 'etcd-images', 'kubeadm', 'switch-off'].includes(command))
     throw new Failure('BAD_ARGUMENT', `what is "${rest.join(' ')}"? See --help`);
   const progress = toStderr();
   // A user waits for these commands.
@@ -186,6 +209,8 @@ async function main(argv: readonly string[]): Promise<void> {
       return up(options, progress);
     case 'down':
       return down(options, progress);
+    case 'switch-off':
+      return switchNodeOff(rest, options, progress);
     case 'list':
       return list();
     case 'env':

@@ -163,16 +163,19 @@ export async function startNodeParts(context: NodeContext): Promise<StartedNode>
   };
 }
 
-/** Whether the Node is ready, and has no taints but its own. */
-export async function nodeIsReady(api: Api, { name, taints = [] }: Pick<Machine, 'name' | 'taints'>): Promise<boolean> {
+/** Whether the Node is ready, and Kubernetes has removed the taints that it sets by itself. */
+export async function nodeIsReady(api: Api, { name }: Pick<Machine, 'name'>): Promise<boolean> {
   const answer = await api.request('GET', `/api/v1/nodes/${name}`);
   if (answer.status !== 200) return false;
   const node = JSON.parse(answer.body) as {
-    spec?: { taints?: unknown[] };
+    spec?: { taints?: { key: string }[] };
     status?: { conditions?: { type: string; status: string }[] };
   };
   const ready = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
-  return ready && (node.spec?.taints ?? []).length === taints.length;
+  return (
+    ready &&
+    !node.spec?.taints?.some(({ key }) => /^node\.kubernetes\.io\/(not-ready|unreachable|.*-pressure)$/.test(key))
+  );
 }
 
 export async function answers(url: string): Promise<boolean> {

@@ -41,6 +41,8 @@ export async function programInside(folder: string, file: string): Promise<reado
     bundle: true,
     platform: 'node',
     format: 'esm',
+    // Packages in CommonJS, such as gRPC's, require Node's own modules.
+    banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
     define: { RAFTSMAN_VERSION: '"local"' },
     logLevel: 'warning',
   });

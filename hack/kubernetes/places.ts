@@ -17,6 +17,9 @@ export function stateRoot(env: NodeJS.ProcessEnv = process.env): string {
 
 export const clusterFolder = (name: string): string => join(stateRoot(), name);
 
+/** `inside.attached`, as seen from the host. */
+export const attachedFolder = (name: string): string => join(clusterFolder(name), 'attached');
+
 /**
  * Locks are never deleted, so that two processes cannot hold different files as the same lock. Locks of clusters and their addresses apply
  * to the whole machine, and the others to a cache.
@@ -35,6 +38,8 @@ export function lockFile(name: string): string {
 export const inside = {
   cache: '/run/raftsman/cache',
   state: '/run/raftsman/state',
+  /** The volumes of the class `attached`. All nodes of a cluster see the same folder here. */
+  attached: '/run/raftsman/state/attached',
 } as const;
 
 /** The path of a file in the cache, as seen from a cluster's processes. */

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { until } from '../../test/setup/until.ts';
 import { type Addresses, withPort } from './addresses.ts';
 import type { Api, Manifest } from './api.ts';
+import { NODE_NAME } from './credentials.ts';
 import { partFolder, toolPath } from './go-settings.ts';
 import { cachedImage, writeImage } from './images.ts';
 import { readyPackages, versions } from './parts.ts';
@@ -115,6 +116,8 @@ export const objectStore = (addresses: Addresses, { image, args, user, health }:
           spec: {
             automountServiceAccountToken: false,
             enableServiceLinks: false,
+            // Its files and its image are on the first node.
+            nodeSelector: { 'kubernetes.io/hostname': NODE_NAME },
             containers: [
               {
                 name: 's3',

@@ -48,7 +48,8 @@ mount --bind '${cache}' '${root}${inside.cache}'
 mount --bind '${state}' '${root}${inside.state}'`;
 
 /** Keeps the host's files, and covers the folders that Kubernetes' programs write to. */
-const coverHost = (cache: string, state: string): string => `${mountRun(cache, state, '')}
+const coverHost = (cache: string, state: string, attached?: string): string => `${mountRun(cache, state, '')}
+${attached === undefined ? '' : `mkdir -p '${attached}' ${inside.attached}; mount --bind '${attached}' ${inside.attached}`}
 mount -t tmpfs -o mode=755 tmpfs /var/lib
 mkdir -p /var/lib/kubelet /var/lib/containerd /var/lib/cni
 mount --bind ${inside.state}/kubelet /var/lib/kubelet
@@ -131,8 +132,20 @@ export async function probeMachine(): Promise<Failure | undefined> {
   );
 }
 
-/** `ownerHolds`: the cluster ends with this process, however that ends. `root`: a folder that replaces all files of the host. */
-export async function startSandbox(cache: string, state: string, ownerHolds: boolean, root?: string): Promise<Sandbox> {
+export interface SandboxFolders {
+  /** A folder that replaces all files of the host. */
+  readonly root?: string;
+  /** The folder that becomes `inside.attached`, for a node beside the first. */
+  readonly attached?: string;
+}
+
+/** `ownerHolds`: the cluster ends with this process, however that ends. */
+export async function startSandbox(
+  cache: string,
+  state: string,
+  ownerHolds: boolean,
+  { root, attached }: SandboxFolders = {},
+): Promise<Sandbox> {
   for (const folder of ['kubelet', 'containerd', 'log', 'tmp', 'etcd', 'pki', 'config']) {
     mkdirSync(join(state, folder), { recursive: true, mode: folder === 'tmp' ? 0o777 : 0o755 });
   }
@@ -150,7 +163,7 @@ export async function startSandbox(cache: string, state: string, ownerHolds: boo
     '--kill-child',
     '--mount-proc',
   ];
-  const mounts = root === undefined ? coverHost(cache, state) : enterRoot(cache, state, root);
+  const mounts = root === undefined ? coverHost(cache, state, attached) : enterRoot(cache, state, root);
   const child = spawn('unshare', [...flags, 'sh', '-c', initScript(mounts, ownerHolds)], {
     cwd: '/',
     detached: true,

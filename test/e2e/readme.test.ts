@@ -1,26 +1,27 @@
-/** Follows the README on a Kubernetes without Raftsman, with the chart of the work tree. */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+/** Follows the README with the chart of the work tree, on three nodes without Raftsman whose volumes attach to one node at a time. */
+import { beforeAll, expect, test } from '@jest/globals';
 import { nameImages, registry } from './anew.ts';
 import type { Kubectl } from './kubectl.ts';
-import { kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
-import { withoutRaftsman } from './operator.ts';
+import { kubeconfig, localName, newNamespace } from './namespace.ts';
 import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
+import { nodesOfMembers, threeNodes } from './three-nodes.ts';
 
 let kubectl: Kubectl;
 
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-readme');
-  await Promise.all([withoutRaftsman(), nameImages(localName())]);
+  await nameImages(localName());
 });
-
-afterAll(() => removeNamespace(kubectl));
 
 test('the README leads from a clone to a cluster, a backup and a restored cluster with the same data', async () => {
   const reader = await Reader.of(kubeconfig(), { REGISTRY: registry });
   try {
     await reader.type(withoutBuild(recipe('install-from-readme')));
     await followReadme(reader, kubectl);
+    for (const cluster of ['demo', 'demo-restored']) expect(await nodesOfMembers(kubectl, cluster)).toEqual(threeNodes);
+    const classes = (await kubectl.list('persistentvolumeclaims')).map(({ spec }) => spec?.['storageClassName']);
+    expect(new Set(classes)).toEqual(new Set(['attached']));
   } finally {
     reader.leave();
   }

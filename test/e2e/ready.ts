@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import { nothingWasRefused, withOperator } from './operator.ts';
-import { findNode, type NodeNetwork, startOwnNode } from './setup.ts';
+import { findNode, type Layout, startOwnNode } from './setup.ts';
 
 /** They begin with a Kubernetes without Raftsman. */
 const installByThemselves = [
@@ -19,10 +19,11 @@ const installByThemselves = [
   'velero.long.test.ts',
 ];
 
-/** They need another network, or leave firewall rules or programs that would disturb the next file. */
-const ownNodes: Readonly<Record<string, NodeNetwork>> = {
+/** They need another network or more nodes, or leave firewall rules or programs that would disturb the next file. */
+const ownNodes: Readonly<Record<string, Layout>> = {
   'ipv6.long.test.ts': { isIPv4: false },
   'network-policies.long.test.ts': {},
+  'readme.test.ts': { hasThreeNodes: true },
   'velero.long.test.ts': {},
 };
 

@@ -11,6 +11,7 @@ import { buildImage, importImage } from '../../hack/kubernetes/image-build.ts';
 import { versions } from '../../hack/kubernetes/parts.ts';
 import { clusterFolder, inside } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { growToThreeNodes } from '../../hack/kubernetes/three-nodes.ts';
 import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
 
@@ -92,14 +93,17 @@ export async function awaitImage(): Promise<string> {
   return (await awaitPublished(file, 'the build of the image'))['archive']!;
 }
 
-export type NodeNetwork = Pick<StartOptions, 'isIPv4'>;
+export interface Layout extends Pick<StartOptions, 'isIPv4'> {
+  /** Three nodes without taints, whose default StorageClass attaches a volume to one node at a time. */
+  readonly hasThreeNodes?: boolean;
+}
 
-/** Gives this file a node in place of its worker's. Resolves to the function that removes it. */
-export async function startOwnNode(network: NodeNetwork): Promise<() => Promise<void>> {
+/** Gives this file a Kubernetes in place of its worker's. Resolves to the function that removes it. */
+export async function startOwnNode(layout: Layout): Promise<() => Promise<void>> {
   const name = `own-${process.pid}`;
   const archive = await awaitImage();
   try {
-    Object.assign(process.env, await start(name, archive, network));
+    Object.assign(process.env, await start(name, archive, layout));
   } catch (error) {
     await stopCluster(name);
     throw error;
@@ -108,9 +112,11 @@ export async function startOwnNode(network: NodeNetwork): Promise<() => Promise<
 }
 
 /** Resolves to the environment variables for the tests. */
-async function start(name: string, archive: string | Promise<string>, network: NodeNetwork = {}): Promise<Answer> {
+async function start(name: string, archive: string | Promise<string>, layout: Layout = {}): Promise<Answer> {
+  const { hasThreeNodes, ...network } = layout;
   const progress = toStderr();
   const { kubeconfig } = await startCluster(name, { depth: 'node', ephemeral: true, progress, ...network });
+  if (hasThreeNodes) await growToThreeNodes(name, true, progress);
   const kubectlPath = await tool('kubectl');
   const helm = await tool('helm');
   await etcdImage(name, versions.etcd, progress);
