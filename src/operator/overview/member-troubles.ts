@@ -91,7 +91,7 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
 
 function findDeadNodes(cluster: AnyCluster): Trouble | undefined {
   const members = cluster.status?.members?.filter(({ nodeSilent }) => nodeSilent) ?? [];
-  if (members[0] === undefined || !isTrue(cluster.status?.conditions, 'Available')) return undefined;
+  if (members.length === 0 || !isTrue(cluster.status?.conditions, 'Available')) return undefined;
   const nodes = [...new Set(members.map(({ node }) => node))];
   const [title, end] =
     nodes.length === 1
@@ -101,9 +101,9 @@ function findDeadNodes(cluster: AnyCluster): Trouble | undefined {
     id: 'MembersNotServing',
     title,
     message: `The cluster serves without ${members.map(({ name }) => name).join(', ')}. If ${end} back, you need to do nothing.`,
-    // `replace` is safe without its words, since it says to switch the node off first.
-    command: keepsDisks(cluster) ? pluginCommand('status', namedAs(cluster)) : replaceDisk(cluster, members[0].name),
-    steps: members.flatMap((member) => listDeadNodeSteps(cluster, member)),
+    // The taint must not appear without its words: on a node that still runs, it can damage the volumes.
+    command: pluginCommand('status', namedAs(cluster)),
+    steps: listDeadNodeSteps(cluster, members),
   };
 }
 
@@ -230,6 +230,18 @@ const VOLUME_CONFLICT = /volume node affinity conflict|PersistentVolume's node a
 /** The volume's node may only be drained, away for a moment, or full. */
 const NODE_MAY_RETURN = /were unschedulable|node\.kubernetes\.io\/|Insufficient/;
 
+/** Kubernetes' words if a volume that serves one node at a time has not left another one. */
+const ATTACHED_ELSEWHERE = /Multi-Attach error|Volume is already (exclusively attached|used by)/;
+
+/** Such a pod has no logs. The operator may not read attachments, so it cannot name the other node. */
+function describeHeldVolume(member: string) {
+  const command = 'kubectl get volumeattachments';
+  const words =
+    'Kubernetes moves the volume once that node releases it, or six minutes after its Node was deleted. To find the node:';
+  const steps = [{ words, command }, releaseNode('NODE')];
+  return { title: `A volume of ${member} is attached to another node`, command, steps };
+}
+
 function findObstacle(cluster: AnyCluster) {
   const {
     name = '',
@@ -244,6 +256,7 @@ function findObstacle(cluster: AnyCluster) {
     CannotStart: pluginCommand('logs', named),
   };
   const usual = { kind, title: obstacleWords[kind], command: commands[kind], steps: undefined };
+  if (kind === 'CannotStart' && ATTACHED_ELSEWHERE.test(message)) return { kind, ...describeHeldVolume(name) };
   // A new disk gets its data from the others, so they have to serve.
   if (kind !== 'Unschedulable' || !VOLUME_CONFLICT.test(message) || !isTrue(cluster.status?.conditions, 'Available'))
     return usual;

@@ -38,10 +38,13 @@ export function lastMomentElsewhere(cluster: RaftCluster, storeName?: string): C
 export const formatCure = ({ command, manifest }: Cure): string =>
   `type "${command}", or create in that namespace a ${manifest}`;
 
-/** The pod of a node that has died stays until a person says that it has. */
+/**
+ * The pods and volumes of a node that has died stay until a person says that it has. Deleting the Node would release only its pods, and
+ * Kubernetes would wait six more minutes before it detaches the volumes.
+ */
 export const releaseNode = (node: string): Required<Step> => ({
-  words: `If node ${node} does not come back, switch it off, and then:`,
-  command: `kubectl delete node ${node}`,
+  words: `If node ${node} stays down, switch it off. Then taint it until its pods have moved and it is repaired:`,
+  command: `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite`,
 });
 
 /** The operator deletes no disk while members keep data from before a restore or recovery, so a person has to. */
@@ -53,14 +56,23 @@ export const replaceDisk = (cluster: AnyCluster, member: string): string =>
     : pluginCommand('replace', namedAs(cluster), member);
 
 /** A volume in the network follows its pod to another node, but a local one does not. */
-export const listDeadNodeSteps = (cluster: AnyCluster, { name, node = '' }: MemberStatus): Required<Step>[] => [
-  releaseNode(node),
-  { words: `If the volume was on that node, also give ${name} a new one:`, command: replaceDisk(cluster, name) },
-];
+export function listDeadNodeSteps(cluster: AnyCluster, members: readonly MemberStatus[]): Required<Step>[] {
+  const nodes = [...new Set(members.map(({ node = '' }) => node))];
+  const giveUpVolumes = (dead: string) => [
+    { words: `Only if volumes of ${dead} cannot move, as with local disks:`, command: `kubectl delete node ${dead}` },
+    ...members
+      .filter(({ node = '' }) => node === dead)
+      .map(({ name }) => ({
+        words: `In that case, also give ${name} a new volume:`,
+        command: replaceDisk(cluster, name),
+      })),
+  ];
+  return [...nodes.map(releaseNode), ...nodes.flatMap(giveUpVolumes)];
+}
 
 /** `time`: now, as the annotation takes it. */
 export function describeDeadNode(cluster: AnyCluster, member: MemberStatus, time: string): string {
-  const steps = listDeadNodeSteps(cluster, member).map(({ words, command }) => `${words} ${command}`);
+  const steps = listDeadNodeSteps(cluster, [member]).map(({ words, command }) => `${words} ${command}`);
   const annotate = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${REPLACE}${member.name}=${time}`;
   return `${member.name} is on a node that does not answer. ${steps.join('. ')}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
 }

@@ -1,4 +1,5 @@
 /** What is wrong already, by the cluster's findings. The other lines say what would happen. Pure. */
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { isProofTrouble } from '../../../operator/overview/findings/proof-findings.ts';
 import { describeState, type ShownFinding } from '../../../operator/overview/shown.ts';
 import { type CheckFacts, type CheckFinding, findingsFor } from './finding.ts';
@@ -18,7 +19,11 @@ export function checkHealth(
     one.id === 'OperatorAway' || isProofTrouble(one) ? `${one.title}. ${one.message.replace(/:$/, '')}` : one.title,
   );
   const message = `${describeState(details.state)}: ${told.join('. ')}`;
-  return { result: 'Problem', message, advice: introduceCommand(troubles[0]), command: troubles[0].command };
+  const { command, steps: [first] = [] } = troubles[0];
+  // `status` only stands in for a cure whose commands need their words. Here is room for them.
+  if (first && command === pluginCommand('status', details))
+    return { result: 'Problem', message, advice: first.words, command: first.command };
+  return { result: 'Problem', message, advice: introduceCommand(troubles[0]), command };
 }
 
 /** A command such as `recover` is right only if the members cannot come back, so it never stands without those words. */

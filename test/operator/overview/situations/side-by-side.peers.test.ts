@@ -65,7 +65,11 @@ const cures: Record<Situation, readonly string[]> = {
     'patch secret archive-keys',
     'annotate raftsnapshotstore',
   ],
-  'dead-node': ['delete node node-1', 'raftsman replace c -n default c-1'],
+  'dead-node': [
+    'taint node node-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+    'delete node node-1',
+    'raftsman replace c -n default c-1',
+  ],
   'lost-majority': ['raftsman recover c -n default'],
   'all-disks-lost': ['raftsman restore c -n default last moment'],
   'middle-of-rebuild': [],

@@ -31,16 +31,16 @@ test.each<[Accident, number]>([
 
 test.each<[Accident, RegExp, string[]]>([
   ['two-disks-lost', /The data of c-\d.* are gone/, ['recover c']],
-  ['two-dead-nodes-of-five', /Nodes node-\d, node-\d do not answer/, ['delete node', 'replace c']],
+  ['two-dead-nodes-of-five', /Nodes node-\d, node-\d do not answer/, ['taint node', 'delete node', 'replace c']],
   ['only-disk-lost', /All disks are lost/, ['restore c -n default last moment']],
-  ['only-node-dead', /its node node-0 does not answer/, ['delete node node-0', 'last moment --into restored']],
+  ['only-node-dead', /its node node-0 does not answer/, ['taint node node-0', 'last moment --into restored']],
   ['held-pod', /its pod is being deleted/, ['logs c']],
 ])('after %s, status says %s, and the events give no other cure', (accident, cause, cures) => {
   const { sight } = sights[accident];
   const { status } = readScreens(clusterIn(sight), surroundingsIn(sight), sight.now);
   expect(status).toMatch(cause);
   for (const cure of cures) expect(status).toContain(cure);
-  const drastic = /delete node|recover c|raftsman replace|last moment(?: --into restored)?/g;
+  const drastic = /taint node|delete node|recover c|raftsman replace|last moment(?: --into restored)?/g;
   const inEvents = sight.events.flatMap(({ note = '' }) => note.match(drastic) ?? []);
   expect(inEvents.filter((one) => !status.match(drastic)?.includes(one))).toEqual([]);
   expect(sight.events.length).toBeLessThan(10);

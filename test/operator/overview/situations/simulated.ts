@@ -69,10 +69,10 @@ async function lookAfter(name: Accident) {
   return { sight, after: { state: health?.state, readyReplicas, failures: world.story.failures } };
 }
 
-/** With kubectl alone. The world has no Node objects, so this does to the pods of a dead node what Kubernetes does once its Node is deleted. */
+/** With kubectl alone. The world has no Node objects, so this does to the pods of a dead node what Kubernetes does once it is out of service. */
 function followAdvice(scene: Scene, advice: string): void {
   const { api, time } = scene.world;
-  const [, node] = /kubectl delete node ([\w-]+)/.exec(advice) ?? [];
+  const [, node] = /kubectl taint node ([\w-]+) node.kubernetes.io\/out-of-service=/.exec(advice) ?? [];
   for (const { metadata } of api.all(pods).filter(({ spec }) => node !== undefined && spec.nodeName === node))
     api.delete(pods, metadata.name, { gracePeriodSeconds: 0 });
   const [, member] = /kubectl delete \S+ --wait=false pvc\/\S+ pod\/(\S+)/.exec(advice) ?? [];
