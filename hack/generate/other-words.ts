@@ -30,10 +30,11 @@ const groups = {
   'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff DeadlineExceeded
     DisruptionTarget Eviction FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
     Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
-    PodDisruptionBudget PodInitializing PodScheduled ReadWriteOnce RuntimeDefault NotIn ScheduleAnyway Secret Service StatefulSet
+    ContainersReady NoSchedule ReadWriteMany ReadWriteOnce ReadWriteOncePod
+    PodDisruptionBudget PodInitializing PodScheduled RuntimeDefault NotIn ScheduleAnyway Secret Service StatefulSet
     SuccessfulCreate Unschedulable Warning
     Exists NoExecute OnFailure FailedAttachVolume FailedMount Pulled Pulling Started SuccessfulAttachVolume`,
-  'other names': 'KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError OLD_KEY',
+  'other names': 'AnyNamespace KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError OLD_KEY',
   'environment variables, or their ends': `RAFTSMAN_* AWS_* AZURE_* GOOGLE_* ETCDCTL_* HTTP_* POD_* AGENT_ADDR CACERT_BYTES CLIENT_CERT
     CLIENT_KEY CONFIG_PATH DISABLE_REDIRECTS ETCD_CONFIG_FILE ETCD_INITIAL_CLUSTER ETCD_INITIAL_CLUSTER_STATE GCE_METADATA_HOST HTTPS_PROXY
     KUBECTL_KUBERC KUBERNETES_SERVICE_HOST LD_LIBRARY_PATH NODE_EXTRA_CA_CERTS NOTIFY_SOCKET NO_PROXY PROXY_ADDR SKIP_VERIFY SRV_LOOKUP SSL_CERT_FILE

@@ -219,6 +219,12 @@ export const storeStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
     conditions,
+    accessMode: Type.Optional(
+      choice(
+        ['ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'],
+        'For a volume: which pods can mount its claim together. ReadWriteMany: all. ReadWriteOnce: those of one node. ReadWriteOncePod: only one.',
+      ),
+    ),
     trial: Type.Optional(trial),
     triedKeys: Type.Optional(triedKeys),
     archives: Type.Optional(
@@ -268,6 +274,7 @@ export const storeStatus = Type.Object(
 
 export type RaftSnapshotStoreSpec = Type.Static<typeof storeSpec>;
 export type RaftSnapshotStoreStatus = Type.Static<typeof storeStatus>;
+export type AccessMode = NonNullable<RaftSnapshotStoreStatus['accessMode']>;
 export type RaftSnapshotStore = Resource<'RaftSnapshotStore', RaftSnapshotStoreSpec, RaftSnapshotStoreStatus>;
 
 export type PlaceKind = keyof typeof places;

@@ -29,7 +29,7 @@ export type ContainerStatus = { readonly name: string } & Partial<
 /** The operator's cache drops most of a pod's spec, so this has only the fields that are read. */
 export interface Pod extends KubeObject {
   readonly spec: Scheduling &
-    Pick<PodSpec, 'nodeName'> & {
+    Pick<PodSpec, 'nodeName' | 'volumes'> & {
       readonly initContainers?: readonly Partial<Pick<Container, 'name' | 'restartPolicy' | 'env'>>[];
       readonly containers?: readonly Partial<Pick<Container, 'name' | 'image' | 'args' | 'env' | 'resources'>>[];
     };

@@ -5,12 +5,12 @@ import { expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 
 /** The operator's own records. Users neither set them nor select by them. */
-const internal =
-  `asked attempt awaits-users base before-version began credentials made-from refusals ca-first-start ca-generation ca-of ca-since ca-step cluster-token clusters copied-from copies data-version expired extent extra formed found-by-store grown guarded-namespace hold image inherited-in-store interim lineage
+const internal = `archive-server claim-node
+  asked attempt awaits-users base before-version began credentials made-from refusals ca-first-start ca-generation ca-of ca-since ca-step cluster-token clusters copied-from copies data-version expired extent extra formed found-by-store grown guarded-namespace hold image inherited-in-store interim lineage
   inherited-annotations inherited-labels
   made-at member no-claim node-disk outcome outdated replacement restore-revision restore-template restore-uid restored-cluster-id restores runs saved-stores scheduled-at served-with store taken-at template template-keys trust`
-    .split(/\s+/)
-    .map((name) => `raftsman.dev/${name}`);
+  .split(/\s+/)
+  .map((name) => `raftsman.dev/${name}`);
 
 const root = resolve(import.meta.dirname, '../..');
 const read = (file: string) => readFileSync(join(root, file), 'utf8');

@@ -10,8 +10,9 @@ import { secretOf } from '../../archives/stores/store-secret.ts';
 import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import { isConflict, isNotFound, namespaceEnds } from '../../kube/errors.ts';
-import { type Job, jobs, networkPolicies, type Pod, pods, type Secret } from '../../kube/kinds.ts';
+import { jobs, networkPolicies, type Pod, pods, type Secret } from '../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type Manifest, refOf } from '../../kube/objects.ts';
+import { createJob } from '../resources/claim-node.ts';
 import { anyCluster, byLabel, type Dependencies, selections } from '../resources/dependencies.ts';
 import { runningPods } from '../resources/jobs/job-state.ts';
 import { deleteLeftWork } from '../resources/jobs/left-work.ts';
@@ -30,7 +31,7 @@ import {
   type Watch,
   watch,
 } from '../runtime/runtime-types.ts';
-import { createOnce, deleteCascading, writeStatus } from '../runtime/writes.ts';
+import { deleteCascading, writeStatus } from '../runtime/writes.ts';
 import { planChanges } from './changes-plan.ts';
 import type { ChangesAction, ChangesObserved, ObservedCluster } from './changes-types.ts';
 import { nameNetworkPolicy, prefixOfJobs } from './follow-job.ts';
@@ -95,7 +96,7 @@ export function changesController(deps: Dependencies): ChangesController {
       networkPolicy: views.networkPolicies.get(beside(nameNetworkPolicy(storeName))),
       jobs: own,
       pods: theirPods,
-      refusedPods: refusedPods.of(key, withoutPods(own, theirPods, true)),
+      refusedPods: refusedPods.of(key, withoutPods(own, theirPods, true), theirPods),
       ...refusals.of(key),
       settings: deps.settings,
       answers: reports.answers(key),
@@ -161,7 +162,7 @@ export function changesController(deps: Dependencies): ChangesController {
         for (const event of action.events) deps.events.record(action.policy, event);
         return;
       case 'createJob':
-        return createJob(key, observed.stores.get(storeName)!, action.job, log);
+        return tryJob(key, observed.stores.get(storeName)!, action.job, log);
       case 'deleteJob':
         await deleteCascading(client, jobs, { namespace, name: action.name }, action.uid, signal);
         views.jobs.gone(keyOf({ namespace, name: action.name }));
@@ -175,7 +176,7 @@ export function changesController(deps: Dependencies): ChangesController {
   }
 
   /** Reports wake the controller every few seconds. A Job that Kubernetes refuses is tried less and less often all the same. */
-  async function createJob(
+  async function tryJob(
     key: Key,
     store: Live<RaftSnapshotStore>,
     job: Manifest,
@@ -185,7 +186,7 @@ export function changesController(deps: Dependencies): ChangesController {
     const retry = retries.get(key);
     if (retry?.name === name && clock.monotonic() < retry.at) return;
     try {
-      await createOnce<Job>(client, jobs, views.jobs, store, job);
+      await createJob(deps, store, job);
     } catch (error) {
       if (namespaceEnds(error)) return void retries.set(key, { name, at: Number.POSITIVE_INFINITY });
       retries.set(key, { name, at: clock.monotonic() + refusals.note(key, error).requeueAfterMs });

@@ -11,7 +11,7 @@ import { inShort } from '../runtime/event-words.ts';
 import type { ChangesObserved } from './changes-types.ts';
 import { readClusterNames, readCopyStoreNames } from './follow-job.ts';
 import type { Follower } from './followers.ts';
-import type { ChangesVerdict, WantedArchiving } from './wanted-changes.ts';
+import { type ChangesVerdict, explainOnePod, type WantedArchiving } from './wanted-changes.ts';
 
 /** An election, a new pod or a store's hiccup takes less. It is added to the promise of twice `everySeconds`. */
 const PATIENCE_SECONDS = 30;
@@ -93,6 +93,8 @@ function judgeArchiving(
   const [trouble] = wanted.copies.flatMap(({ storeName }) => {
     const code = copies.find(({ store }) => stores[store - 1] === storeName)?.code;
     if (code !== undefined) return [`RaftSnapshotStore "${storeName}" fails with ${inShort(code)}`];
+    const onePod = explainOnePod(observed.stores.get(storeName));
+    if (onePod) return [`${onePod}. Name a store with another claim`];
     const found = storeFor('write', observed.stores.get(storeName), { namespace: observed.namespace, name: storeName });
     return found.reason && !stores.includes(storeName) ? [found.message] : [];
   });

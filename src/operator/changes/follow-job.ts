@@ -1,7 +1,6 @@
 /** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. Pure. */
 import { type AnyCluster, engineOf, isExternal } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
-import type { LabelSelector } from '../../api/selector.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { changesPrefix } from '../../archives/changes/change-keys.ts';
 import type { FollowedCluster } from '../../archives/contract/follow-report.ts';
@@ -14,15 +13,14 @@ import { clientUrl } from '../resources/client-urls.ts';
 import { addressesOf } from '../resources/external-members/external-members.ts';
 import { mergeInherited, withInherited } from '../resources/inheritance.ts';
 import { jobManifest, memberCredentials } from '../resources/jobs/job-manifest.ts';
-import { CHANGES, CLUSTER, COMPONENT, followerLabels, objectLabels, operatorPeer } from '../resources/labels.ts';
+import { CHANGES, followerLabels, objectLabels, operatorPeer } from '../resources/labels.ts';
 import { memberHost, memberNames } from '../resources/names.ts';
 import { avoidOddMembers } from '../resources/odd-members.ts';
 import { listHeldFolders } from '../resources/stores/held-changes.ts';
-import { describeStoreAccess } from '../resources/stores/store-access.ts';
 import { isUsable } from '../resources/stores/store-readiness.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import type { ChangesObserved, Renewal } from './changes-types.ts';
-import type { WantedArchiving } from './wanted-changes.ts';
+import { explainOnePod, type WantedArchiving } from './wanted-changes.ts';
 
 type Store = Live<RaftSnapshotStore>;
 
@@ -77,7 +75,6 @@ export function makeFollowJob(
   const clusters = wanted.slice(0, entries.length).map(({ cluster }) => cluster);
   const names = clusters.map(({ metadata }) => metadata.name);
   const credentials = clusters.flatMap(mountCredentials);
-  const hasClaim = [store, ...copies].some(({ spec }) => describeStoreAccess(spec).claim !== undefined);
   const { metadata, spec, ...head } = jobManifest({
     name: '',
     namespace,
@@ -93,7 +90,7 @@ export function makeFollowJob(
     // The oldest stays the same when clusters are added.
     worksFor: clusters[0]?.spec,
     adapt: (template) => ({
-      ...keepRunning(hasClaim ? attractJobs(template, storeName, names) : template),
+      ...keepRunning(template),
       env: [
         ...SPARING_MEMORY.filter(({ name }) => !template.env?.some((one) => one.name === name)),
         ...(template.env ?? []),
@@ -142,6 +139,7 @@ function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly Want
     .sort()
     .flatMap((name) => stores.get(name) ?? [])
     .filter((store) => store.metadata.deletionTimestamp === undefined && !store.spec.readOnly)
+    .filter((store) => explainOnePod(store) === undefined)
     .filter((store) => isUsable(store) || known.includes(formatVersion(store)));
 }
 
@@ -220,39 +218,6 @@ function keepRunning(template: PodTemplate): PodTemplate {
     .map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: LOST_NODE_SECONDS }) as const);
   const annotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...metadata?.annotations };
   return { ...template, tolerations: [...tolerations, ...lostNode], metadata: { ...metadata, annotations } };
-}
-
-/**
- * A ReadWriteOnce volume is attached to the node of this pod for as long as it runs. The scheduler honours a preferred affinity in both
- * directions, so it puts the pod's successor and the other Jobs of the store on that node too.
- */
-function attractJobs(template: PodTemplate, storeName: string, clusters: readonly string[]): PodTemplate {
-  const selectors: LabelSelector[] = [
-    { matchLabels: { [CHANGES]: storeName } },
-    {
-      matchExpressions: [
-        // The Job that checks a store has no cluster.
-        { key: CLUSTER, operator: 'In' as const, values: ['', ...clusters] },
-        { key: COMPONENT, operator: 'In' as const, values: ['snapshot', 'proof'] },
-      ],
-    },
-    { matchLabels: { [COMPONENT]: 'restore' } },
-  ];
-  const { podAffinity } = template.affinity ?? {};
-  const preferred = [
-    ...(podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
-    ...selectors.map((labelSelector) => ({
-      weight: 100,
-      podAffinityTerm: { labelSelector, topologyKey: 'kubernetes.io/hostname' },
-    })),
-  ];
-  return {
-    ...template,
-    affinity: {
-      ...template.affinity,
-      podAffinity: { ...podAffinity, preferredDuringSchedulingIgnoredDuringExecution: preferred },
-    },
-  };
 }
 
 /** With a dot, which the name of a cluster's own NetworkPolicy never has. */

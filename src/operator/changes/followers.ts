@@ -4,6 +4,7 @@ import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/jobs/job-state.ts';
 import { obstacleOf, podEnded } from '../resources/pods/pods.ts';
+import { isMisplaced } from '../resources/refused-pods.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
 import { SILENT_AFTER } from '../runtime/polls.ts';
 import { isAhead } from '../schedule/index.ts';
@@ -26,6 +27,8 @@ export interface Follower {
   readonly stage: 'podless' | 'starting' | 'unasked' | 'silent' | 'answering';
   /** Why its pod does not run, if that is known. */
   readonly obstacle?: string | undefined;
+  /** Its pod cannot get its claim on the node that it is meant for. */
+  readonly isMisplaced?: boolean;
   /** Why a silent pod's last poll failed. */
   readonly silence?: string;
   /** By the names of the clusters. Empty unless its pod answers. */
@@ -57,11 +60,13 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
   const [pod] = runningPods({ jobs: [job], pods: live }, now);
   if (pod === undefined || blocked !== undefined) {
     const state = readJob(job, pods, now, refusedPods);
-    const told = state.kind === 'failed' ? state.message : refusedPods?.[job.metadata.uid];
+    const [refusal] = [...live, job].flatMap(({ metadata }) => refusedPods?.[metadata.uid] ?? []);
+    const told = state.kind === 'failed' ? state.message : refusal;
     return {
       ...without,
       stage: live.length === 0 ? 'podless' : 'starting',
       obstacle: blocked ? inShort(blocked) : told,
+      isMisplaced: live.some((stuck) => isMisplaced(stuck, refusedPods)),
     };
   }
   const { value, at = 0, failures = 0, error } = answers.get(pod.metadata.name) ?? {};
@@ -82,7 +87,7 @@ export function planJobs(
 ): readonly ChangesAction[] {
   const current = followers.find(({ job }) => job.metadata.name === wanted?.metadata.name);
   const kept = current ? [current] : [];
-  const deleted = current && isSpent(current, now) ? [current] : [];
+  const deleted = current && (current.isMisplaced || isSpent(current, now)) ? [current] : [];
   const isMissing = current === undefined || deleted.length > 0;
   const outdated = followers.filter((one) => one !== current);
   for (const [at, follower] of outdated.entries()) {

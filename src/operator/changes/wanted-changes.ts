@@ -4,6 +4,7 @@ import { type AnyCluster, hibernates, productOf } from '../../api/cluster.ts';
 import type { Observation } from '../../api/conditions.ts';
 import { CLUSTER_CREDENTIALS } from '../../api/external.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
 import type { Live } from '../../kube/objects.ts';
 import { explainReadOnly } from '../resources/stores/store-readiness.ts';
 import type { ChangesObserved, ObservedCluster } from './changes-types.ts';
@@ -44,6 +45,13 @@ export function findReasonToRest(
     return { status: 'Unknown', reason: 'Suspended', message: 'spec.suspend is true: no changes are archived' };
   const readOnly = explainReadOnly(stores.get(spec.storeName));
   if (readOnly) return { status: 'Unknown', ...readOnly };
+  const onePod = explainOnePod(stores.get(spec.storeName));
+  if (onePod)
+    return {
+      status: 'False',
+      reason: 'ClaimForOnePod',
+      message: `spec.changes: ${onePod}. Snapshots continue. Name a store with another claim in spec.storeName, or remove spec.changes`,
+    };
   // Members that are about to be deleted may still take writes.
   if (!seen || (seen.cluster.metadata.deletionTimestamp !== undefined && !seen.hasPods)) {
     const message = `spec.clusterName: ${name} does not exist: changes are archived once it does. Archived changes stay in the store`;
@@ -56,6 +64,12 @@ export function findReasonToRest(
   if (!seen.cluster.status?.formed)
     return { status: 'Unknown', reason: 'Starting', message: `changes are archived once the members of ${name} serve` };
   return undefined;
+}
+
+/** Why a store can take no changes, if its claim is for one pod. */
+export function explainOnePod(store: RaftSnapshotStore | undefined): string | undefined {
+  if (store?.status?.accessMode !== 'ReadWriteOncePod') return undefined;
+  return `the claim of RaftSnapshotStore "${store.metadata.name}" is ReadWriteOncePod, so a pod that archives changes would keep all snapshots out`;
 }
 
 /** The oldest cluster comes first. Several policies for one cluster share its changes, with settings that fulfil each of them. */

@@ -88,7 +88,7 @@ import {
   RESTORE,
   SNAPSHOT,
 } from './labels.ts';
-import { briefly } from './pods/pods.ts';
+import { briefly, listClaims } from './pods/pods.ts';
 import type { PodSettings } from './pods/restricted.ts';
 import type { ArchivedChanges } from './stores/archived-changes.ts';
 import { asChecked } from './stores/store-readiness.ts';
@@ -321,6 +321,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         restore: byLabel(RESTORE),
         proof: byLabel(PROOF),
         changes: byLabel(CHANGES),
+        claim: (pod) => listClaims(pod.spec).map((name) => keyBeside(pod, name)),
         follows: (pod) => listFollowed(pod.metadata.labels).map((name) => keyBeside(pod, name)),
       },
       transform: briefly,

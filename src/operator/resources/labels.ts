@@ -30,6 +30,10 @@ export const NODE_DISK = 'raftsman.dev/node-disk';
 export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?.[PROOF] === undefined;
 /** On Jobs: the RaftSnapshotStore that they work with. */
 export const STORE = 'raftsman.dev/store';
+/** On the objects of an archive server, and its pods: their name. */
+export const ARCHIVE_SERVER = 'raftsman.dev/archive-server';
+/** On the pods of a Job: the node that they must run on, because another pod had their claim there. */
+export const CLAIM_NODE = 'raftsman.dev/claim-node';
 
 /** On the Jobs that archive changes, their pods and their NetworkPolicy: the RaftSnapshotStore. */
 export const CHANGES = 'raftsman.dev/changes';

@@ -30,6 +30,9 @@ export function clusterNames(cluster: string): ClusterNames {
 /** The volume claim template's name: disks are called `data-<cluster>-<ordinal>`. */
 export const DISK = 'data';
 
+/** The volume of a Job that reads a member's disk. */
+export const ASIDE_VOLUME = 'job-aside';
+
 export const diskOf = (member: string): string => `${DISK}-${member}`;
 
 export function memberNames(cluster: string, replicas: number): string[] {

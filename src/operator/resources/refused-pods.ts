@@ -9,12 +9,19 @@ import { type Event, events, type Job, type Pod, type StatefulSet } from '../../
 import { controllerOf, type Key, type KubeObject, type Live } from '../../kube/objects.ts';
 import { inShort } from '../runtime/event-words.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
+import { findHolder, hasMounted } from './claim-node.ts';
 import type { Dependencies } from './dependencies.ts';
 import { withMarksCure } from './inheritance.ts';
-import { awaitsContainers, podEnded } from './pods/pods.ts';
+import { CLAIM_NODE, isMember } from './labels.ts';
+import { awaitsContainers, findUnschedulable, podEnded } from './pods/pods.ts';
 
 /** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. For a failed mount by the pod's UID. */
 export type RefusedPods = Readonly<Record<string, string>>;
+
+const misplacedKey = ({ metadata }: Live<Pod>): string => `${metadata.uid}/misplaced`;
+
+/** Whether the pod of a Job cannot start where it is meant to, and that of a new Job would go to another node. */
+export const isMisplaced = (pod: Live<Pod>, refused: RefusedPods = {}): boolean => misplacedKey(pod) in refused;
 
 /** A pod that is being created exists by then. */
 const CREATION_MS = 1_000;
@@ -24,12 +31,12 @@ const EVERY_MS = 2_000;
 const TIMEOUT_MS = 15_000;
 
 export class PodRefusals {
-  readonly #deps: Pick<Dependencies, 'client' | 'clock'>;
+  readonly #deps: Pick<Dependencies, 'client' | 'clock' | 'views'>;
   readonly #creations: Polls<RefusedPods>;
   /** Separate, because their longer pauses would hold up the other polls. */
   readonly #mounts: Polls<RefusedPods>;
 
-  constructor(deps: Pick<Dependencies, 'client' | 'clock' | 'manager'>, controller: string) {
+  constructor(deps: Pick<Dependencies, 'client' | 'clock' | 'manager' | 'views'>, controller: string) {
     this.#deps = deps;
     const options = {
       clock: deps.clock,
@@ -53,7 +60,14 @@ export class PodRefusals {
     );
     this.#mounts.ask(
       key,
-      pods.filter(awaitsContainers).map((pod) => this.#question(pod, MOUNT_MS, (said) => failedMounts(pod, said))),
+      pods
+        .filter((pod) => awaitsContainers(pod) || isPinnedInVain(pod))
+        .map((pod) =>
+          this.#question(pod, MOUNT_MS, async (said, signal) => ({
+            ...failedMounts(pod, said),
+            ...((await this.#hasBetterNode(pod, said, signal)) && { [misplacedKey(pod)]: '' }),
+          })),
+        ),
     );
     const answers = [...this.#creations.answers(key).values(), ...this.#mounts.answers(key).values()];
     return Object.assign({}, ...answers.map(({ value }) => value));
@@ -64,21 +78,34 @@ export class PodRefusals {
     this.#mounts.close();
   }
 
+  /** False while a volume only moves, or stays with a dead node. Another Job would wait just as long, and begin its deadline again. */
+  async #hasBetterNode(pod: Live<Pod>, said: readonly Live<Event>[], signal: AbortSignal): Promise<boolean> {
+    const { metadata, spec } = pod;
+    const isPinned = isPinnedInVain(pod);
+    if (isMember(pod) || !(isPinned || findMountFailure(said)?.startsWith('Multi-Attach'))) return false;
+    const holder = await findHolder(this.#deps, metadata.namespace ?? '', spec, signal);
+    if (isPinned) return holder?.spec.nodeName !== metadata.annotations?.[CLAIM_NODE];
+    return holder !== undefined && hasMounted(holder) && holder.spec.nodeName !== spec.nodeName;
+  }
+
   #question(
     { metadata: { uid, namespace } }: Live<KubeObject>,
     patienceMs: number,
-    read: (events: readonly Live<Event>[]) => RefusedPods,
+    read: (events: readonly Live<Event>[], signal: AbortSignal) => RefusedPods | Promise<RefusedPods>,
   ): Question<RefusedPods> {
     const { client, clock } = this.#deps;
     const ask = async (signal: AbortSignal) => {
       await pause(clock, patienceMs, signal);
       signal.throwIfAborted();
       const { items } = await client.listAll(events, { namespace, fieldSelector: `regarding.uid=${uid}`, signal });
-      return read(items);
+      return read(items, signal);
     };
     return { id: uid, of: uid, ask };
   }
 }
+
+const isPinnedInVain = (pod: Live<Pod>): boolean =>
+  pod.metadata.annotations?.[CLAIM_NODE] !== undefined && findUnschedulable(pod) !== undefined;
 
 /** The kubelet turns to images only after it has mounted all volumes. */
 const AFTER_MOUNTS = ['Pulling', 'Pulled', 'Created', 'Started'];
@@ -86,6 +113,12 @@ const AFTER_MOUNTS = ['Pulling', 'Pulled', 'Created', 'Started'];
 const MERE_TIMEOUT = /^Unable to attach or mount volumes: .*(timed out waiting|deadline exceeded)/s;
 
 export function failedMounts({ metadata }: Live<Pod>, events: readonly Live<Event>[]): RefusedPods {
+  const cause = findMountFailure(events);
+  if (cause === undefined) return {};
+  return { [metadata.uid]: inShort(`pod "${metadata.name}" cannot mount a volume: ${cause.trim()}`) };
+}
+
+function findMountFailure(events: readonly Live<Event>[]): string | undefined {
   const hasEnded = (failure: Live<Event>) =>
     events.some(
       (later) =>
@@ -97,9 +130,7 @@ export function failedMounts({ metadata }: Live<Pod>, events: readonly Live<Even
     .filter((event) => (event.reason === 'FailedMount' || event.reason === 'FailedAttachVolume') && !hasEnded(event))
     .sort((a, b) => lastSeen(b) - lastSeen(a))
     .map(({ note = '' }) => note);
-  const cause = failures.find((note) => !MERE_TIMEOUT.test(note)) ?? failures[0];
-  if (cause === undefined) return {};
-  return { [metadata.uid]: inShort(`pod "${metadata.name}" cannot mount a volume: ${cause.trim()}`) };
+  return failures.find((note) => !MERE_TIMEOUT.test(note)) ?? failures[0];
 }
 
 /** The last event of each pod counts: a pod that was created since is no longer refused. */

@@ -221,8 +221,8 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
 }
 
 /** A store on a volume of the stand-in node, with real archives in a real folder. */
-export async function volumeStore(on: Ground, name = 'archives'): Promise<string> {
-  await createClaim(on, name);
+export async function volumeStore(on: Ground, name = 'archives', accessMode?: string): Promise<string> {
+  await createClaim(on, name, accessMode);
   await on.create(kinds.store, name, { volume: { claimName: name } });
   await on.condition(kinds.store, name, 'Ready', { status: 'True' });
   return on.node.disk(name);
@@ -231,12 +231,13 @@ export async function volumeStore(on: Ground, name = 'archives'): Promise<string
 export async function createClaim(
   { client, namespace }: Pick<Ground, 'client' | 'namespace'>,
   name: string,
+  accessMode = 'ReadWriteMany',
 ): Promise<void> {
   await client.create(persistentVolumeClaims, {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name, namespace },
-    spec: { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } },
+    spec: { accessModes: [accessMode], resources: { requests: { storage: '1Gi' } } },
   } as never);
 }
 

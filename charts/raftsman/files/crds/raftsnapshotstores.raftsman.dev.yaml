@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "507"
+    raftsman.dev/extent: "511"
 spec:
   group: raftsman.dev
   names:
@@ -2285,6 +2285,14 @@ spec:
                         description: "The reason for the status, for people: what is wrong, and what to do about it."
                         type: string
                         maxLength: 32768
+                accessMode:
+                  description: "For a volume: which pods can mount its claim together. ReadWriteMany: all. ReadWriteOnce: those of one
+                    node. ReadWriteOncePod: only one."
+                  type: string
+                  enum:
+                    - ReadWriteMany
+                    - ReadWriteOnce
+                    - ReadWriteOncePod
                 trial:
                   description: How the server behaved with three test objects, after the last change of the store or its Secrets. Absent
                     for a volume.

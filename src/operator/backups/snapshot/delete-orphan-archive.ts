@@ -10,6 +10,7 @@ import { isAlreadyExists } from '../../../kube/errors.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
+import { placeJob } from '../../resources/claim-node.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
 import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { isAtWork } from '../../resources/jobs/job-state.ts';
@@ -89,7 +90,7 @@ export class Departed {
       );
       // No object is left to record the Job's result, so the Job expires by itself.
       const ends: Job = { ...job, spec: { ...spec, ttlSecondsAfterFinished: KEEP_SECONDS } };
-      views.jobs.wrote(await client.create<Job>(jobs, ends));
+      views.jobs.wrote(await client.create<Job>(jobs, await placeJob(this.#deps, ends)));
     } catch (error) {
       // The Job of an earlier snapshot of this name still exists. It expires.
       if (isAlreadyExists(error)) return { requeueAfterMs: LOOK_AGAIN_MS };

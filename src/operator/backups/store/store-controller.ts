@@ -120,7 +120,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     if (keys.follow(key, store, version.split(',').at(-1))) byJob.doubt(key);
     if (!reference) {
       statusPolls.ask(key, []);
-      return lookByJob(key, store, context, { trust: version });
+      return lookByJob(key, await recordAccessMode(store), context, { trust: version });
     }
     if (reference.kind === 'Secret') keys.poll(key, store, version);
     const { uid, generation } = store.metadata;
@@ -134,9 +134,29 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       await report(store, { kind: 'checking', message }, { afterMs: 0, nextAt: context.now }, context);
       return {};
     }
-    const looked = answer.value;
+    return applyLook(key, await recordAccessMode(store, answer.value.finding), version, answer.value, context);
+  }
+
+  /** It comes before `Ready`, so that every user of a ready store knows it. */
+  async function recordAccessMode(
+    store: Live<RaftSnapshotStore>,
+    finding?: StoreFinding,
+  ): Promise<Live<RaftSnapshotStore>> {
+    const accessMode = finding && 'volume' in finding ? finding.volume?.accessMode : undefined;
+    if (accessMode === store.status?.accessMode) return store;
+    const status: RaftSnapshotStoreStatus = { ...store.status, accessMode };
+    return writeStatus(client, raftSnapshotStore, views.stores, store, status);
+  }
+
+  async function applyLook(
+    key: Key,
+    store: Live<RaftSnapshotStore>,
+    version: string,
+    looked: Looked,
+    context: ReconcileContext,
+  ): Promise<ReconcileResult> {
     // That the claim exists says nothing about the volume.
-    if (looked.finding.kind === 'ready' && reference.kind === 'PersistentVolumeClaim')
+    if (looked.finding.kind === 'ready' && looked.finding.volume)
       return lookByJob(key, store, context, { volume: looked.finding.volume });
     if (
       looked.finding.kind === 'refused' &&

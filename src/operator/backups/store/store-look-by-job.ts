@@ -5,6 +5,7 @@ import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
+import { createJob } from '../../resources/claim-node.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { readJob, remedy, withCure } from '../../resources/jobs/job-state.ts';
 import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
@@ -12,7 +13,7 @@ import { PodRefusals, withoutPods } from '../../resources/refused-pods.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
-import { createOnce, deleteCascading } from '../../runtime/writes.ts';
+import { deleteCascading } from '../../runtime/writes.ts';
 import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
@@ -106,13 +107,8 @@ export class LooksByJob {
       }
       this.#doubted.delete(key);
       try {
-        await createOnce(
-          client,
-          jobs,
-          views.jobs,
-          store,
-          checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keysVersion),
-        );
+        const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keysVersion);
+        await createJob(this.#deps, store, wanted, context.signal);
       } catch (error) {
         if (!isApiRefusal(error)) throw error;
         const message = `Kubernetes refuses the Job that would check ${locationOf(store)}: ${withCure(messageOf(error), store.metadata.name)}`;

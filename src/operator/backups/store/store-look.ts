@@ -10,7 +10,7 @@ import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds
 import { keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { CLUSTER } from '../../resources/labels.ts';
-import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
+import { describeStoreAccess, readAccessMode, trustOf } from '../../resources/stores/store-access.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { lackingKey } from './encryption-keys.ts';
 import { isSettled } from './store-check.ts';
@@ -55,7 +55,11 @@ async function lookAtClaim(
   if (cluster !== undefined) return { kind: 'memberDisk', claim, cluster };
   if (found.status?.phase === 'Lost') return { kind: 'claimLost', claim };
   // A claim that waits for its first consumer is bound by the Job that checks its volume.
-  const volume = { uid: found.metadata.uid, size: found.status?.capacity?.['storage'] };
+  const volume = {
+    uid: found.metadata.uid,
+    size: found.status?.capacity?.['storage'],
+    accessMode: readAccessMode(found),
+  };
   return { kind: 'ready', location: locationOf(store), notes: [], volume };
 }
 

@@ -7,7 +7,13 @@ import {
   setCondition,
   setUnfinished,
 } from '../../../api/conditions.ts';
-import { placeOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus, type StoreTrial } from '../../../api/store.ts';
+import {
+  type AccessMode,
+  placeOf,
+  type RaftSnapshotStore,
+  type RaftSnapshotStoreStatus,
+  type StoreTrial,
+} from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { isDoubtAboutReading } from '../../../archives/stores/credential-rights.ts';
 import type { KeyTrial } from '../../../archives/stores/key-trial.ts';
@@ -33,6 +39,7 @@ import type { SecretVerdict } from './store-credentials.ts';
 export interface Volume {
   readonly uid: string;
   readonly size: string | undefined;
+  readonly accessMode: AccessMode;
 }
 
 /** What a store holds. */

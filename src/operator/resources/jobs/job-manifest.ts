@@ -44,6 +44,7 @@ import {
 } from '../certificates.ts';
 import { mergeInherited, withInherited } from '../inheritance.ts';
 import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
+import { ASIDE_VOLUME } from '../names.ts';
 import { listBulkVariables } from '../pods/bulk-variables.ts';
 import { withNamespaceGuard } from '../pods/guarded-container.ts';
 import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
@@ -167,7 +168,7 @@ export function jobManifest(input: JobInput): JobManifest {
         ...(hasFolder ? [] : [{ name: 'job-tmp', mountPath: FOLDER }]),
         ...(credentials?.volume ? [certificatesMount] : []),
         ...(unseals ? [{ name: 'job-unseal', mountPath: UNSEAL, readOnly: true } satisfies VolumeMount] : []),
-        ...(aside ? [{ name: 'job-aside', mountPath: ASIDE, readOnly: true } satisfies VolumeMount] : []),
+        ...(aside ? [{ name: ASIDE_VOLUME, mountPath: ASIDE, readOnly: true } satisfies VolumeMount] : []),
         ...access.mounts,
       ],
     },
@@ -200,7 +201,7 @@ export function jobManifest(input: JobInput): JobManifest {
       ...(credentials?.volume ? [credentials.volume] : []),
       ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
       ...(aside
-        ? [{ name: 'job-aside', persistentVolumeClaim: { claimName: aside.claim, readOnly: true } } satisfies Volume]
+        ? [{ name: ASIDE_VOLUME, persistentVolumeClaim: { claimName: aside.claim, readOnly: true } } satisfies Volume]
         : []),
       ...access.volumes,
       ...volumes,

@@ -17,7 +17,7 @@ import { adviseMarks, demandsMarks } from '../inheritance.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
 import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
-import type { RefusedPods } from '../refused-pods.ts';
+import { isMisplaced, type RefusedPods } from '../refused-pods.ts';
 
 /** Exit statuses that say that another try is pointless: a corrupt archive stays corrupt. */
 export const POINTLESS = [2, 3];
@@ -43,6 +43,8 @@ export type JobState =
       readonly failedBefore?: true;
       /** Its pod is on a lost node. Kubernetes creates no other pod until it knows that this one has ended. */
       readonly isCutOff?: true;
+      /** Its pod cannot get its claim on the node that it is meant for. */
+      readonly isMisplaced?: true;
       /** Only its sidecars keep this pod alive. Kubernetes waits for its end before it tries again. */
       readonly idle?: Live<Pod>;
     }
@@ -106,7 +108,11 @@ export function readJob(
   const obstacle = obstacleOfJob();
   if (obstacle !== undefined) {
     const store = job.metadata.annotations?.[STORE];
-    return { kind: 'starting', obstacle: store === undefined ? inShort(obstacle) : withCure(inShort(obstacle), store) };
+    return {
+      kind: 'starting',
+      obstacle: store === undefined ? inShort(obstacle) : withCure(inShort(obstacle), store),
+      ...(own.some((pod) => isMisplaced(pod, refusedPods)) && { isMisplaced: true }),
+    };
   }
   const failure = lastFailure(own)?.error.message ?? deathOf(own);
   if (failure === undefined) return { kind: 'starting' };
@@ -275,8 +281,9 @@ export function remedy({ metadata }: Live<Job>, state: JobState, wanted: Manifes
   if (state.kind !== 'starting' || metadata.deletionTimestamp !== undefined) return [];
   const removal = { kind: 'deleteJob', name: metadata.name, uid: metadata.uid } as const;
   const isOutdated = wanted && wanted.metadata.annotations?.[TEMPLATE] !== metadata.annotations?.[TEMPLATE];
-  if (wanted && (isOutdated || state.isCutOff)) return [removal, { kind: 'createJob', job: wanted }];
-  if (state.isCutOff) return [removal];
+  const needsOtherNode = state.isCutOff ?? state.isMisplaced;
+  if (wanted && (isOutdated || needsOtherNode)) return [removal, { kind: 'createJob', job: wanted }];
+  if (needsOtherNode) return [removal];
   const pod = state.idle?.metadata;
   return pod && pod.deletionTimestamp === undefined ? [{ kind: 'endPod', name: pod.name, uid: pod.uid }] : [];
 }

@@ -13,7 +13,8 @@ import { carryOut, type Plan } from '../../runtime/carry-out.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { Refusals } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
-import { createOnce, deleteCascading } from '../../runtime/writes.ts';
+import { deleteCascading } from '../../runtime/writes.ts';
+import { createJob } from '../claim-node.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { PodRefusals, withoutPods } from '../refused-pods.ts';
 import { type JobAction, type JobsObserved, lookAgainMs } from './job-state.ts';
@@ -156,19 +157,19 @@ export class OwnedJobs<T extends Owner> {
 
 /** `owner`: the object that the Job or the event belongs to. */
 export async function actForOwner(
-  { client, events, views }: Dependencies,
+  deps: Dependencies,
   owner: Live,
   action: OwnerAction,
   signal: AbortSignal,
 ): Promise<void> {
+  const { client, events, views } = deps;
   const { namespace = '' } = owner.metadata;
   switch (action.kind) {
     case 'event':
       events.record(action.on ?? owner, action.event);
       return;
     case 'createJob':
-      await createOnce<Job>(client, jobs, views.jobs, owner, action.job);
-      return;
+      return createJob(deps, owner, action.job, signal);
     case 'deleteJob':
       return deleteCascading(client, jobs, { namespace, name: action.name }, action.uid, signal);
     case 'endPod':

@@ -7,6 +7,7 @@ import { memberContainer } from '../../../engines/member-containers.ts';
 import type { ContainerStatus, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { DISK } from '../names.ts';
 import { findOriginalOfPods, isRestoreWait } from './brought-back.ts';
 
 export const JOB_CONTAINER = 'job';
@@ -39,9 +40,19 @@ export function briefly(pod: Live<Pod>): Live<Pod> {
     ...(memory && { resources: { limits: { memory } } }),
   };
   const waits = initContainers.filter(isRestoreWait).map(({ name }) => ({ name }));
-  const spec = { nodeName, containers: kept && [kept], ...(waits.length > 0 && { initContainers: waits }) };
+  const volumes = pod.spec.volumes?.filter(({ name, persistentVolumeClaim }) => persistentVolumeClaim && name !== DISK);
+  const spec = {
+    nodeName,
+    containers: kept && [kept],
+    ...(waits.length > 0 && { initContainers: waits }),
+    ...(volumes?.length ? { volumes } : {}),
+  };
   return { ...pod, spec, status };
 }
+
+/** The names of the claims that a pod mounts. In the caches, members lack their own disks. */
+export const listClaims = ({ volumes = [] }: Pick<Pod['spec'], 'volumes'>): string[] =>
+  volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
 /** The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no spec names. */
 export function findMemoryLimit(
@@ -77,12 +88,18 @@ export function obstacleOf(pod: Live<Pod>): string | undefined {
           : message;
     return `pod "${name}" cannot start: ${reason}${cause ? `: ${cause}` : ''}`;
   }
-  const unscheduled = pod.status?.conditions?.find((one) => one.type === 'PodScheduled' && one.status === 'False');
+  const unscheduled = findUnschedulable(pod);
   // The scheduler's message ends with a full stop, but more text follows here.
-  if (unscheduled?.reason === 'Unschedulable')
+  if (unscheduled)
     return `pod "${name}" cannot be scheduled: ${(unscheduled.message ?? 'no node fits').replace(/\.\s*$/, '')}`;
   return undefined;
 }
+
+/** The condition by which the scheduler says that no node fits. */
+export const findUnschedulable = ({ status }: Live<Pod>) =>
+  status?.conditions?.find(
+    ({ type, status, reason }) => type === 'PodScheduled' && status === 'False' && reason === 'Unschedulable',
+  );
 
 /** Whether its kubelet has created no container yet, and the status does not say why. A volume that does not mount looks like this. */
 export function awaitsContainers({ metadata, status }: Live<Pod>): boolean {

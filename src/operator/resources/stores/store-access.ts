@@ -3,7 +3,7 @@
  * certificates of a private CA as mounts.
  */
 
-import { byPlace, type RaftSnapshotStore, type RaftSnapshotStoreSpec } from '../../../api/store.ts';
+import { type AccessMode, byPlace, type RaftSnapshotStore, type RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { readingsOf } from '../../../archives/stores/archive-key.ts';
 import {
   AUTHORITIES_FOLDER,
@@ -14,6 +14,7 @@ import {
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../../archives/stores/store-spec.ts';
 import { EXPANDED_DOLLAR } from '../../../engines/member-containers.ts';
+import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { EnvVar, SecretKeySelector, Volume, VolumeMount } from '../../../kube/shapes.ts';
 
 /** Where a `volume` store is mounted. */
@@ -37,6 +38,10 @@ export function describeStoreAccess(spec: RaftSnapshotStoreSpec): Access {
     gcs: ({ prefix }) => ({ prefix, claim: undefined }),
   });
 }
+
+/** Other modes than these two count as `ReadWriteOnce`, since pods on one node can always share such a claim. */
+export const readAccessMode = ({ spec }: PersistentVolumeClaim): AccessMode =>
+  (['ReadWriteMany', 'ReadWriteOncePod'] as const).find((mode) => spec.accessModes?.includes(mode)) ?? 'ReadWriteOnce';
 
 /**
  * Why the archive under `key` may not be read through this store; undefined if it may. The pods that read apply the same

@@ -6,7 +6,7 @@
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
 import { targetName } from '../../../api/restore.ts';
 import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
-import { currentJob, expiries } from '../../resources/jobs/job-state.ts';
+import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
@@ -119,7 +119,7 @@ function recordOrigin(underway: Underway): RestorePlan {
     const mayWork = job
       ? state.kind !== 'failed'
       : refused === undefined && !storeFor('write', store, store.metadata).reason;
-    return state?.kind === 'succeeded' || state?.kind === 'lost' ? [] : [{ store, name, job, mayWork }];
+    return state?.kind === 'succeeded' || state?.kind === 'lost' ? [] : [{ store, name, job, state, mayWork }];
   });
   const awaited = left.filter(({ mayWork }) => mayWork);
   const missing =
@@ -129,6 +129,8 @@ function recordOrigin(underway: Underway): RestorePlan {
       underway,
       left.map(({ store }) => store.metadata.name),
     );
+  // A Job that is deleted is missing at the next look.
+  const remedies = awaited.flatMap(({ job, state }) => (job && state ? remedy(job, state, undefined) : []));
   const { actions } = planProgress(
     underway,
     'Opening',
@@ -137,7 +139,7 @@ function recordOrigin(underway: Underway): RestorePlan {
     {},
   );
   return {
-    actions: [...actions, ...missing.map((job) => ({ kind: 'createJob', job }) as const)],
+    actions: [...actions, ...remedies, ...missing.map((job) => ({ kind: 'createJob', job }) as const)],
     requeueAfterMs: 1_000,
   };
 }

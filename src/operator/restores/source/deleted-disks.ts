@@ -6,6 +6,7 @@
 import type { Job } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { type JobAction, readJob } from '../../resources/jobs/job-state.ts';
+import { listClaims } from '../../resources/pods/pods.ts';
 import { holdsLock } from '../../resources/replacement/lock.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 
@@ -16,10 +17,7 @@ export function freeDeletedDisks(observed: RestoreObserved, now: Date): JobActio
     .map(({ metadata: { name, uid } }) => ({ kind: 'deleteJob', name, uid }));
 }
 
-function mounts({ spec }: Live<Job>, claim: string): boolean {
-  const { volumes = [] } = spec.template?.spec ?? {};
-  return volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim);
-}
+const mounts = ({ spec }: Live<Job>, claim: string): boolean => listClaims(spec.template?.spec ?? {}).includes(claim);
 
 function mayGo({ restore, target, pods }: RestoreObserved, job: Live<Job>, now: Date): boolean {
   // A Job gets its expiry once its result is recorded.

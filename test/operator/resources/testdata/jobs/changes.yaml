@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-4bfafd31
+  name: s-changes-0f5e0d18
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -17,7 +17,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: c128ec3cda7a35cd
+    raftsman.dev/runs: 5da8a0d152755e05
     raftsman.dev/refusals: "0"
     raftsman.dev/began: "2026-11-22T02:14:00Z"
     raftsman.dev/clusters: c,d
@@ -67,37 +67,6 @@ spec:
           operator: Exists
           effect: NoExecute
           tolerationSeconds: 20
-      affinity:
-        podAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                labelSelector:
-                  matchLabels:
-                    raftsman.dev/changes: s
-                topologyKey: kubernetes.io/hostname
-            - weight: 100
-              podAffinityTerm:
-                labelSelector:
-                  matchExpressions:
-                    - key: raftsman.dev/cluster
-                      operator: In
-                      values:
-                        - ""
-                        - c
-                        - d
-                    - key: app.kubernetes.io/component
-                      operator: In
-                      values:
-                        - snapshot
-                        - proof
-                topologyKey: kubernetes.io/hostname
-            - weight: 100
-              podAffinityTerm:
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/component: restore
-                topologyKey: kubernetes.io/hostname
       restartPolicy: OnFailure
       containers:
         - name: job
