@@ -100,6 +100,10 @@ export const reasons: Vocabulary['reasons'] = {
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd). They keep theirs, or do not start on retained disks. Set `spec.engine` as the message says.',
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
+    AwaitingArchive:
+      'The members wait for [the Job that gives them the archive](../back-up/stores/volume.md#restores). If it cannot start, the message says why.',
+    ArchiveUnreadable:
+      "The Job that gives members their archive does not find it on the store's volume. Correct the key, or put the file there. The operator tries again every two minutes.",
     LookingForBackup:
       'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
     StoreNotListed:
@@ -343,6 +347,8 @@ export const reasons: Vocabulary['reasons'] = {
     NeedsSnapshot:
       'The changes have no snapshot to build on: at their beginning, after a gap, or after it or its key was deleted. The policy takes one.',
     NotSupported: 'Vault, Nomad and Consul do not send their changes. Remove `spec.changes`. Snapshots continue.',
+    ClaimForOnePod:
+      "The store's claim is ReadWriteOncePod, so no changes are archived. Snapshots continue. Use another claim, or remove `spec.changes`.",
     JobNotStarting: 'The Job that archives changes has no running pod. The message says why.',
     PodNotAnswering:
       'The operator cannot tell what is archived. Read the log of the pod, and let the operator reach its port 8082.',

@@ -308,6 +308,9 @@ const replacement = Type.Object(
     ),
     since: time('The time when this step began.'),
     failure: Type.Optional(text('Why the cluster gets back the data that it had before.', 4096)),
+    server: Type.Optional(
+      text('The name of the Job that gives the archive to the members. Absent if they read the store themselves.', 63),
+    ),
     lineage: Type.Optional(lineage),
     before: Type.Optional(
       Type.Object(

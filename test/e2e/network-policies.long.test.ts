@@ -1,5 +1,6 @@
 /** Runs production.yaml under kube-router, which admits a new pod late. Its namespace and the operator's deny by default. */
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { run } from '../../hack/kubernetes/command.ts';
 import { startEnforcer } from '../../hack/kubernetes/enforcer.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { s3 } from '../../hack/kubernetes/s3.ts';
@@ -21,9 +22,11 @@ import {
   productionOnOneNode,
   ready,
   removeNamespace,
+  root,
 } from './namespace.ts';
 import { withOperator } from './operator.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
+import { released } from './released.ts';
 import { image } from './setup.ts';
 import { onCluster } from './target.ts';
 import { localNode } from './theirs/local.ts';
@@ -212,4 +215,26 @@ test('after the loss of the namespace, the same files bring the data back', asyn
   const { items } = await until('the data', () => onCluster(kubectl, 'demo', readData));
   expect(items).toEqual(before.items);
   await untilArchived(kubectl, 'demo');
+});
+
+test(`with the example of ${released.version}, members restore from a ReadWriteOnce volume, in place and as a new cluster`, async () => {
+  const file = await run('git', ['show', `${released.commit}:examples/network-policy-cluster.yaml`], { cwd: root });
+  await kubectl.apply(file.replace(...Object.entries(storePort)[0]!));
+  await kubectl.apply(example('store-volume.yaml', { 'name: backups': 'name: volume' }));
+  const before = await onCluster(kubectl, 'demo', readData);
+  const complete = { type: 'Complete', status: 'True' };
+  await kubectl.apply(example('snapshot.yaml', { 'storeName: backups': 'storeName: volume' }));
+  await kubectl.untilCondition('raftsnapshot', 'demo-first', complete, patienceMs);
+  await onCluster(kubectl, 'demo', (target) => writeData(target, '/another-mistake', 20));
+
+  const spec = { source: { snapshotName: 'demo-first' }, target: { cluster: { name: 'demo' } } };
+  await kubectl.apply(
+    JSON.stringify({ apiVersion: 'raftsman.dev/v1alpha1', kind: 'RaftRestore', metadata: { name: 'again' }, spec }),
+  );
+  await kubectl.apply(example('restore.yaml'));
+  for (const name of ['again', 'demo-restored'])
+    await kubectl.untilCondition('raftrestore', name, complete, patienceMs);
+  expect(await fieldOf('raftrestore/again', '.status.replacement.server')).toMatch(/^demo-archive-/);
+  for (const name of ['demo', 'demo-restored'])
+    expect((await until('the data', () => onCluster(kubectl, name, readData))).items).toEqual(before.items);
 });

@@ -31,8 +31,8 @@
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
-  # The operator deletes none of these, nor budgets or Certificates. But with OwnerReferencesPermissionEnforcement, as in OpenShift, it needs
-  # that right to give them their owner back.
+  # The operator deletes only the Services of its Jobs, and no ConfigMaps, budgets or Certificates.
+  # But with OwnerReferencesPermissionEnforcement, as in OpenShift, it needs that right to give them their owner back.
   resources: [services, configmaps]
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [policy]
@@ -62,7 +62,7 @@
 - apiGroups: [""]
   # For the certificates of clusters. The operator lists and watches only Secrets with its own label, which Kubernetes cannot enforce.
   # It reads other Secrets only if one of its kinds names them. It deletes only the Secret of a RaftClient that has lost its rights,
-  # and its copy of a CA that is no longer needed.
+  # that of a Job that has given an archive to members, and its copy of a CA that is no longer needed.
   resources: [secrets]
   verbs: [get, list, watch, create, update, patch, delete]
 {{- if include "raftsman.isOn" .Values.certManager }}

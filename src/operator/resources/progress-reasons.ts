@@ -49,6 +49,7 @@ const progressWeights = {
   MemberLost: moves,
   PodEnding: moves,
   AwaitingVolumes: moves,
+  AwaitingArchive: moves,
   LookingForBackup: moves,
   StoreNotQuiet: moves,
   AutoRestoring: { ...moves, limit: 'own' },
@@ -56,6 +57,7 @@ const progressWeights = {
   StoreNotReady: awaitsStore,
   StoreNotListed: awaitsStore,
 
+  ArchiveUnreadable: stalls,
   BackupFound: stalls,
   BackupUnclear: stalls,
   DataKeptAside: stalls,

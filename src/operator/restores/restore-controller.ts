@@ -18,12 +18,13 @@ import { isAlreadyExists, isInvalid } from '../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { jobs, type Pod, persistentVolumeClaims, pods } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live, type Manifest, refOf } from '../../kube/objects.ts';
+import { actOnServer, listServers } from '../archive-server/server-writes.ts';
 import { goodCopies } from '../backups/snapshot/archive-readers.ts';
 import { RevisionMemory } from '../compaction/revision-history.ts';
 import { anyCluster, byLabel, type Dependencies, selections, type Views } from '../resources/dependencies.ts';
-import { runningPods } from '../resources/jobs/job-state.ts';
+import { type JobsObserved, runningPods } from '../resources/jobs/job-state.ts';
 import { OwnedJobs, type OwnerAction } from '../resources/jobs/owned-jobs.ts';
-import { CLUSTER, isMember, RESTORE } from '../resources/labels.ts';
+import { ARCHIVE_SERVER, CLUSTER, isMember, RESTORE } from '../resources/labels.ts';
 import { jobNames } from '../resources/names.ts';
 import { writeRecord } from '../resources/outcome.ts';
 import { holdsLock, REPLACING_FINALIZER, writeLock } from '../resources/replacement/lock.ts';
@@ -114,6 +115,10 @@ export function restoreController(
         case 'lock':
           await writeLock(deps, observed.target, action);
           return current;
+        case 'createServer':
+        case 'deleteServer':
+          await actOnServer(deps, current, action, signal);
+          return current;
       }
     };
     const observed = await observe(deps, own, { members, inPlace, revisions }, restore, now, signal);
@@ -190,6 +195,7 @@ async function observe(
   if (!isInPlace) inPlace.forget(key);
   return {
     ...jobs,
+    servers: listServers(views, restore, targetKey),
     restore,
     snapshot,
     inStore: store && !hasEnded(restore) ? views.snapshots.cache.byIndex('store', keyOf(store)) : [],
@@ -211,7 +217,7 @@ async function observe(
         ?.report,
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
-    progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : runningPods(jobs, now)),
+    progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : listReading(jobs, now)),
     ...(mine ? members.poll(key, restore, mine, memberPods) : members.forget(key)),
     ...(isNew ? {} : observeSafety(views, restore)),
     ...(isInPlace ? inPlace.observe(restore, target) : {}),
@@ -233,6 +239,10 @@ function isNeeded(views: Views, restore: Live<RaftRestore>): boolean {
   const isLocking = holdsLock(cluster, restore) && cluster?.metadata.deletionTimestamp === undefined;
   return isLocking && restore.status?.replacement !== undefined;
 }
+
+/** An archive server has no progress to tell. */
+const listReading = (jobs: JobsObserved, now: Date) =>
+  runningPods(jobs, now).filter(({ metadata }) => metadata.labels?.[ARCHIVE_SERVER] === undefined);
 
 function isFetching({ status }: Live<Pod>): boolean {
   return status?.initContainerStatuses?.some(({ state }) => state?.running !== undefined) ?? false;

@@ -7,6 +7,7 @@
 
 import { productOf } from '../../api/cluster.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
+import { deleteServers } from '../archive-server/server-plan.ts';
 import { mayHaveRun, pastOf } from '../resources/outcome.ts';
 import { note } from '../runtime/event-words.ts';
 import type { ExistingObserved } from './existing-cluster/existing-cluster.ts';
@@ -28,7 +29,11 @@ export type AnyRestoreObserved = NewClusterObserved & ExistingObserved & PutBack
 
 export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const plan = planByKind(observed, now);
-  return { ...plan, actions: [...plan.actions, ...freeDeletedDisks(observed, now)] };
+  const needed = plan.actions.find((action) => action.kind === 'createServer')?.server.name;
+  return {
+    ...plan,
+    actions: [...plan.actions, ...deleteServers(observed, needed), ...freeDeletedDisks(observed, now)],
+  };
 }
 
 function planByKind(observed: AnyRestoreObserved, now: Date): RestorePlan {

@@ -9,14 +9,14 @@ import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { JobProgress } from '../../archives/contract/job-result.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live, Manifest } from '../../kube/objects.ts';
-import type { JobsObserved } from '../resources/jobs/job-state.ts';
+import type { ServerAction, ServersObserved } from '../archive-server/server-plan.ts';
 import type { OwnerAction } from '../resources/jobs/owned-jobs.ts';
 import type { LockAction } from '../resources/replacement/lock.ts';
 import type { RestoreDisk } from '../resources/restore-disk.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 
 /** What all kinds of restores know. The folder of each kind adds its own facts. */
-export interface RestoreObserved extends JobsObserved {
+export interface RestoreObserved extends ServersObserved {
   readonly restore: Live<RaftRestore>;
   readonly snapshot?: Live<RaftSnapshot>;
   /** The snapshots in the source's store. One of them may tell when the archive was taken. */
@@ -47,6 +47,7 @@ export type RestoreAction =
   | { readonly kind: 'createCluster'; readonly cluster: Manifest }
   | { readonly kind: 'createSnapshot'; readonly snapshot: Manifest }
   | LockAction
+  | ServerAction
   | { readonly kind: 'status'; readonly status: RaftRestoreStatus };
 
 /** The facts of an archive are recorded before a cluster is created from it, and a result before its Job may be deleted. */

@@ -50,7 +50,7 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: JobFlags
   if (verb === 'put-back') checkPutBack(given);
   if (verb === 'note') checkNeeds(given, { key: 'facts', facts: 'key', origin: 'prefix', prefix: 'origin' });
   if (verb === 'check') checkNeeds(given, { trial: 'prefix' });
-  if (verb === 'fetch') checkNeeds(given, { changes: 'until', until: 'changes' });
+  if (verb === 'fetch' || verb === 'serve') checkNeeds(given, { changes: 'until', until: 'changes' });
   return { verb: verb as Verb, given };
 }
 

@@ -12,7 +12,9 @@ type Callback = (error: Error | null, address: string | dns.LookupAddress[], fam
 
 function lookup(name: string, options: dns.LookupOptions | Callback, callback?: Callback): void {
   const done = callback ?? (options as Callback);
-  const pod = /^([a-z0-9-]+)\.[a-z0-9-]+-peers\.[a-z0-9-]+\.svc$/.exec(name)?.[1];
+  const [, member, server] =
+    /^(?:([a-z0-9-]+)\.[a-z0-9-]+-peers|([a-z0-9-]+-archive-\w+))\.[a-z0-9-]+\.svc$/.exec(name) ?? [];
+  const pod = member ?? server;
   if (file === undefined || pod === undefined) {
     (real as unknown as (...args: unknown[]) => void)(name, options, callback);
     return;

@@ -9,14 +9,18 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 import { type EtcdProgram, type EtcdVersion, etcdVersions, versions } from '../../../hack/kubernetes/parts.ts';
+import { SERVER_PORT } from '../../../src/archives/contract/archive-server.ts';
+import { AUTHORITIES_FOLDER } from '../../../src/archives/stores/authorities.ts';
 import { KEYS_FOLDER } from '../../../src/archives/stores/store-spec.ts';
 import { createLog } from '../../../src/base/log.ts';
+import { knock } from '../../../src/base/reach.ts';
 import { progressPort } from '../../../src/engines/member-containers.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { isNotFound } from '../../../src/kube/errors.ts';
 import { configMaps, events, type Pod, pods, secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
+import { ARCHIVE_SERVER } from '../../../src/operator/resources/labels.ts';
 import { podEnded } from '../../../src/operator/resources/pods/pods.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
@@ -67,6 +71,10 @@ export interface StandInNode {
   readonly badImages: Set<string>;
   /** Pods that come from now on never start, and an event gives this as the reason. */
   mountFailure?: string | undefined;
+  /** While it is true, the pods of archive servers do not start. */
+  holdsServers?: boolean;
+  /** The same for the pods of members. */
+  holdsMembers?: boolean;
   /** Adds a proxy to the pods of Jobs, as service meshes do. It runs until its pod is deleted. */
   proxies: boolean;
   /** Runs a pod only once a scheduler has given it a Node. */
@@ -198,6 +206,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     }
     for (const [inside, outside] of mountsOf(pod, container)) {
       if (inside === KEYS_FOLDER) environment['RAFTSMAN_STORE_KEYS'] = outside;
+      if (inside === AUTHORITIES_FOLDER) environment['RAFTSMAN_STORE_CA'] = outside;
       // `/store`, or `/source/store` and `/target/store`.
       const [, part = ''] = /^(\/\w+)?\/store$/.exec(inside) ?? [undefined, undefined];
       if (inside.endsWith('/store'))
@@ -258,6 +267,18 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     return { exitCode, statuses: { [statuses]: [containerStatus(container, { terminated })] } };
   };
 
+  const asServer = async (pod: Live<Pod>, container: Container, state: Running) => {
+    let hasEnded = false;
+    const args = [...container.args, `--host=${state.ip}`];
+    const end = asJob(pod, { ...container, args }, state, 'main').finally(() => {
+      hasEnded = true;
+    });
+    const isOpen = async () => (await knock(`http://${hostOf(state.ip)}:${SERVER_PORT}`, {})) === undefined;
+    await until(async () => hasEnded || (await isOpen()), { withinMs: Number.POSITIVE_INFINITY });
+    if (!hasEnded) await report(pod, { conditions: [{ type: 'Ready', status: 'True' }] });
+    return end;
+  };
+
   const failToMount = async (pod: Live<Pod>, container: Container, note: string): Promise<void> => {
     const { name, uid } = pod.metadata;
     const waiting = { reason: 'ContainerCreating' };
@@ -305,12 +326,16 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
 
   const run = async (pod: Live<Pod>): Promise<void> => {
     const { name, uid } = pod.metadata;
-    const state: Running = { uid, ip: addressOf(name), stopped: false, output: '' };
+    // The pod of an archive server has the address of its Service.
+    const service = pod.metadata.labels?.[ARCHIVE_SERVER];
+    const state: Running = { uid, ip: addressOf(service ?? name), stopped: false, output: '' };
     running.set(name, state);
     const spec = pod.spec as { containers: Container[]; initContainers?: Container[] };
     // A proxy that admission has added is not run.
     const container = spec.containers.find((one) => one.name !== 'proxy');
     if (!container) return;
+    const isHeld = () => (service ? node.holdsServers : container.name === 'member' && node.holdsMembers);
+    if (isHeld()) await until(async () => state.stopped || !isHeld(), { withinMs: Number.POSITIVE_INFINITY });
     await provision(pod);
     await certificates.provide(pod);
     if (node.mountFailure !== undefined) return failToMount(pod, container, node.mountFailure);
@@ -328,7 +353,9 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       conditions: [{ type: 'Ready', status: 'False' }],
     } as Pod['status']);
     if (container.args[0] === 'job') {
-      const { exitCode, statuses } = await asJob(pod, container, state, 'main');
+      const { exitCode, statuses } = await (service
+        ? asServer(pod, container, state)
+        : asJob(pod, container, state, 'main'));
       if (state.stopped) return;
       const end = { phase: exitCode === 0 ? 'Succeeded' : 'Failed', containerStatuses: statuses['main']! };
       if (!node.proxies) return report(pod, end as Pod['status']);

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "731"
+    raftsman.dev/extent: "732"
 spec:
   group: raftsman.dev
   names:
@@ -3293,6 +3293,10 @@ spec:
                       description: Why the cluster gets back the data that it had before.
                       type: string
                       maxLength: 4096
+                    server:
+                      description: The name of the Job that gives the archive to the members. Absent if they read the store themselves.
+                      type: string
+                      maxLength: 63
                     lineage:
                       description: The data that the members of the cluster are to hold from now on.
                       type: object

@@ -29,12 +29,13 @@ import {
   statefulSets,
 } from '../../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../../kube/objects.ts';
+import { actOnServer } from '../../archive-server/server-writes.ts';
 import { changesHealth, changesProblem } from '../../overview/health.ts';
 import { surveyName } from '../../rebuild/survey-store.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
 import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
-import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
+import { ARCHIVE_SERVER, CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
 import { PodRefusals, shortOfPods, withoutPods } from '../../resources/refused-pods.ts';
 import { watchRelated } from '../../resources/related.ts';
 import { waitsForLock } from '../../resources/replacement/lock.ts';
@@ -104,13 +105,14 @@ export function clusterController(deps: Dependencies): ClusterController {
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
     const backups = await observeBackups(deps, cluster, deleted.idsOf(key), context.signal);
-    const idle = backups ? withoutPods(backups.jobs, backups.jobPods) : [];
+    const jobPods = backups?.jobPods ?? seen.serving?.pods ?? [];
+    const idle = withoutPods([...(backups?.jobs ?? []), ...(seen.serving?.jobs ?? [])], jobPods);
     const lacking = [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle];
     const observed = {
       ...seen,
       backups,
       ...refusals.of(key),
-      refusedPods: refusedPods.of(key, lacking, [...seen.pods, ...(backups?.jobPods ?? [])]),
+      refusedPods: refusedPods.of(key, lacking, [...seen.pods, ...jobPods]),
       pace: () => updating.paceOf(key, now),
       lastHeard: () => polls.lastHeard(key),
     };
@@ -161,6 +163,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
   });
   const isAwaited = ({ metadata }: KubeObject, key: Key) => {
     const cluster = views.clusters.get(key);
+    if (metadata.labels?.[ARCHIVE_SERVER] !== undefined) return true;
     return cluster !== undefined && (awaitsData(cluster) || metadata.name.startsWith(surveyName(cluster)));
   };
   const listAsking = (store: KubeObject) =>
@@ -367,6 +370,9 @@ export async function act(
       case 'createRestore':
         await createOnce<RaftRestore>(client, raftRestore, views.restores, cluster, action.restore);
         return;
+      case 'createServer':
+      case 'deleteServer':
+        return actOnServer(deps, cluster, action, signal);
       case 'event':
       case 'createJob':
       case 'deleteJob':

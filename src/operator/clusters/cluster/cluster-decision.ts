@@ -21,6 +21,7 @@ import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, ClusterWork } from './cluster-step.ts';
 import { type Bypass, findBypass, needsCure, passLearners, withCures } from './cures.ts';
+import { planFirstServer, type Serving } from './first-archive-server.ts';
 import type { MemberObserved } from './members/cluster-members.ts';
 import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
@@ -41,6 +42,7 @@ export const CLUSTER_RECHECK_MS = 10_000;
 
 export interface Decision {
   readonly autoRestore: AutoRestorePlan;
+  readonly serving: Serving;
   readonly membership: MembershipPlan;
   readonly newDisks: NewDisks;
   readonly update: UpdatePlan;
@@ -77,9 +79,11 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   const passing = planPassingUpdate(observed, facts, membership, now);
   const { loss, update } = passing ?? planLossAndUpdate(observed, facts, membership, now);
   const autoRestore = planAutoRestore(observed, facts.ownership, now);
-  const blocked = autoRestore.blocked ?? blockedBy(observed, facts, update);
+  const earlier = autoRestore.blocked ?? blockedBy(observed, facts, update);
+  const serving = earlier || cluster.spec.paused ? { actions: [] } : planFirstServer(observed, facts, now);
+  const blocked = earlier ?? serving.blocked;
   const acts = blocked === undefined && !cluster.spec.paused;
-  const decision = { autoRestore, membership, newDisks, update, bypass: passing?.bypass, blocked, acts, loss };
+  const decision = { autoRestore, serving, membership, newDisks, update, bypass: passing?.bypass, blocked, acts, loss };
   if (!acts) return { ...decision, work: {} };
   const filling = awaitVolumes(observed);
   if (filling) return { ...decision, work: filling };

@@ -1,13 +1,17 @@
 /** Facts derived from a cluster's objects and its members' answers, before anything is decided. Pure. */
 
 import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { endLeasesVariable, type Lineage } from '../../../base/lineage.ts';
 import { type Member, type MemberStatus, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
+import { type ArchiveServer, nameServer, needsServer, storeBehind } from '../../archive-server/archive-server.ts';
 import { RESTORE_TEMPLATE } from '../../resources/labels.ts';
 import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
+import { listClaims } from '../../resources/pods/pods.ts';
+import { describeStoreAccess } from '../../resources/stores/store-access.ts';
 import { isReadable, whyNotReady } from '../../resources/stores/store-readiness.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { lineageOf, superseded, variableIn, withoutOldMarks } from './cluster-lineage.ts';
@@ -46,6 +50,8 @@ export interface ClusterFacts {
 export interface Start {
   /** Absent where they start empty. */
   readonly archive?: Bootstrap;
+  /** The Job that gives members the first data of their cluster, if they cannot read the store themselves. */
+  readonly server?: ArchiveServer | undefined;
   /** Why the archive that spec names cannot be used. */
   readonly blocked?: Blocked;
 }
@@ -109,7 +115,9 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
   const { archive: replaces, until: last } = replacement?.lineage?.origin ?? {};
   // Members read `until` from their lineage. Only the container that fetches changes needs it as a flag.
   if (replaces && store)
-    return { archive: { store: store.spec, ...replaces, ...(replaces.changes && { until: last }) } };
+    return {
+      archive: { store: reachStore(store, replacement?.server), ...replaces, ...(replaces.changes && { until: last }) },
+    };
   const restore = firstArchiveOf(cluster);
   if (!restore || formed) return {};
   if (!store)
@@ -128,8 +136,19 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
     };
   const { key, checksum, until, changes } = restore;
   const endsLeases = endsLeasesIn(children.statefulSet) ?? cluster.spec.endLeasesOnRestore;
-  return { archive: { store: store.spec, key, checksum, until, changes, ...(endsLeases && { endsLeases }) } };
+  const served = { owner: cluster, cluster, store, archive: restore };
+  const isServed = needsServer(store) && !mountsStore(children.statefulSet, store);
+  const server = isServed ? { ...served, name: nameServer(served) } : undefined;
+  const archive = { store: reachStore(store, server?.name), key, checksum, until, changes };
+  return { archive: { ...archive, ...(endsLeases && { endsLeases }) }, ...(server && { server }) };
 }
+
+const reachStore = (store: RaftSnapshotStore, server: string | undefined) =>
+  server === undefined ? store.spec : storeBehind(server, store);
+
+/** Members that an operator before 0.10.0 has created may be in the middle of their restore. */
+const mountsStore = (statefulSet: Live<StatefulSet> | undefined, { spec }: RaftSnapshotStore): boolean =>
+  listClaims(statefulSet?.spec.template?.spec ?? {}).some((claim) => claim === describeStoreAccess(spec).claim);
 
 /** What the first members were told. A later change of spec must not give a late member other data than the others have. */
 function endsLeasesIn(statefulSet: Live<StatefulSet> | undefined): boolean | undefined {

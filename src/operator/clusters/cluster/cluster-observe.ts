@@ -23,12 +23,21 @@ import {
   statefulSets,
   storageClasses,
 } from '../../../kube/kinds.ts';
-import { controllerOf, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import {
+  controllerOf,
+  type KubeObject,
+  keyBeside,
+  keyOf,
+  type Live,
+  type ResourceType,
+} from '../../../kube/objects.ts';
+import type { ServersObserved } from '../../archive-server/server-plan.ts';
+import { listServers } from '../../archive-server/server-writes.ts';
 import type { Related } from '../../overview/related.ts';
 import { isAwaitingUsers } from '../../resources/client-gate.ts';
 import type { Dependencies, Views } from '../../resources/dependencies.ts';
 import { type Forecast, Growth } from '../../resources/growth.ts';
-import { CLUSTER, FORMED, isMember, TOKEN } from '../../resources/labels.ts';
+import { ARCHIVE_SERVER, CLUSTER, FORMED, isMember, TOKEN } from '../../resources/labels.ts';
 import { clusterNames, diskNames } from '../../resources/names.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 import type { Load } from '../../resources/pods/sizing.ts';
@@ -74,6 +83,8 @@ export interface ClusterObserved {
   readonly foreignDisks?: readonly string[];
   /** The store of the archive that members start from. */
   readonly store?: Live<RaftSnapshotStore>;
+  /** The archive servers that give it its first data. */
+  readonly serving?: Pick<ServersObserved, 'servers' | 'jobs' | 'pods'> | undefined;
   /** For `spec.autoRestore`, until the cluster has formed, and afterwards if it has chosen the data. */
   readonly backups?: BackupsObserved | undefined;
   readonly views: MemberViews;
@@ -181,6 +192,7 @@ export async function observeCluster(
     foreignDisks: await foreignDisks(deps, cluster, coming, signal),
     ...(await classesOf(deps, cluster, disks, getsDisks, signal)),
     store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
+    serving: observeServers(views, cluster),
     tls: tls.kind === 'on' ? tls : undefined,
     users,
     awaitsUsers: isAwaitingUsers({ cluster, service: children.client, pods, users }),
@@ -198,6 +210,16 @@ export async function observeCluster(
     replacement,
     replacers: replacersOf(views, cluster),
     clockAheadMs: deps.client.aheadMs,
+  };
+}
+
+function observeServers(views: Views, cluster: Live<RaftCluster>): ClusterObserved['serving'] {
+  const servers = listServers(views, cluster, keyOf(cluster));
+  const isOfServer = ({ metadata }: Live<Pod>) => servers.includes(metadata.labels?.[ARCHIVE_SERVER] ?? '');
+  return {
+    servers,
+    jobs: servers.flatMap((name) => views.jobs.get(keyBeside(cluster, name)) ?? []),
+    pods: views.pods.byIndex('cluster', keyOf(cluster)).filter(isOfServer),
   };
 }
 

@@ -8,6 +8,7 @@ import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
+import type { ServerAction } from '../../archive-server/server-plan.ts';
 import { recordHealth } from '../../overview/health.ts';
 import { shutService } from '../../resources/client-gate.ts';
 import {
@@ -98,6 +99,7 @@ export type ClusterAction =
   | EndPods
   | LabelPod
   | AutoRestoreAction
+  | ServerAction
   | { readonly kind: 'status'; readonly status: RaftClusterStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 
@@ -149,6 +151,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
         isRefused: observed.refused !== undefined,
       }),
       ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
+      ...decision.serving.actions,
       ...(isUpToDate(facts, decision) && status.operation === undefined
         ? planRevisionLabels(observed.pods, observed.children.statefulSet)
         : []),

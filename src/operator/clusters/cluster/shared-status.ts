@@ -224,6 +224,7 @@ export function reportDeadNodes(cluster: RaftCluster, after: RaftClusterStatus, 
 function awaitsStore(status: RaftClusterStatus | undefined): boolean {
   const { reason = '' } = findCondition(status?.conditions, 'Progressing') ?? {};
   return (
-    status?.health?.state === 'Changing' && ['StoreNotFound', 'StoreNotReady', 'LookingForBackup'].includes(reason)
+    status?.health?.state === 'Changing' &&
+    ['StoreNotFound', 'StoreNotReady', 'LookingForBackup', 'AwaitingArchive'].includes(reason)
   );
 }

@@ -22,7 +22,7 @@ type Holders = Pick<Views, 'compactions' | 'restores' | 'recoveries'>;
 export const REPLACING_FINALIZER = 'raftsman.dev/replacing';
 
 /** Which data the members are to hold, and how far the object is that wants it. */
-export interface WantedData extends Pick<Replacement, 'lineage'> {
+export interface WantedData extends Pick<Replacement, 'lineage' | 'server'> {
   readonly step: string;
   /** Otherwise it is a RaftRecovery. */
   readonly isRestore?: boolean;
@@ -153,11 +153,12 @@ export function replacementOf(cluster: Live<AnyCluster>, views: Holders): Wanted
   if (holder?.kind === raftRecovery.kind) return holder.status?.replacement;
   const replacement = holder?.kind === raftRestore.kind ? holder.status?.replacement : undefined;
   if (!replacement) return undefined;
-  const { step, lineage } = replacement;
+  const { step, lineage, server } = replacement;
   const { kind } = decodeRestoreState(replacement);
   return {
     step,
     isRestore: true,
+    ...(server !== undefined && { server }),
     ...(hadNoData(replacement) && { isForEmptyDisks: true }),
     ...(lineage && kind !== 'abandoned' && { lineage }),
   };

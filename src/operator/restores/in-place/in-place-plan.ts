@@ -23,6 +23,7 @@ import { findMomentInMembers } from './moment-in-members.ts';
 import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
 import { outdatedOrder, questionOf, withoutCluster } from './order.ts';
 import { acquireLock, planReplacement } from './replacing-data.ts';
+import { afterServerStart, keepServer } from './served-archive.ts';
 
 /** No watch reports that an operation of the cluster is overdue. */
 const RECHECK_MS = 30_000;
@@ -41,7 +42,7 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
     );
   if (!isThere) return stop(observed, withoutCluster(restore), now);
   const seen = { ...observed, target };
-  if (status?.replacement) return planReplacement(seen, now);
+  if (status?.replacement) return keepServer(seen, planReplacement(seen, now), now);
   if (status?.orderedFor === undefined) return recordOrder(seen, now);
   const early = outdatedOrder(seen, now) ?? findInPlaceObstacle(seen, now) ?? questionOf(seen);
   if (early) return stop(observed, early, now);
@@ -51,8 +52,12 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
   if (isObstacle(goal)) return stop(observed, goal, now);
   const late = goalObstacle(seen, goal);
   if (late) return stop(observed, late, now);
-  if (hasLostAllData(target)) return acquireLock(seen, now) ?? beginWithoutData(seen, goal, now);
-  return planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ?? planReplacement(seen, now);
+  if (hasLostAllData(target))
+    return afterServerStart(seen, now, (server) => acquireLock(seen, now) ?? beginWithoutData(seen, goal, now, server));
+  return (
+    planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ??
+    afterServerStart(seen, now, (server) => planReplacement(seen, now, server))
+  );
 }
 
 function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {

@@ -15,10 +15,10 @@ export function findSourceObstacle({ restore, target }: WithCluster): Obstacle |
   };
 }
 
-export function beginWithoutData(observed: WithCluster, goal: Goal, now: Date): RestorePlan {
+export function beginWithoutData(observed: WithCluster, goal: Goal, now: Date, server?: string): RestorePlan {
   const { metadata, spec, status } = observed.target;
   const { lineage = 1, revision = 0, size = spec.replicas } = status ?? {};
   // The status may lag behind the last archived writes.
   const before = { lineage, revision: Math.max(revision, goal.revision), members: [] };
-  return beginReplacing({ ...observed, now }, goal, memberNames(metadata.name, size), before);
+  return beginReplacing({ ...observed, now }, goal, memberNames(metadata.name, size), before, server);
 }

@@ -54,12 +54,13 @@ export function recordStep(
   };
 }
 
-/** `members`: those that start with the goal's data. */
+/** `members`: those that start with the goal's data. `server`: the archive server, if no earlier step has recorded it. */
 export function beginReplacing(
   observed: WithCluster & { readonly now: Date },
   goal: Goal,
   members: string[],
   before: NonNullable<Replacement['before']>,
+  server?: string,
 ): RestorePlan {
   const { status } = observed.restore;
   const raised = raisedAbove(goal.revision, before.revision);
@@ -76,7 +77,7 @@ export function beginReplacing(
   const expected = recordsHash === undefined ? {} : { expectedHash: profile.raisedHash(recordsHash, raised) };
   return recordStep(
     observed,
-    { ...status?.replacement, step: 'Replacing', lineage, before, ...expected },
+    { ...status?.replacement, ...(server && { server }), step: 'Replacing', lineage, before, ...expected },
     `${members.join(', ')} ${members.length === 1 ? 'starts' : 'start'} with the data of revision ${goal.revision}`,
     status?.archive ? {} : { archive: { revision: goal.revision } },
   );

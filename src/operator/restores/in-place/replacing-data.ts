@@ -54,12 +54,14 @@ const steps: Readonly<Record<RestoreStep, (underway: Underway) => RestorePlan | 
   Opening: letClientsIn,
 };
 
-export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
+/** `server`: the archive server of a restore that begins now. */
+export function planReplacement(observed: WithCluster, now: Date, server?: string): RestorePlan {
   const { restore, replaced } = observed;
   const { replacement, conditions } = restore.status ?? {};
   const locking = acquireLock(observed, now);
   if (locking) return locking;
-  if (replacement === undefined) return recordStep({ ...observed, now }, { step: 'Shutting' }, 'clients are kept out');
+  if (replacement === undefined)
+    return recordStep({ ...observed, now }, { step: 'Shutting', ...(server && { server }) }, 'clients are kept out');
   // After a time without an operator, members first get the time to answer.
   const { askedMs = 0 } = replaced ?? {};
   const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);

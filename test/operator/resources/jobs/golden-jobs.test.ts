@@ -23,6 +23,7 @@ const variants: Record<JobInput['verb'], readonly Partial<JobInput>[]> = {
   ],
   'put-back': [{ args: ['--key=a.snap', '--selection={"keys":{"prefix":"/shop/"}}'], speaksWith: cluster }],
   fetch: [{}],
+  serve: [{ args: ['--key=a.snap', '--access-dir=/access'] }],
   delete: [{}],
   note: [{}],
   check: [{ args: [] }],

@@ -12,9 +12,9 @@ export const roomy = { ...small, storage: { size: '1Gi' }, replicas: 1 };
 export const newCluster = (name: string, engine: object) => ({ newCluster: { name, spec: { ...roomy, engine } } });
 
 /** The cluster is `c`, its store `s` and its policy `p`. `/shop/apples` was deleted, and `/shop/pears` changed after that. */
-export async function afterArchivedMistake(ground: Ground, engine: object) {
+export async function afterArchivedMistake(ground: Ground, engine: object, accessMode?: string) {
   await ground.create(kinds.cluster, 'c', { ...roomy, engine });
-  const disk = await volumeStore(ground, 's');
+  const disk = await volumeStore(ground, 's', accessMode);
   await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
   await put(client, '/other', 'in the snapshot');
