@@ -44,6 +44,7 @@ const unchecked: Readonly<Record<string, string>> = {
   kubeadm: 'no program of ours',
   cd: 'the shell’s own',
   export: 'the shell’s own',
+  eval: 'the shell’s own',
   git: 'says where the sources come from',
   docker: 'the image is built from the same Dockerfile by `make demo` and the end-to-end tests',
   cosign: 'test/e2e/release.long.test.ts types its commands',
@@ -79,11 +80,11 @@ const untypedRecipes: Readonly<Record<string, string>> = {
 
 /** Kinds of Kubernetes, cert-manager and Kamaji, as the pages name them. */
 const otherKinds =
-  'node statefulset secret secrets configmap pv pvc networkpolicy pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding clusterrole clusterrolebinding'.split(
+  'node statefulset secret secrets configmap pv pvc networkpolicy pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding clusterrole clusterrolebinding volumeattachments'.split(
     ' ',
   );
 const kubectlVerbs =
-  'annotate apply config cordon cp create debug delete describe drain edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
+  'annotate apply config cordon cp create debug delete describe drain edit exec explain get label logs patch port-forward replace rollout scale taint wait'.split(
     ' ',
   );
 
@@ -399,7 +400,10 @@ const programs: Readonly<Record<string, (words: readonly string[], variables: re
     if (!kubectlVerbs.includes(verb)) return [`no verb ${verb}`];
     if (what === '' || ['apply', 'config', 'cp', 'exec', 'logs', 'rollout'].includes(verb)) return [];
     const kinds = what.split(',').flatMap((list) => list.split('/')[0]!.split('.')[0]!);
-    const named = plain.slice(1).filter((word) => word.includes('/') && !word.includes('='));
+    // The key of a taint has a slash, too.
+    const named = plain
+      .slice(1, verb === 'taint' ? -1 : undefined)
+      .filter((word) => word.includes('/') && !word.includes('='));
     const unknown = [...kinds, ...named.map((word) => word.split('/')[0]!)].filter(
       (kind) => kind !== 'raftsman' && !otherKinds.includes(kind) && crdOf(kind) === undefined,
     );
@@ -466,7 +470,8 @@ function wrongCommands(script: string): string[] {
 
 /** Whether a script deletes, patches, replaces or overwrites something, or calls a program whose commands are not checked. */
 function isRisky(script: string): boolean {
-  const changing = /^(delete|patch|replace|edit|drain|upgrade|rollback|uninstall|--overwrite|--force|--replicas=0)\b/;
+  const changing =
+    /^(delete|patch|replace|edit|drain|taint|upgrade|rollback|uninstall|--overwrite|--force|--replicas=0)\b/;
   const changesInPod = / -- .*\b(del|write)\b/.test(script);
   const appliesSecrets = /kubectl apply -f \S*secrets|create secret[^\n]*(\\\n.*)*\| *kubectl apply/.test(script);
   const redirects = /(^|\s)\d?>/.test(script.replace(/'[^']*'|\s#.*/g, ''));

@@ -12,6 +12,7 @@ const installByThemselves = [
   'readme.test.ts',
   'release.long.test.ts',
   'same-cluster.long.test.ts',
+  'three-nodes.long.test.ts',
   'upgrade.test.ts',
   'upgrade-restores.long.test.ts',
   'upgrade-skipping.long.test.ts',
@@ -24,6 +25,7 @@ const ownNodes: Readonly<Record<string, Layout>> = {
   'ipv6.long.test.ts': { isIPv4: false },
   'network-policies.long.test.ts': {},
   'readme.test.ts': { hasThreeNodes: true },
+  'three-nodes.long.test.ts': { hasThreeNodes: true },
   'velero.long.test.ts': {},
 };
 
