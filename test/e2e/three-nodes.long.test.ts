@@ -172,6 +172,17 @@ async function expectSpread(cluster: LiveCluster): Promise<void> {
   expect(await nodesOfMembers(kubectl, cluster.name)).toEqual(threeNodes);
 }
 
+/** Resolves to its name. */
+async function orderSnapshot({ name: clusterName }: LiveCluster, title: string): Promise<string> {
+  const metadata = { name: `${clusterName}-${title}` };
+  const spec = { clusterName, storeName: 'backups' };
+  await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftSnapshot', metadata, spec }));
+  return metadata.name;
+}
+
+const untilSaved = (snapshot: string) =>
+  kubectl.untilCondition('raftsnapshot', snapshot, { type: 'Complete', status: 'True' }, patienceMs);
+
 async function restoreInPlace(cluster: LiveCluster, name: string, source: object): Promise<RaftRestoreStatus> {
   expect(await runRestore(cluster, name, source)).toMatchObject({ reason: 'Succeeded' });
   return (await kubectl.get('raftrestore', name))!.status as RaftRestoreStatus;
@@ -232,12 +243,10 @@ test('a snapshot is restored in place', () =>
     await expectSpread(cluster);
     await underWriters(cluster, async (writers) => {
       const good = await writeBatch(cluster, 'before-snapshot');
-      const metadata = { name: `${name}-good` };
-      const spec = { clusterName: name, storeName: 'backups' };
-      await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftSnapshot', metadata, spec }));
-      await kubectl.untilCondition('raftsnapshot', metadata.name, { type: 'Complete', status: 'True' }, patienceMs);
+      const snapshotName = await orderSnapshot(cluster, 'good');
+      await untilSaved(snapshotName);
       await writeBatch(cluster, 'after-snapshot');
-      await restoreInPlace(cluster, `${name}-to-snapshot`, { snapshotName: metadata.name });
+      await restoreInPlace(cluster, `${name}-to-snapshot`, { snapshotName });
       await expectData(cluster, writers, good.items, survivingRestore(writers, good.revision));
     });
     await expectSpread(cluster);
@@ -330,8 +339,11 @@ test('after a node has died, the cure that status prints moves its members and t
   const node = await findNodeOfStore(clusters[0]!);
   const machine = machineOf(node);
   let taintedAt = 0;
+  let snapshots: string[] = [];
   await expectMembersToMove(node, async () => {
     await machine.switchOff();
+    // Kubernetes has not noticed yet, so their Jobs are sent to the dead node.
+    snapshots = await withEach((cluster) => orderSnapshot(cluster, 'meanwhile'));
     const cures = await withEach(async (cluster) => {
       const summary = `Node ${node} does not answer`;
       await cluster.until(`to say "${summary}"`, patienceMs, ({ status }) => status?.health?.summary === summary);
@@ -346,6 +358,7 @@ test('after a node has died, the cure that status prints moves its members and t
   });
   // Without the taint, Kubernetes detaches a volume only after six minutes.
   expect(Date.now() - taintedAt).toBeLessThan(5 * 60_000);
+  for (const snapshot of snapshots) await untilSaved(snapshot);
 
   await machine.switchOn();
   await user.reader.type(recipe('untaint-node').replace('NODE', node));
