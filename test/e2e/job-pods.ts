@@ -32,8 +32,8 @@ export async function recordJobPods({ kubeconfig, namespace }: Kubectl) {
     const [name = '', verb = '', variables = '', phase, restarts, deletedAt] = line.split('|');
     const needsTime = variables.includes(KUBERNETES_CA_VARIABLE);
     const pod = pods.get(name) ?? { name, verb, needsTime, hasFailed: false, log: '' };
-    // The pod that archives changes ends with an error when it is deleted, so that its Job is never complete.
-    const isDismissed = verb === 'follow' && deletedAt !== '';
+    // A pod that runs until it is deleted ends with an error, so that its Job is never complete.
+    const isDismissed = ['follow', 'serve'].includes(verb) && deletedAt !== '';
     pod.hasFailed ||= Number(restarts) > 0 || (phase === 'Failed' && !isDismissed);
     pods.set(name, pod);
     readLog(pod);
