@@ -240,6 +240,8 @@ export const families: Vocabulary['families'] = [
       NODE_DATA_LOST:
         "The member's data are gone or damaged. It does not start empty, because that could lose writes. It must be replaced.",
       NODE_DATA_UNUSABLE: 'The data directory does not record how the cluster began. The member must be replaced.',
+      NODE_DATA_DIVERGED:
+        'The member has committed other entries than its leader, and does not serve. [See what to do](../run/equal-data.md#volumes-from-different-times).',
       NODE_DATA_FOREIGN:
         'The data directory belongs to another member or cluster than the flags name. Check the disk and the flags.',
       NODE_DATA_OF_ETCD:
@@ -296,6 +298,7 @@ export const families: Vocabulary['families'] = [
       RAFT_CHANGE_INVALID: 'A change of members is not valid, and was not made.',
       RAFT_CONFIG_INVALID: "Raft's settings do not fit together. Correct the one that the message names.",
       RAFT_STATE_INVALID: `The stored log, term and snapshot contradict each other. ${BUG}`,
+      RAFT_DIVERGED: 'The member then ends with `NODE_DATA_DIVERGED`.',
       RAFT_DRIVER_ORDER: `The member has broken an internal rule, and stops. ${BUG}`,
       KV_OUT_OF_ORDER: `An entry does not follow the one that was applied last, so the member stops. ${BUG}`,
       KV_UNKNOWN_ENTRY:

@@ -84,6 +84,9 @@ export class Core {
   /** Leadership is being handed over, or was and its outcome is not known yet. `transfer.term <= term`. */
   transfer: Transfer | null = null;
 
+  /** Its committed entries contradict those of a leader. It takes part in nothing any more. */
+  hasDiverged = false;
+
   // Collected during one batch: empty, or null, after each `take`.
   commands: RaftCommand[] = [];
   /** Messages that may go out only when everything before them is durable. */
@@ -160,6 +163,12 @@ export class Core {
 
   #address(draft: Draft<Message>): Message {
     return { ...draft, from: this.id, term: draft.term ?? this.term } as Message;
+  }
+
+  /** Also takes back all that this batch would have sent. */
+  diverge(leader: MemberId, index: Index): void {
+    this.hasDiverged = true;
+    this.commands = [{ type: 'diverged', leader, index }];
   }
 
   resetElectionTimer(): void {

@@ -1,6 +1,6 @@
 /** A follower's side: appends, heartbeats and snapshots of the current leader. The terms were compared before. */
 import type { Core } from './core.ts';
-import { asIndex, asTerm, type Message, type SnapshotMessage } from './types.ts';
+import { asIndex, asTerm, type Index, type Message, type SnapshotMessage } from './types.ts';
 
 type Append = Extract<Message, { type: 'append' }>;
 type Heartbeat = Extract<Message, { type: 'heartbeat' }>;
@@ -8,8 +8,13 @@ type Heartbeat = Extract<Message, { type: 'heartbeat' }>;
 export function onAppend(core: Core, message: Append): void {
   const { log } = core;
   const { prevIndex, prevTerm, entries } = message;
+  const contradiction = findContradiction(core, message);
+  if (contradiction !== undefined) {
+    core.diverge(message.from, contradiction);
+    return;
+  }
   if (prevIndex < log.commit) {
-    // The leader has the same committed entries, whatever an old message says of them (GR-17).
+    // The leader has the same committed entries, however old its message is (GR-17).
     acknowledge(core, log.commit);
     return;
   }
@@ -33,6 +38,12 @@ export function onAppend(core: Core, message: Append): void {
   const matching = asIndex(prevIndex + entries.length);
   core.commitTo(asIndex(Math.min(message.commit, matching)));
   acknowledge(core, matching);
+}
+
+/** The leader of this term has every committed entry (thesis §3.6), unless disks have lost what they had acknowledged. */
+function findContradiction({ log }: Core, { prevIndex, prevTerm, entries }: Append): Index | undefined {
+  if (log.contradicts(prevIndex, prevTerm)) return prevIndex;
+  return prevIndex < log.commit ? entries.find(({ index, term }) => log.contradicts(index, term))?.index : undefined;
 }
 
 function acknowledge(core: Core, through: typeof core.log.last): void {
@@ -71,7 +82,10 @@ function hasSnapshot(core: Core, message: SnapshotMessage): boolean {
 }
 
 export function onSnapshotOffered(core: Core, message: SnapshotMessage): void {
-  if (hasSnapshot(core, message)) {
+  const { index, term } = message.meta;
+  if (core.log.contradicts(index, term)) {
+    core.diverge(message.from, index);
+  } else if (hasSnapshot(core, message)) {
     core.emit({ type: 'refuseSnapshot', message, reason: 'the log holds everything in it' });
   } else {
     core.emit({ type: 'receiveSnapshot', message });

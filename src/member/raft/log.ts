@@ -61,6 +61,15 @@ export class Log {
     return this.term(index) === term;
   }
 
+  /**
+   * Whether a log with this term at this position cannot have the entries that are committed here. Terms never fall, so a compacted entry
+   * had the term of the base at most.
+   */
+  contradicts(index: Index, term: Term): boolean {
+    if (index > this.commit) return false;
+    return index < this.#base ? term > this.#baseTerm : !this.matches(index, term);
+  }
+
   /** The last term decides, then the length (thesis §3.6.1, D2). */
   isUpToDate(lastIndex: Index, lastTerm: Term): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.last);

@@ -148,6 +148,14 @@ export class Progress {
     }
   }
 
+  /** The next answer to a heartbeat leads to a probe with entries. */
+  probeAgain(): void {
+    if (this.state === 'snapshot') return;
+    if (this.state === 'replicate') this.becomeProbe();
+    this.probedFrom = asIndex(0);
+    this.probeSent = true;
+  }
+
   /** Delivered: probe right after the snapshot, once the member answers. Failed: start over when it answers again. */
   snapshotDone(ok: boolean): void {
     const delivered = this.snapshotIndex;

@@ -132,6 +132,7 @@ export class Raft {
   /** Throws `RAFT_DRIVER_ORDER` when the driver breaks the protocol; nothing that a peer sends makes it throw. */
   step(event: RaftEvent): void {
     const core = this.#core;
+    if (core.hasDiverged) return;
     switch (event.type) {
       case 'tick':
         core.early = null;
@@ -194,6 +195,7 @@ export class Raft {
   /** Everything to do about the events since the last call, in order. */
   take(): RaftCommand[] {
     const core = this.#core;
+    if (core.hasDiverged) return core.commands.splice(0);
     serving.flushForwards(core);
     serving.flushAccepted(core);
     if (core.role === 'leader') {

@@ -203,8 +203,15 @@ export function onReadIndex(core: Core, from: MemberId, ids: readonly number[]):
   else core.send({ type: 'readIndexResponse', to: from, ids, index: null });
 }
 
-export function onReadIndexResponse(core: Core, { ids, index }: ReadIndexResponse): void {
-  core.emit(index === null ? { type: 'readDropped', ids } : { type: 'readReady', ids, index });
+export function onReadIndexResponse(core: Core, { ids, index, term }: ReadIndexResponse): void {
+  if (index === null) {
+    core.emit({ type: 'readDropped', ids });
+    return;
+  }
+  // A read needs an entry of the leader's term in any case. So this delays only a member that has other entries up to `index`.
+  const { log } = core;
+  const least = log.term(log.commit)! < term ? log.commit + 1 : 0;
+  core.emit({ type: 'readReady', ids, index: asIndex(Math.max(index, least)) });
 }
 
 /** Reads wait until this leader knows what is committed, and share one round (§6.4). */

@@ -52,7 +52,7 @@
  * **At once**, in the order given: `send` (without waiting for any disk work; loss is allowed, a second delivery is allowed
  * for everything but `propose`; keep the order per peer where the transport allows), `sendSnapshot`, `receiveSnapshot`,
  * `refuseSnapshot`, `proposalsAccepted`, `proposalsDropped`, `readReady`, `readDropped`, `roleChanged`, `transferEnded`,
- * `configurationChanged`, `ignored`.
+ * `configurationChanged`, `ignored`. On `diverged` the driver stops, and its member must not start again with these data.
  *
  * What may leave before it is durable: append, heartbeat and commit messages of a leader (it counts itself only after its own
  * `persisted`), heartbeat responses, rejections, pre-votes, forwarded proposals and reads. Vote requests, granted votes and
@@ -400,6 +400,8 @@ export type RaftCommand =
     }
   /** Any of the three changed since the last `take`. */
   | { readonly type: 'roleChanged'; readonly role: Role; readonly term: Term; readonly leader: MemberId | null }
+  /** The leader's log differs at this committed position, so a disk has lost acknowledged entries. It is the last command. */
+  | { readonly type: 'diverged'; readonly leader: MemberId; readonly index: Index }
   /** A message that no correct peer sends was ignored: count it, log it once per peer and reason. */
   | { readonly type: 'ignored'; readonly from: MemberId; readonly reason: string };
 
@@ -440,13 +442,14 @@ export type RaftErrorCode =
   | 'RAFT_CONFIG_INVALID'
   | 'RAFT_STATE_INVALID'
   | 'RAFT_DRIVER_ORDER'
+  | 'RAFT_DIVERGED'
   | 'RAFT_SNAPSHOT_REFUSED'
   | 'RAFT_CHANGE_INVALID';
 
 /**
  * `RAFT_CONFIG_INVALID` and `RAFT_STATE_INVALID` come from the constructor, `RAFT_DRIVER_ORDER` from a `step` that breaks the
  * protocol above (fatal: a bug of the driver), `RAFT_SNAPSHOT_REFUSED` from `snapshotMeta` (HR-20; try again later),
- * `RAFT_CHANGE_INVALID` from the arithmetic of membership.ts.
+ * `RAFT_CHANGE_INVALID` from the arithmetic of membership.ts, `RAFT_DIVERGED` from the driver.
  */
 export class RaftError extends Error {
   readonly code: RaftErrorCode;

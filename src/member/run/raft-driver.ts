@@ -7,16 +7,17 @@ import type { WireMessage } from '../peers/message-codec.ts';
 import { OnceLog } from '../peers/once-log.ts';
 import type { PeerSender } from '../peers/peer-transport.ts';
 import { Raft } from '../raft/raft.ts';
-import type {
-  Configuration,
-  HardState,
-  Index,
-  Message,
-  RaftCommand,
-  RaftConfig,
-  RaftEvent,
-  RaftStatus,
-  RestoredState,
+import {
+  type Configuration,
+  type HardState,
+  type Index,
+  type Message,
+  type RaftCommand,
+  type RaftConfig,
+  RaftError,
+  type RaftEvent,
+  type RaftStatus,
+  type RestoredState,
 } from '../raft/types.ts';
 import { Snapshots } from '../snapshots/snapshots.ts';
 import { isProposable } from '../state/entry-check.ts';
@@ -362,6 +363,13 @@ export class Driver {
         });
         // The address of a new member is in the entry, which a command of the same batch hands to the disk.
         queueMicrotask(() => this.#options.onConfiguration());
+        break;
+      case 'diverged':
+        this.#options.log.error("committed entries contradict the leader's", {
+          leader: command.leader,
+          index: command.index,
+        });
+        this.#fatal(new RaftError('RAFT_DIVERGED', `entry ${command.index} differs from that of ${command.leader}`));
         break;
       case 'ignored':
         this.#ignored(command.from, command.reason);

@@ -33,6 +33,7 @@ import { ValueFile } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
 import { startOrderOf } from './choose-data.ts';
+import { divergedMember, markDiverged } from './diverged-member.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';
 import { type OpenedMember, openMember } from './open-member.ts';
 
@@ -162,7 +163,7 @@ export class RunningMember {
         onLeader: (leader) => this.#onLeader(leader),
         onApplied: () => this.#services.onApplied(),
         onConfiguration: () => this.#connect(),
-        onFatal: failure.resolve,
+        onFatal: (error) => this.#onFatal(error),
       });
     } catch (error) {
       opened.lock.release();
@@ -435,6 +436,16 @@ export class RunningMember {
     if (own.length > 0) this.#transport.announce(own);
     peers.delete(this.identity.memberId);
     this.#transport.connect(peers);
+  }
+
+  #onFatal(error: unknown): void {
+    if (!(error instanceof RaftError && error.code === 'RAFT_DIVERGED')) {
+      this.#fail(error);
+      return;
+    }
+    void markDiverged(this.#opened.paths)
+      .catch((cause: unknown) => this.#log.warn('could not record that this member has diverged', { error: cause }))
+      .then(() => this.#fail(divergedMember(this.#options)));
   }
 
   /** `by`: the member that says so, which is this one when it has applied its own removal. */

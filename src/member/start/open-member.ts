@@ -10,6 +10,7 @@ import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../storag
 import { realDisk } from '../storage/disk.ts';
 import { type DataOptions, existsOnDisk, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
 import { chooseData } from './choose-data.ts';
+import { refuseIfDiverged } from './diverged-member.ts';
 import { applyAll, identityAlone, markName, reasonToStay, seedAlone, settleReplaced } from './force-new-cluster.ts';
 import { realPeers } from './join.ts';
 import { realFiles } from './renew-data.ts';
@@ -36,6 +37,7 @@ export async function openMember(open: OpenOptions): Promise<OpenedMember> {
     if (options.restoreArchiveOnce && options.restoreArchive !== undefined) await moveBack(options.restoreArchive);
     const files = realFiles(paths, open);
     const { isNew } = await chooseData(options, { disk: realDisk, log, files, peers: realPeers(certificates) });
+    await refuseIfDiverged(paths, options);
     const opened = await readDataDir(paths, open, files.begun);
     await discardArchive(open);
     return { ...(isNew ? opened : await aloneWhenAsked(opened, paths, open)), paths, lock, isNew };

@@ -15,6 +15,8 @@ export interface DataPaths {
   readonly genesis: string;
   /** Exists if the member was removed from its cluster. */
   readonly removed: string;
+  /** Exists if the member's committed entries contradict those of a leader. */
+  readonly diverged: string;
 }
 
 /** `member`: the folder with the member's data, where it is another than usual. */
@@ -27,6 +29,7 @@ export function dataPaths(root: string, member: string = join(root, 'member')): 
     lock: join(root, 'lock'),
     genesis: join(member, 'genesis.json'),
     removed: join(member, 'removed'),
+    diverged: join(member, 'diverged'),
   };
 }
 

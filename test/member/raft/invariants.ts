@@ -138,6 +138,8 @@ export class Invariants {
         this.seen.transfers++;
         if (![...this.#leaders.values()].includes(command.to)) throw new SafetyViolation(`${command.to} never led`);
         return;
+      case 'diverged':
+        throw new SafetyViolation(`${member.id} finds that ${command.leader} contradicts its entry ${command.index}`);
       case 'ignored':
         throw new SafetyViolation(`${member.id} ignored ${command.from}: ${command.reason}`);
       default:

@@ -141,6 +141,7 @@ export class Member {
       case 'transferEnded':
       case 'configurationChanged':
       case 'roleChanged':
+      case 'diverged':
       case 'ignored':
         return;
     }

@@ -137,6 +137,8 @@ export function commandWords(command: RaftCommand): string[] {
       return [`transfer to ${command.to} ${command.failure === null ? 'done' : `failed: ${command.failure}`}`];
     case 'configurationChanged':
       return [`configuration ${command.configurationIndex}: ${configurationWords(command.configuration)}`];
+    case 'diverged':
+      return [`diverged from ${command.leader} at ${command.index}`];
     case 'ignored':
       return [`ignored from ${command.from}: ${command.reason}`];
   }

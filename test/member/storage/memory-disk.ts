@@ -115,6 +115,12 @@ export class MemoryDisk implements Disk {
     return this.#next(insideOf(platter.copy(), base !== undefined, nodes));
   }
 
+  /** A snapshot of the storage: it has only what was synced. This disk goes on. */
+  copy(): MemoryDisk {
+    const { platter, nodes, base } = this.#inside;
+    return this.#next(insideOf(platter.copy(), base !== undefined, nodes));
+  }
+
   /** The disk as if the process had died after `count` operations. If the last one is a write, only `lastBytes` of it are written. */
   killed(count: number, lastBytes = Number.POSITIVE_INFINITY): MemoryDisk {
     return this.#replayed(count, (last) =>

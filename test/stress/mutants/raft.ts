@@ -168,6 +168,19 @@ const replication: readonly Mutant[] = [
     checkers,
   },
   {
+    name: 'contradiction-overlooked',
+    rule: 'a member whose committed entries contradict its leader stops',
+    source: 'thesis §3.6',
+    changes: [
+      {
+        file: 'member/raft/log.ts',
+        from: 'if (index > this.commit) return false;',
+        to: 'if (index >= 0) return false;',
+      },
+    ],
+    checkers: ['cluster'],
+  },
+  {
     name: 'leader-overwrites-its-log',
     rule: 'a leader only appends to its log, also what it inherited',
     source: 'thesis §3.5 Leader Append-Only, RS-01',

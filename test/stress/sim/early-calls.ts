@@ -14,10 +14,10 @@ export function askEarly(world: World, name: string, running: Running, storedCom
     const perform = async (): Promise<void> => {
       world.count('early calls');
       const [applied, least] = [keyValues.appliedIndex, leastIndex()];
-      if (applied < least)
-        world.violate(
-          new Violation(`${name} admits ${method.path} at entry ${applied}, before it has applied ${least}`),
-        );
+      world.guard(() => {
+        if (applied < least)
+          throw new Violation(`${name} admits ${method.path} at entry ${applied}, before it has applied ${least}`);
+      });
     };
     const route = gate.of({ kind: 'unary', method, perform });
     // A refusal breaks no promise.

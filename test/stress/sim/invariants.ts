@@ -114,6 +114,8 @@ export class Invariants {
         this.#snapshot(member, command.meta);
         member.log.reset(command.meta);
         return;
+      case 'diverged':
+        throw new Violation(`${member.name} finds that ${command.leader} contradicts its entry ${command.index}`);
       case 'ignored':
         throw new Violation(`${member.name} ignores what ${command.from} sent: ${command.reason}`);
       default:

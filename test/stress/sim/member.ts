@@ -163,6 +163,7 @@ export class Member {
     if (!(await product.dataDir.holdsMember(paths, disk))) {
       await product.bootstrap.makeDataDir(paths, await this.#identity(), open);
     }
+    await product.diverged.refuseIfDiverged(paths, open.options, disk);
     const opened = await product.bootstrap.readDataDir(paths, open);
     if (life.ended) return;
     this.id = opened.identity.memberId;
@@ -204,7 +205,11 @@ export class Member {
       },
       onApplied: () => watches.onApplied(),
       onConfiguration: () => {},
-      onFatal: (error) => world.stopped(this, error),
+      onFatal: (error) => {
+        if ((error as NodeJS.ErrnoException).code !== 'RAFT_DIVERGED') return world.stopped(this, error);
+        const end = () => world.stopped(this, product.diverged.divergedMember(this.options));
+        product.diverged.markDiverged(this.#paths, disk).then(end, end);
+      },
       observe: (command) => this.#observe(command),
     });
     const memberDriver = product.memberDriver.memberDriverOf(driver, identity, () => world.connected(this));

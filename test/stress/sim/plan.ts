@@ -86,6 +86,8 @@ export interface Plan {
   readonly seed: number;
   readonly climate: Climate;
   readonly deeds: readonly Deed[];
+  /** See returned-volumes.ts. */
+  readonly returnsVolumes?: true;
 }
 
 const weighted = Object.entries(faults).map(([what, weight]) => ({ what: what as Fault, weight }));
@@ -145,6 +147,15 @@ export function planOf(seed: number): Plan {
   for (let at = 0; at < faultCount; at++) add(chance.weighted(weighted).what);
   // Each deed has its own random numbers. So if one is removed, the others stay the same.
   return { seed, climate, deeds: deeds.sort((one, other) => one.at - other.at) };
+}
+
+/** The plans of a seed. Every tenth has a second one, whose only fault is that volumes return from different times. */
+export function plansOf(seed: number): Plan[] {
+  const plan = planOf(seed);
+  if (seed % 10 !== 0) return [plan];
+  const climate = { ...plan.climate, members: Math.max(3, plan.climate.members), lastsMs: 3 * plan.climate.lastsMs };
+  const deeds = plan.deeds.filter(({ what }) => isCall(what)).map((deed) => ({ ...deed, at: 3 * deed.at }));
+  return [plan, { seed, climate, deeds, returnsVolumes: true }];
 }
 
 export const isCall = (what: What): what is Call => (calls as readonly string[]).includes(what);

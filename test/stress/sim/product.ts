@@ -9,6 +9,7 @@ export interface Product {
   readonly channel: typeof import('../../../src/member/peers/peer-channel.ts');
   readonly codec: typeof import('../../../src/member/peers/message-codec.ts');
   readonly dataDir: typeof import('../../../src/member/storage/data-dir.ts');
+  readonly diverged: typeof import('../../../src/member/start/diverged-member.ts');
   readonly driver: typeof import('../../../src/member/run/raft-driver.ts');
   readonly firstElection: typeof import('../../../src/member/run/first-election.ts');
   readonly flags: typeof import('../../../src/member/flags/node-options.ts');
@@ -35,6 +36,7 @@ export async function loadProduct(folder = ownSource): Promise<Product> {
     channel: 'member/peers/peer-channel.ts',
     codec: 'member/peers/message-codec.ts',
     dataDir: 'member/storage/data-dir.ts',
+    diverged: 'member/start/diverged-member.ts',
     driver: 'member/run/raft-driver.ts',
     firstElection: 'member/run/first-election.ts',
     flags: 'member/flags/node-options.ts',

@@ -4,6 +4,7 @@ import { Deeds } from './deeds.ts';
 import { Ending } from './ending.ts';
 import type { Plan } from './plan.ts';
 import type { Product } from './product.ts';
+import { ReturnedVolumes } from './returned-volumes.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
@@ -42,9 +43,9 @@ export async function run(product: Product, plan: Plan, tells = false): Promise<
   const deeds = new Deeds(world, calls);
   for (const member of world.members) world.clock.after(50 * world.chance.next(), undefined, () => member.start());
   for (const deed of plan.deeds) world.clock.after(deed.at, undefined, () => deeds.do(deed));
-  let ending: Ending | undefined;
-  world.clock.after(plan.climate.lastsMs, undefined, () => {
-    ending = new Ending(world, calls);
+  let ending: Ending | ReturnedVolumes | undefined;
+  world.clock.after(plan.returnsVolumes ? 0 : plan.climate.lastsMs, undefined, () => {
+    ending = plan.returnsVolumes ? new ReturnedVolumes(world) : new Ending(world, calls);
     ending.begin();
   });
   try {

@@ -8,7 +8,7 @@ import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { install, realNow } from './clock.ts';
-import { planOf } from './plan.ts';
+import { type Plan, plansOf } from './plan.ts';
 import { loadProduct, ownSource, type Product } from './product.ts';
 
 const tellEveryMs = 30_000;
@@ -102,16 +102,19 @@ async function runHere(options: Options, onSome: (sum: Sum) => void): Promise<vo
   const { run } = await import('./run.ts');
   let sum = newSum();
   for (let at = 0; at < options.seeds; at++) {
-    const plan = planOf(options.from + at * options.step);
-    const result = await run(product, plan);
-    add(sum, { runs: 1, events: result.events, virtualMs: result.virtualMs, tally: result.tally });
-    if (options.digest) process.stdout.write(`seed ${plan.seed}: ${result.digest.toString(16)}\n`);
-    if (result.violation) {
-      onSome({ ...sum, failed: await tell(product, plan.seed, options.shrinks) });
-      return;
+    for (const plan of plansOf(options.from + at * options.step)) {
+      const result = await run(product, plan);
+      // Runs count seeds.
+      const runs = plan.returnsVolumes ? 0 : 1;
+      add(sum, { runs, events: result.events, virtualMs: result.virtualMs, tally: result.tally });
+      if (options.digest && runs > 0) process.stdout.write(`seed ${plan.seed}: ${result.digest.toString(16)}\n`);
+      if (result.violation) {
+        onSome({ ...sum, failed: await tell(product, plan, options.shrinks) });
+        return;
+      }
+      if (options.story && !options.isWorker)
+        process.stdout.write(`${(await run(product, plan, true)).story.join('\n')}\n`);
     }
-    if (options.story && !options.isWorker)
-      process.stdout.write(`${(await run(product, plan, true)).story.join('\n')}\n`);
     if (sum.runs < 20) continue;
     onSome(sum);
     sum = newSum();
@@ -119,9 +122,9 @@ async function runHere(options: Options, onSome: (sum: Sum) => void): Promise<vo
   onSome(sum);
 }
 
-async function tell(product: Product, seed: number, shrinks: boolean): Promise<Failed> {
+async function tell(product: Product, plan: Plan, shrinks: boolean): Promise<Failed> {
   const { run } = await import('./run.ts');
-  const plan = planOf(seed);
+  const { seed } = plan;
   const first = await run(product, plan);
   if (!first.violation)
     return { seed, what: 'it failed once and not again: the simulation is not deterministic', story: [] };

@@ -13,6 +13,7 @@ import { Member } from './member.ts';
 import { Network } from './network.ts';
 import type { Plan } from './plan.ts';
 import type { Product } from './product.ts';
+import type { ReturnedVolumes } from './returned-volumes.ts';
 import { type Pair, socketPair } from './sockets.ts';
 import { Violation } from './violation.ts';
 import { Watching } from './watching.ts';
@@ -46,6 +47,8 @@ export class World {
   /** How often each kind of event has happened. */
   readonly tally: Record<string, number> = {};
   violation: Violation | undefined;
+  /** Set once the members have started from copies of their volumes. No other promise is checked from then on. */
+  returned: ReturnedVolumes | undefined;
   nextProcess = 1;
   readonly #tells: boolean;
   #pairs: Pair[] = [];
@@ -110,7 +113,9 @@ export class World {
     return `voters ${names(voters)}${outgoing}${learners.length > 0 ? `, learners ${names(learners)}` : ''}`;
   }
 
-  noteApplied({ name }: Member, entries: readonly Entry[]): void {
+  noteApplied(member: Member, entries: readonly Entry[]): void {
+    const { name } = member;
+    this.returned?.onApplied(member, entries);
     const [first, last] = [entries[0]!, entries.at(-1)!];
     this.note(
       () => `${name} applies ${first.index === last.index ? '' : `${first.index} to `}${last.index}@${last.term}`,
@@ -135,6 +140,7 @@ export class World {
   }
 
   guard(check: () => void): void {
+    if (this.returned) return;
     try {
       check();
     } catch (error) {
@@ -208,6 +214,7 @@ export class World {
   }
 
   started(member: Member): void {
+    this.returned?.onStarted(member);
     this.note(() => `${member.name} has started, with ${member.driver.status().lastIndex} entries`);
     for (const other of this.members) {
       if (other === member || other.id === undefined) continue;
@@ -221,7 +228,10 @@ export class World {
   /** The process has ended by itself. That is valid only after a fault of its disk. It is started again. */
   stopped(member: Member, error: unknown): void {
     if (!member.life || this.violation) return;
-    if (error instanceof Violation) this.violate(error);
+    const hasDiverged = (error as NodeJS.ErrnoException).code === 'NODE_DATA_DIVERGED';
+    if (hasDiverged && this.returned) this.returned.onDiverged(member);
+    else if (hasDiverged) this.violate(member.violation(error));
+    else if (error instanceof Violation) this.violate(error);
     else if ((error as NodeJS.ErrnoException).code === 'NODE_REMOVED') this.retire(member);
     else if (member.isDamaged && !member.running && isDamage(error)) this.#giveUp(member, error as Error);
     else if (!isDiskTrouble(error) && !(member.isDamaged && isDamage(error))) this.violate(member.violation(error));
