@@ -14,6 +14,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { REPORTED_FOR_MINUTES } from '../../base/certificate-report.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
 import { findDifference, listOddMembers } from '../resources/odd-members.ts';
+import { isAttachedElsewhere } from '../resources/pods/pods.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Cause, Trouble } from './finding.ts';
@@ -230,9 +231,6 @@ const VOLUME_CONFLICT = /volume node affinity conflict|PersistentVolume's node a
 /** The volume's node may only be drained, away for a moment, or full. */
 const NODE_MAY_RETURN = /were unschedulable|node\.kubernetes\.io\/|Insufficient/;
 
-/** Kubernetes' words if a volume that serves one node at a time has not left another one. */
-const ATTACHED_ELSEWHERE = /Multi-Attach error|Volume is already (exclusively attached|used by)/;
-
 /** Such a pod has no logs. The operator may not read attachments, so it cannot name the other node. */
 function describeHeldVolume(member: string) {
   const command = 'kubectl get volumeattachments';
@@ -256,7 +254,7 @@ function findObstacle(cluster: AnyCluster) {
     CannotStart: pluginCommand('logs', named),
   };
   const usual = { kind, title: obstacleWords[kind], command: commands[kind], steps: undefined };
-  if (kind === 'CannotStart' && ATTACHED_ELSEWHERE.test(message)) return { kind, ...describeHeldVolume(name) };
+  if (kind === 'CannotStart' && isAttachedElsewhere(message)) return { kind, ...describeHeldVolume(name) };
   // A new disk gets its data from the others, so they have to serve.
   if (kind !== 'Unschedulable' || !VOLUME_CONFLICT.test(message) || !isTrue(cluster.status?.conditions, 'Available'))
     return usual;

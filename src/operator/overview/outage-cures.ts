@@ -43,7 +43,7 @@ export const formatCure = ({ command, manifest }: Cure): string =>
  * Kubernetes would wait six more minutes before it detaches the volumes.
  */
 export const releaseNode = (node: string): Required<Step> => ({
-  words: `If node ${node} stays down, switch it off. Then taint it until its pods have moved and it is repaired:`,
+  words: `If node ${node} stays down, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired:`,
   command: `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite`,
 });
 

@@ -13,7 +13,7 @@ import { findHolder, hasMounted } from './claim-node.ts';
 import type { Dependencies } from './dependencies.ts';
 import { withMarksCure } from './inheritance.ts';
 import { CLAIM_NODE, isMember } from './labels.ts';
-import { awaitsContainers, findUnschedulable, podEnded } from './pods/pods.ts';
+import { awaitsContainers, findUnschedulable, isAttachedElsewhere, podEnded } from './pods/pods.ts';
 
 /** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. For a failed mount by the pod's UID. */
 export type RefusedPods = Readonly<Record<string, string>>;
@@ -82,7 +82,7 @@ export class PodRefusals {
   async #hasBetterNode(pod: Live<Pod>, said: readonly Live<Event>[], signal: AbortSignal): Promise<boolean> {
     const { metadata, spec } = pod;
     const isPinned = isPinnedInVain(pod);
-    if (isMember(pod) || !(isPinned || findMountFailure(said)?.startsWith('Multi-Attach'))) return false;
+    if (isMember(pod) || !(isPinned || isAttachedElsewhere(findMountFailure(said)))) return false;
     const holder = await findHolder(this.#deps, metadata.namespace ?? '', spec, signal);
     if (isPinned) return holder?.spec.nodeName !== metadata.annotations?.[CLAIM_NODE];
     return holder !== undefined && hasMounted(holder) && holder.spec.nodeName !== spec.nodeName;

@@ -40,7 +40,7 @@ const onDeadNode = (name: string, node: string) => ({ name, ready: false, node, 
 
 test('the cure for a dead node begins with its taint, and gives up a volume only if that cannot move', () => {
   expect(troubleWith(onDeadNode('c-1', 'n1'))?.steps).toEqual([
-    { words: expect.stringMatching(/switch it off.*until its pods have moved/), command: taint('n1') },
+    { words: expect.stringMatching(/switch it off.*Remove the taint once its pods have moved/), command: taint('n1') },
     { words: expect.stringContaining('cannot move'), command: 'kubectl delete node n1' },
     { words: expect.any(String), command: replace },
   ]);
