@@ -358,7 +358,9 @@ test('after a node has died, the cure that status prints moves its members and t
   });
   // Without the taint, Kubernetes detaches a volume only after six minutes.
   expect(Date.now() - taintedAt).toBeLessThan(5 * 60_000);
-  for (const snapshot of snapshots) await untilSaved(snapshot);
+  // A policy may have had one under way, too.
+  const open = (await kubectl.list('raftsnapshots')).filter(({ status }) => status?.['completionTime'] === undefined);
+  for (const snapshot of [...snapshots, ...open.map(({ metadata }) => metadata.name)]) await untilSaved(snapshot);
 
   await machine.switchOn();
   await user.reader.type(recipe('untaint-node').replace('NODE', node));
