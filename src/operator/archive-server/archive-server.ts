@@ -60,7 +60,7 @@ export function storeBehind(server: string, { metadata, spec }: RaftSnapshotStor
     // The server knows the store's folder, and refuses the archives of other namespaces itself.
     archives: 'AnyNamespace',
     s3: {
-      bucket: server,
+      bucket: 'restore',
       endpoint: `https://${hostOfServer(server, metadata.namespace)}:${SERVER_PORT}`,
       region: 'local',
       forcePathStyle: true,

@@ -4,6 +4,7 @@ import { isOwnedBy, type Live } from '../../kube/objects.ts';
 import type { JobManifest } from '../../kube/shapes.ts';
 import { withMarksCure } from '../resources/inheritance.ts';
 import { currentJob, type JobAction, type JobState, type JobsObserved, remedy } from '../resources/jobs/job-state.ts';
+import { describeSilentNode } from '../resources/pods/dead-node.ts';
 import { podReady } from '../resources/pods/pods.ts';
 import type { ArchiveServer } from './archive-server.ts';
 import { makeServerJob } from './server-objects.ts';
@@ -30,6 +31,8 @@ export interface ServerWait {
   readonly isHopeless?: true;
   /** Kubernetes refuses one of the server's objects. */
   readonly isRefused?: true;
+  /** Nothing is known to be in its way. */
+  readonly isStarting?: true;
 }
 
 /** How soon to look again at a server that does not serve yet. No watch reports the end of all its objects. */
@@ -43,7 +46,7 @@ export function planServer(observed: ServersObserved, server: ArchiveServer, now
   const wanted = makeServerJob(server, observed.settings);
   const create = { kind: 'createServer', server, job: wanted } as const;
   const subject = `Job "${name}", which gives the archive to the members,`;
-  const starting = { message: `${subject} is starting` };
+  const starting = { message: `${subject} is starting`, isStarting: true } as const;
   const [job, state] = currentJob(observed, [name], now);
   if (!job && observed.refused !== undefined)
     return {
@@ -57,7 +60,10 @@ export function planServer(observed: ServersObserved, server: ArchiveServer, now
   // The next Job gets another certificate and another token.
   if (hasEnded(job, state) || remedies.some(({ kind }) => kind === 'deleteJob'))
     return { actions: [{ kind: 'deleteServer', name }], wait: starting };
-  if (observed.pods.some((pod) => isOwnedBy(pod, job) && podReady(pod))) return { actions: [create] };
+  const pods = observed.pods.filter((pod) => isOwnedBy(pod, job));
+  if (pods.some(podReady)) return { actions: [create] };
+  const silence = describeSilentNode(pods);
+  if (silence) return { actions: [create], wait: { message: `${subject} does not serve: ${silence}` } };
   const obstacle = state.kind === 'starting' ? state.obstacle : undefined;
   return {
     actions: [create, ...remedies],

@@ -134,6 +134,8 @@ function describeSilence({ observed, followers, job }: Situation): ChangesVerdic
       `Job "${name}" has no running pod. See why: kubectl -n ${observed.namespace} describe job ${name}`,
     );
   }
+  if (silent.deadNode)
+    return no('PodNotAnswering', `Job "${silent.job.metadata.name}" archives nothing: ${silent.deadNode}`);
   const message = `the pod of Job "${silent.job.metadata.name}" does not answer, so the operator cannot tell what is archived: ${silent.silence}. Read its log, and check that no NetworkPolicy keeps the operator from its port ${progressPort}`;
   return no('PodNotAnswering', message);
 }

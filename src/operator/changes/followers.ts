@@ -3,6 +3,7 @@ import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/jobs/job-state.ts';
+import { describeSilentNode } from '../resources/pods/dead-node.ts';
 import { obstacleOf, podEnded } from '../resources/pods/pods.ts';
 import { isMisplaced } from '../resources/refused-pods.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
@@ -31,6 +32,8 @@ export interface Follower {
   readonly isMisplaced?: boolean;
   /** Why a silent pod's last poll failed. */
   readonly silence?: string;
+  /** Set with its cure if a silent pod's node does not answer either. */
+  readonly deadNode?: string | undefined;
   /** By the names of the clusters. Empty unless its pod answers. */
   readonly reports: ReadonlyMap<string, ClusterReport>;
   /** When the reports came, on the monotonic clock. */
@@ -70,7 +73,8 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
     };
   }
   const { value, at = 0, failures = 0, error } = answers.get(pod.metadata.name) ?? {};
-  if (failures >= SILENT_AFTER) return { ...without, stage: 'silent', silence: messageOf(error) };
+  if (failures >= SILENT_AFTER)
+    return { ...without, stage: 'silent', silence: messageOf(error), deadNode: describeSilentNode([pod]) };
   if (value === undefined) return { ...without, stage: 'unasked' };
   return { job, stage: 'answering', reports: new Map(value.clusters.map((one) => [one.name, one])), reportedAt: at };
 }

@@ -14,7 +14,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { REPORTED_FOR_MINUTES } from '../../base/certificate-report.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
 import { findDifference, listOddMembers } from '../resources/odd-members.ts';
-import { isAttachedElsewhere } from '../resources/pods/pods.ts';
+import { isAttachedElsewhere, releaseNode, releaseVolumeSteps } from '../resources/pods/dead-node.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Cause, Trouble } from './finding.ts';
@@ -24,7 +24,6 @@ import {
   lastMomentElsewhere,
   listDeadNodeSteps,
   recovery,
-  releaseNode,
   replaceDisk,
 } from './outage-cures.ts';
 import { limitsMs, type Patience } from './patience.ts';
@@ -231,14 +230,12 @@ const VOLUME_CONFLICT = /volume node affinity conflict|PersistentVolume's node a
 /** The volume's node may only be drained, away for a moment, or full. */
 const NODE_MAY_RETURN = /were unschedulable|node\.kubernetes\.io\/|Insufficient/;
 
-/** Such a pod has no logs. The operator may not read attachments, so it cannot name the other node. */
-function describeHeldVolume(member: string) {
-  const command = 'kubectl get volumeattachments';
-  const words =
-    'Kubernetes moves the volume once that node releases it, or six minutes after its Node was deleted. To find the node:';
-  const steps = [{ words, command }, releaseNode('NODE')];
-  return { title: `A volume of ${member} is attached to another node`, command, steps };
-}
+/** Such a pod has no logs. */
+const describeHeldVolume = (member: string) => ({
+  title: `A volume of ${member} is attached to another node`,
+  command: releaseVolumeSteps[0].command,
+  steps: releaseVolumeSteps,
+});
 
 function findObstacle(cluster: AnyCluster) {
   const {

@@ -2,6 +2,7 @@
 import type { AnyCluster, MemberStatus, RaftCluster } from '../../api/cluster.ts';
 import { REPLACE } from '../resources/labels.ts';
 import { formatDiskDeletion } from '../resources/names.ts';
+import { formatSteps, releaseNode } from '../resources/pods/dead-node.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Step } from './finding.ts';
 
@@ -38,15 +39,6 @@ export function lastMomentElsewhere(cluster: RaftCluster, storeName?: string): C
 export const formatCure = ({ command, manifest }: Cure): string =>
   `type "${command}", or create in that namespace a ${manifest}`;
 
-/**
- * The pods and volumes of a node that has died stay until a person says that it has. Deleting the Node would release only its pods, and
- * Kubernetes would wait six more minutes before it detaches the volumes.
- */
-export const releaseNode = (node: string): Required<Step> => ({
-  words: `If node ${node} stays down, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired:`,
-  command: `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite`,
-});
-
 /** The operator deletes no disk while members keep data from before a restore or recovery, so a person has to. */
 export const keepsDisks = ({ status }: AnyCluster): boolean => (status?.keptAside ?? []).length > 0;
 
@@ -72,7 +64,7 @@ export function listDeadNodeSteps(cluster: AnyCluster, members: readonly MemberS
 
 /** `time`: now, as the annotation takes it. */
 export function describeDeadNode(cluster: AnyCluster, member: MemberStatus, time: string): string {
-  const steps = listDeadNodeSteps(cluster, [member]).map(({ words, command }) => `${words} ${command}`);
+  const steps = formatSteps(...listDeadNodeSteps(cluster, [member]));
   const annotate = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${REPLACE}${member.name}=${time}`;
-  return `${member.name} is on a node that does not answer. ${steps.join('. ')}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
+  return `${member.name} is on a node that does not answer. ${steps}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
 }

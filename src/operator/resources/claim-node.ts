@@ -7,8 +7,9 @@ import { keyOf, type Live, type Manifest } from '../../kube/objects.ts';
 import type { PodSpec } from '../../kube/shapes.ts';
 import { createOnce } from '../runtime/writes.ts';
 import type { Dependencies } from './dependencies.ts';
-import { CLAIM_NODE, MANAGED_BY } from './labels.ts';
+import { ARCHIVE_SERVER, CLAIM_NODE, MANAGED_BY } from './labels.ts';
 import { ASIDE_VOLUME } from './names.ts';
+import { isOnSilentNode } from './pods/dead-node.ts';
 import { listClaims, podEnded } from './pods/pods.ts';
 import { readAccessMode } from './stores/store-access.ts';
 
@@ -61,12 +62,6 @@ function isLive(pod: Live<Pod>): boolean {
   );
 }
 
-/** When a node stops reporting, Kubernetes calls its pods unready, and leaves the rest of their status as it was. */
-function isOnSilentNode({ status }: Live<Pod>): boolean {
-  const says = (type: string) => status?.conditions?.find((condition) => condition.type === type)?.status;
-  return says('Ready') === 'False' && says('ContainersReady') === 'True';
-}
-
 /** The scheduler still checks the node, and says why it does not fit. */
 function pinJob(job: Job, node: string): Job {
   const { metadata, spec } = job.spec.template!;
@@ -76,8 +71,8 @@ function pinJob(job: Job, node: string): Job {
   const requiredDuringSchedulingIgnoredDuringExecution = {
     nodeSelectorTerms: nodeSelectorTerms.map((term) => ({ ...term, matchFields: [...(term.matchFields ?? []), here] })),
   };
-  // Backups go on while the node is cordoned. But a pod that never ends must not return to a node that is drained.
-  const ends = job.spec.activeDeadlineSeconds !== undefined;
+  // Backups go on while the node is cordoned. But a pod that does not end by itself must not return to a node that is drained.
+  const ends = job.spec.activeDeadlineSeconds !== undefined && job.metadata.labels?.[ARCHIVE_SERVER] === undefined;
   const cordon = { key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' };
   const pinned: PodSpec = {
     ...spec!,

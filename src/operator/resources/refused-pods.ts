@@ -13,7 +13,8 @@ import { findHolder, hasMounted } from './claim-node.ts';
 import type { Dependencies } from './dependencies.ts';
 import { withMarksCure } from './inheritance.ts';
 import { CLAIM_NODE, isMember } from './labels.ts';
-import { awaitsContainers, findUnschedulable, isAttachedElsewhere, podEnded } from './pods/pods.ts';
+import { isAttachedElsewhere } from './pods/dead-node.ts';
+import { awaitsContainers, findUnschedulable, podEnded } from './pods/pods.ts';
 
 /** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. For a failed mount by the pod's UID. */
 export type RefusedPods = Readonly<Record<string, string>>;

@@ -309,6 +309,20 @@ describe('the status', () => {
     });
   });
 
+  test('a pod on a dead node, or one whose volume stays there, gets the cure for a dead node', () => {
+    const taint = expect.stringContaining('node.kubernetes.io/out-of-service');
+    const silent = change(settle(archiving, 296), 0, 'silent');
+    const conditions = [
+      { type: 'Ready', status: 'False' },
+      { type: 'ContainersReady', status: 'True' },
+    ];
+    const pods = silent.pods.map((pod) => ({ ...pod, spec: { nodeName: 'n' }, status: { ...pod.status, conditions } }));
+    expect(plan({ ...silent, pods }, later(296)).condition?.message).toEqual(taint);
+    const waiting = silent.pods.map((pod) => ({ ...pod, status: { phase: 'Pending' as const } }));
+    const refusedPods = { [pods[0]!.metadata.uid]: 'Multi-Attach error for volume "v"' };
+    expect(plan({ ...silent, pods: waiting, refusedPods }, later(296)).condition?.message).toEqual(taint);
+  });
+
   test('a new operator goes on from the status, and writes nothing before it has asked', () => {
     const fresh = { ...archiving, recorded: new Map(), monotonic: 5 };
     expect(plan(change(fresh, 0, 'unasked'), later(500)).written).toEqual([]);

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { placeJob } from '../../../src/operator/resources/claim-node.ts';
-import { CLAIM_NODE } from '../../../src/operator/resources/labels.ts';
+import { ARCHIVE_SERVER, CLAIM_NODE } from '../../../src/operator/resources/labels.ts';
 import { briefly, listClaims } from '../../../src/operator/resources/pods/pods.ts';
 import { fakeDependencies } from './fake-dependencies.ts';
 import { meta } from './objects.ts';
@@ -20,9 +20,10 @@ interface Scene {
   readonly accessModes?: readonly string[];
   readonly pod?: object;
   readonly job?: object;
+  readonly labels?: object;
 }
 
-async function place({ own = [], others = [], accessModes = ['ReadWriteOnce'], pod, job }: Scene) {
+async function place({ own = [], others = [], accessModes = ['ReadWriteOnce'], pod, job, labels }: Scene) {
   const deps = fakeDependencies({
     client: {
       find: async (_: unknown, { name }: { name: string }) => ({ metadata: meta(name), spec: { accessModes } }),
@@ -35,7 +36,10 @@ async function place({ own = [], others = [], accessModes = ['ReadWriteOnce'], p
       },
     },
   });
-  const manifest = { metadata: meta('j'), spec: { ...job, template: { spec: { volumes, containers: [], ...pod } } } };
+  const manifest = {
+    metadata: meta('j', { labels }),
+    spec: { ...job, template: { spec: { volumes, containers: [], ...pod } } },
+  };
   return (await placeJob(deps, manifest as unknown as Job)).spec.template!;
 }
 
@@ -111,4 +115,6 @@ test('only a Job that ends by itself follows the claim to a cordoned node', asyn
   expect((await place({ own, job: { activeDeadlineSeconds: 60 } })).spec?.tolerations).toEqual([
     { key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' },
   ]);
+  const server = { job: { activeDeadlineSeconds: 60 }, labels: { [ARCHIVE_SERVER]: 'j' } };
+  expect((await place({ own, ...server })).spec?.tolerations).toBeUndefined();
 });

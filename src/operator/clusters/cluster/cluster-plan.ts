@@ -163,6 +163,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       waitMs,
       work.recheckMs,
       decision.autoRestore.recheckMs,
+      decision.serving.recheckMs,
       ...observed.pods.map((pod) => timeUntilStuck(pod, now)),
       nextExpiryMs(remembered.keptAside, now),
       isWaking ? WAKES_MS : undefined,

@@ -18,7 +18,7 @@ import { listNotes } from './note-findings.ts';
 import { listOtherWriters } from './other-writers.ts';
 import { listPolicyFindings } from './policy-findings.ts';
 import { findProofTrouble } from './proof-findings.ts';
-import { byKindAndName, findRunTrouble, findUnprovenStart } from './run-findings.ts';
+import { byKindAndName, explainStuckRestore, findRunTrouble, findUnprovenStart } from './run-findings.ts';
 import { explainFull, findSpaceTrouble } from './space-findings.ts';
 import {
   describeIgnored,
@@ -47,7 +47,10 @@ export function listFindings(
   // The summary of a restore test's cluster says what it is, and reports no other object.
   const recorded = isLasting(cluster) ? readRecorded(cluster, related) : undefined;
   const ofSpace = policies.map((policy) => findSpaceTrouble(cluster, policy)).find(Boolean);
-  const ofMembers = explainFull(cluster, runs, findMemberTrouble(cluster, patience), { ofSpace, recorded });
+  const ofMembers = explainFull(cluster, runs, explainStuckRestore(findMemberTrouble(cluster, patience), runs), {
+    ofSpace,
+    recorded,
+  });
   const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byKindAndName);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const ofBackups =

@@ -23,6 +23,15 @@ export function findRunTrouble(run: Run, patience: Patience, clusterBytes?: numb
   return { id: 'SnapshotNeedsYou', ...trouble, follows: advice.stores?.map((name) => `store/${name}` as const) };
 }
 
+/** Members that get their archive from a Job cannot tell why it is away, but their restore can. */
+export function explainStuckRestore(trouble: Trouble | undefined, runs: readonly Run[]): Trouble | undefined {
+  const run = trouble?.id === 'RestoreStuck' ? runs.find((one) => nameWithKind(one) === trouble.about) : undefined;
+  if (run?.kind !== 'RaftRestore' || run.status?.replacement?.server === undefined) return trouble;
+  return (
+    trouble && { ...trouble, message: findCondition(run.status.conditions, 'Complete')?.message ?? trouble.message }
+  );
+}
+
 /** The members serve data that their restore could not confirm. No person may have watched it. */
 export function findUnprovenStart({ status }: AnyCluster, runs: readonly Run[]): Trouble | undefined {
   const { from } = status?.autoRestore ?? {};

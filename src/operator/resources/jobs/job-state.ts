@@ -15,6 +15,7 @@ import { inShort } from '../../runtime/event-words.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { adviseMarks, demandsMarks } from '../inheritance.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
+import { formatSteps, isAttachedElsewhere, releaseVolumeSteps } from '../pods/dead-node.ts';
 import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
 import { isMisplaced, type RefusedPods } from '../refused-pods.ts';
@@ -205,8 +206,14 @@ function conditionOf({ status }: Live<Job>, type: string) {
   return status?.conditions?.find((one) => one.type === type && one.status === 'True');
 }
 
-/** A message of Kubernetes that refuses a Job or its pod, followed by the field with which users can change them. */
+/** The scheduler's words for a ReadWriteOncePod claim that another pod has. They differ between its versions. */
+const CLAIM_IN_USE = /ReadWriteOncePod access mode/;
+
+/** A message of Kubernetes that refuses a Job or its pod, followed by its cure. That is mostly the field with which users can change them. */
 export function withCure(refusal: string, store: string): string {
+  if (isAttachedElsewhere(refusal)) return `${refusal}. ${formatSteps(...releaseVolumeSteps)}`;
+  if (CLAIM_IN_USE.test(refusal))
+    return `${refusal}. It starts when the pod that has the claim of RaftSnapshotStore "${store}" has ended. "kubectl describe pvc" names that pod under "Used By"`;
   const cure = demandsMarks(refusal) ? adviseMarks() : 'If its pod needs other settings, change spec.podTemplate';
   return `${refusal}. ${cure} of RaftSnapshotStore "${store}": the operator then creates another Job at once`;
 }

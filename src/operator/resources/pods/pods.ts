@@ -134,7 +134,3 @@ export function runsUnready(pod: Live<Pod> | undefined): boolean {
   const own = findOwn(pod?.status?.containerStatuses);
   return own?.state?.running !== undefined && own.ready === false;
 }
-
-/** Whether these are Kubernetes' words for a volume that serves one node at a time, and has not left another one. */
-export const isAttachedElsewhere = (words = ''): boolean =>
-  /Multi-Attach error|Volume is already (exclusively attached|used by)/.test(words);

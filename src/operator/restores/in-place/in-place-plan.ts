@@ -42,7 +42,7 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
     );
   if (!isThere) return stop(observed, withoutCluster(restore), now);
   const seen = { ...observed, target };
-  if (status?.replacement) return keepServer(seen, planReplacement(seen, now), now);
+  if (status?.replacement) return keepServer(seen, now, (serverWait) => planReplacement(seen, now, { serverWait }));
   if (status?.orderedFor === undefined) return recordOrder(seen, now);
   const early = outdatedOrder(seen, now) ?? findInPlaceObstacle(seen, now) ?? questionOf(seen);
   if (early) return stop(observed, early, now);
@@ -56,7 +56,7 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
     return afterServerStart(seen, now, (server) => acquireLock(seen, now) ?? beginWithoutData(seen, goal, now, server));
   return (
     planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ??
-    afterServerStart(seen, now, (server) => planReplacement(seen, now, server))
+    afterServerStart(seen, now, (server) => planReplacement(seen, now, { server }))
   );
 }
 

@@ -23,6 +23,8 @@ export interface Underway extends WithCluster {
   /** For how long the step has been underway. */
   readonly ageMs: number;
   readonly now: Date;
+  /** Why the archive server does not serve. */
+  readonly serverWait?: string | undefined;
 }
 
 /** A step is not done yet. */

@@ -55,7 +55,11 @@ const steps: Readonly<Record<RestoreStep, (underway: Underway) => RestorePlan | 
 };
 
 /** `server`: the archive server of a restore that begins now. */
-export function planReplacement(observed: WithCluster, now: Date, server?: string): RestorePlan {
+export function planReplacement(
+  observed: WithCluster,
+  now: Date,
+  { server, serverWait }: Pick<Underway, 'serverWait'> & { readonly server?: string | undefined },
+): RestorePlan {
   const { restore, replaced } = observed;
   const { replacement, conditions } = restore.status ?? {};
   const locking = acquireLock(observed, now);
@@ -66,7 +70,7 @@ export function planReplacement(observed: WithCluster, now: Date, server?: strin
   const { askedMs = 0 } = replaced ?? {};
   const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);
   const state = decodeRestoreState(replacement);
-  const underway = { ...observed, replacement, state, ageMs, now };
+  const underway = { ...observed, replacement, state, ageMs, now, serverWait };
   const { step } = state;
   const standstill = step === 'Shutting' ? undefined : standstillOf(underway);
   // The time in which the members could do nothing does not count.
@@ -218,7 +222,7 @@ function findMissingPassword({ target: { spec, status }, replacement, state }: U
 
 /** Waits until the members have started with their new data. */
 function awaitNewData(underway: Underway): RestorePlan | Pending {
-  const { target, replacement, ageMs } = underway;
+  const { target, replacement, ageMs, serverWait } = underway;
   const { members: names = [] } = replacement.lineage ?? {};
   const members = listBeginners(underway);
   const there = members.filter(({ data }) => data?.hash !== undefined);
@@ -227,7 +231,8 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
     return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
   const missing = names.filter((name) => !namesOf(there).includes(name));
-  const why = describeObstacle(crashed.length > 0 ? crashed : members);
+  // A member that cannot fetch its archive knows only that an address does not answer.
+  const why = serverWait ? `: ${serverWait}` : describeObstacle(crashed.length > 0 ? crashed : members);
   const message = `${missing.join(', ')} ${missing.length === 1 ? 'starts' : 'start'} with ${describeData(underway)}${why}`;
   if (isUntaken(underway)) {
     const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';

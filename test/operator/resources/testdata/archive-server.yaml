@@ -202,7 +202,7 @@ spec:
 ---
 env:
   - name: RAFTSMAN_STORE
-    value: '{"s3":{"bucket":"c-archive-be4e53","endpoint":"https://c-archive-be4e53.default.svc:6443","region":"local","forcePathStyle":true,"ca":{"secret":{"name":"c-archive-be4e53","key":"ca.crt"}}},"encryption":{"secretName":"keys"}}'
+    value: '{"s3":{"bucket":"restore","endpoint":"https://c-archive-be4e53.default.svc:6443","region":"local","forcePathStyle":true,"ca":{"secret":{"name":"c-archive-be4e53","key":"ca.crt"}}},"encryption":{"secretName":"keys"}}'
   - name: AWS_ACCESS_KEY_ID
     value: member
   - name: AWS_SECRET_ACCESS_KEY

@@ -7,9 +7,9 @@ import type { RaftCluster } from '../../../../api/cluster.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
-import { releaseNode } from '../../../overview/outage-cures.ts';
 import { MEMBER } from '../../../resources/labels.ts';
 import { DISK, diskOf, formatDiskDeletion, identityOf, ordinalOf } from '../../../resources/names.ts';
+import { formatSteps, releaseNode } from '../../../resources/pods/dead-node.ts';
 import type { Progress } from '../../../resources/progress-reasons.ts';
 import type { MemberObserved } from './cluster-members.ts';
 
@@ -208,8 +208,7 @@ export function whyKept(
 /** Why no member can begin under the name of this pod yet. */
 function whyEnding({ metadata, spec: { nodeName: node } }: Live<Pod>): Progress | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
-  const { words, command } = releaseNode(node ?? '');
-  const end = node === undefined ? 'has ended' : `on node "${node}" has ended. ${words} ${command}`;
+  const end = node === undefined ? 'has ended' : `on node "${node}" has ended. ${formatSteps(releaseNode(node))}`;
   return { reason: 'PodEnding', message: `${metadata.name} joins once its old pod ${end}` };
 }
 
