@@ -351,7 +351,7 @@ export const reasons: Vocabulary['reasons'] = {
       "The store's claim is ReadWriteOncePod, so no changes are archived. Snapshots continue. Use another claim, or remove `spec.changes`.",
     JobNotStarting: 'The Job that archives changes has no running pod. The message says why.',
     PodNotAnswering:
-      'The operator cannot tell what is archived. Read the log of the pod, and let the operator reach its port 8082.',
+      'The operator cannot tell what is archived. Kubernetes restarts a frozen pod. If this lasts, let the operator reach its port 8082.',
     ClusterAway: 'The pod cannot read from any member. The message says why.',
     StoreAway: 'The store does not take changes. They wait in the pod, up to 1 GiB. The message says why.',
     Behind: 'Changes reach the store late. Read the log of the pod, and check its CPU and the speed of the store.',

@@ -174,6 +174,7 @@ const keptAside = Type.Object(
     lastLineage: Type.Optional(lineageNumber('The last lineage that this entry stands for, if there are several.')),
     revision: Type.Optional(count('The last revision of the data.')),
     sizeBytes: Type.Optional(count('The size of the data in bytes, on each volume that has them.')),
+    version: Type.Optional(text('The version of the members that wrote the data, as in status.version.', 256)),
     since: time('The time when other data took their place.'),
     until: Type.Optional(
       time(

@@ -23,6 +23,7 @@ const installByThemselves = [
 /** They need another network or more nodes, or leave firewall rules or programs that would disturb the next file. */
 const ownNodes: Readonly<Record<string, Layout>> = {
   'ipv6.long.test.ts': { isIPv4: false },
+  'kubelet-alone.long.test.ts': {},
   'network-policies.long.test.ts': {},
   'readme.test.ts': { hasThreeNodes: true },
   'three-nodes.long.test.ts': { hasThreeNodes: true },

@@ -136,7 +136,7 @@ function describeSilence({ observed, followers, job }: Situation): ChangesVerdic
   }
   if (silent.deadNode)
     return no('PodNotAnswering', `Job "${silent.job.metadata.name}" archives nothing: ${silent.deadNode}`);
-  const message = `the pod of Job "${silent.job.metadata.name}" does not answer, so the operator cannot tell what is archived: ${silent.silence}. Read its log, and check that no NetworkPolicy keeps the operator from its port ${progressPort}`;
+  const message = `the pod of Job "${silent.job.metadata.name}" does not answer, so the operator cannot tell what is archived: ${silent.silence}. Kubernetes restarts a frozen pod within three minutes. If this lasts, check that no NetworkPolicy keeps the operator from its port ${progressPort}`;
   return no('PodNotAnswering', message);
 }
 

@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
-import { pods } from '../../../src/kube/kinds.ts';
+import { jobs, pods } from '../../../src/kube/kinds.ts';
+import { isOwnedBy } from '../../../src/kube/objects.ts';
+import { argumentsOf } from '../../../src/operator/resources/jobs/job-state.ts';
 import { CHANGES } from '../../../src/operator/resources/labels.ts';
 import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
@@ -154,7 +156,13 @@ test('keyboard, mouse and finger choose a point on the timeline, and the plugin 
 });
 
 test('a pod that does not answer does not look quiet', async () => {
-  const { metadata } = (await listFollowers())[0]!;
+  // The put-back before has replaced the Job twice. The successor of an outgoing pod would take over, and rightly nothing would warn.
+  const { metadata } = await until('one pod that holds no folders', async () => {
+    const [pod, other] = await listFollowers();
+    const { items } = await server.client.listAll(jobs, { namespace: shop.namespace, labelSelector: CHANGES });
+    const isSettled = items.length === 1 && !argumentsOf(items[0]!).join().includes('heldFolders');
+    return isSettled && other === undefined && pod && isOwnedBy(pod, items[0]!) && pod;
+  });
   ground.node.kill(metadata.name, 'SIGSTOP');
   try {
     const seen = async () =>
@@ -164,7 +172,11 @@ test('a pod that does not answer does not look quiet', async () => {
         metric: await measure('at_risk_seconds'),
         facts: await tab.page.locator('.facts').textContent(),
       });
-    await until('a warning', () => tab.page.locator('.facts .badge.warn').isVisible(), { everyMs: 1_000, seen });
+    await until('a warning', () => tab.page.locator('.facts .badge.warn').isVisible(), {
+      withinMs: 180_000,
+      everyMs: 1_000,
+      seen,
+    });
     expect(await measure('at_risk_seconds')).toBeGreaterThan(await measure('at_risk_limit_seconds'));
     await shows('Changes are not archived: pod not answering');
     expect(await tab.page.locator('.timeline rect.risk').count()).toBe(1);

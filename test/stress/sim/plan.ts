@@ -131,7 +131,7 @@ function climateOf(chance: Chance, seed: number): Climate {
   };
 }
 
-export function planOf(seed: number): Plan {
+function planOf(seed: number): Plan {
   const chance = new Chance(seed);
   // The first random numbers of neighbouring seeds are similar.
   for (let at = 0; at < 4; at++) chance.next();

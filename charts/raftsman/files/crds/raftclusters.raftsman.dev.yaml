@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "776"
+    raftsman.dev/extent: "777"
 spec:
   group: raftsman.dev
   names:
@@ -3008,6 +3008,10 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
+                      version:
+                        description: The version of the members that wrote the data, as in status.version.
+                        type: string
+                        maxLength: 256
                       since:
                         description: The time when other data took their place.
                         type: string

@@ -27,6 +27,7 @@ import type {
   PodFailurePolicyRule,
   PodSpec,
   PodTemplateSpec,
+  Probe,
   TopologySpreadConstraint,
   Volume,
   VolumeMount,
@@ -128,6 +129,17 @@ export interface JobServer {
   readonly resources: PodTemplate['resources'];
 }
 
+/**
+ * For a Job that no deadline ends. A request is open at all times, so a process that gets any turn within two minutes passes, however busy
+ * it is. The answer depends on neither store nor members.
+ */
+const isNotFrozen: Probe = {
+  httpGet: { path: '/progress', port: 'progress' },
+  periodSeconds: 10,
+  timeoutSeconds: 10,
+  failureThreshold: 12,
+};
+
 export function jobManifest(input: JobInput): JobManifest {
   const { verb, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
   const { copies = [], adapt = (given) => given } = input;
@@ -161,6 +173,7 @@ export function jobManifest(input: JobInput): JobManifest {
         ...(needsTime(verb, input.args) ? [kubernetesCa] : []),
       ],
       ports: [{ name: 'progress', containerPort: progressPort }],
+      ...(deadlineSeconds === undefined && { livenessProbe: isNotFrozen }),
       terminationMessagePolicy: 'File',
       resources: aside ? withMemoryOfMember(resources, members) : resources,
       securityContext: containerSecurityContext,

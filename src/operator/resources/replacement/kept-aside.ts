@@ -89,7 +89,7 @@ function withNewEntries(
   records: readonly Replacer[],
   now: Date,
 ): KeptAside[] {
-  const { keptAside: known, lineage: present = 1, sizeBytes } = cluster.status ?? {};
+  const { keptAside: known, lineage: present = 1, sizeBytes, version } = cluster.status ?? {};
   const entries = [...(known ?? [])];
   const newestFirst = records.toSorted((a, b) => b.status!.startTime!.localeCompare(a.status!.startTime!));
   for (let left = known ? present : 1; left < lineage; left++) {
@@ -107,6 +107,7 @@ function withNewEntries(
         ...findFirstSpan(before!.lineage, left, last),
         ...factsOf(record),
         ...(sizeBytes !== undefined && !hadNoData({ before }) && { sizeBytes }),
+        ...(version !== undefined && { version }),
       });
     else
       entries.push({

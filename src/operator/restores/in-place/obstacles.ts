@@ -70,12 +70,28 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
 
 /** Why the members could not start with these data, or could take no writes with them. */
 export function goalObstacle(observed: WithCluster, goal: Goal): Obstacle | undefined {
+  const misfit = versionObstacle(observed, goal);
+  if (misfit) return misfit;
   const found = storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? roomObstacle(observed, goal);
   if (found === undefined || !isReading(observed.restore)) return found;
   // First, since a message may end with a command.
   return {
     ...found,
     message: `compactions of the cluster wait until this restore ends or is deleted, and ${found.message}`,
+  };
+}
+
+/** A downgrade converts only the present data. An archive was checked when it was verified. */
+function versionObstacle({ target: { spec, status } }: WithCluster, { origin }: Goal): Obstacle | undefined {
+  const { cannotRestore } = profileOf(spec.engine.type);
+  const running = status?.version?.split(', ') ?? [];
+  const entry = status?.keptAside?.find(({ lineage }) => lineage === origin.aside);
+  const newer = entry?.version?.split(', ').find((wrote) => running.some((runs) => cannotRestore(wrote, runs)));
+  if (newer === undefined) return undefined;
+  return {
+    reason: 'MomentGone',
+    message: `the members kept these data aside with version ${newer}, and ${status?.version} cannot open them. Set spec.engine.version to ${newer}, and create another RaftRestore once the members run that version`,
+    isFinal: true,
   };
 }
 

@@ -66,6 +66,11 @@ describe('what a restore has replaced', () => {
       },
     ]));
 
+  test('keeps the version that wrote it after the members have changed theirs', () => {
+    const { entries } = next({ version: '3.7.5' }, { lineage: 2, restores: [first] });
+    expect(next({ version: '3.6.18', lineage: 2, keptAside: entries }).entries).toMatchObject([{ version: '3.7.5' }]);
+  });
+
   test('has no time while the restore runs, and cannot be given up', () => {
     const { status, ...rest } = restore('first', 1, 2, { step: 'Replacing' }, confirmed);
     const restores = [{ ...rest, status: { ...status, completionTime: undefined } }];

@@ -356,6 +356,19 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/raftsman
+            - name: raftsman-variables
+              mountPath: /var/run/raftsman-variables
+              readOnly: true
+      volumes:
+        - name: raftsman-variables
+          projected:
+            sources:
+              - configMap:
+                  name: demo-config
+                  optional: true
+                  items:
+                    - key: raftsman-variables
+                      path: configMap-0
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -267,6 +267,9 @@ spec:
             - name: certificates
               mountPath: /etc/raftsman/tls
               readOnly: true
+            - name: raftsman-variables
+              mountPath: /var/run/raftsman-variables
+              readOnly: true
       volumes:
         - name: certificates
           projected:
@@ -290,6 +293,15 @@ spec:
                       path: peer/tls.key
                     - key: ca.crt
                       path: peer/ca.crt
+        - name: raftsman-variables
+          projected:
+            sources:
+              - configMap:
+                  name: demo-config
+                  optional: true
+                  items:
+                    - key: raftsman-variables
+                      path: configMap-0
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

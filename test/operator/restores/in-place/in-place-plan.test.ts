@@ -577,6 +577,20 @@ describe('an undo', () => {
     });
   });
 
+  test.each([
+    ['3.7.5', '3.6.18', false],
+    ['3.6.18, 3.7.5', '3.6.18', false],
+    ['3.7.5', '3.7.1', true],
+    ['3.6.18', '3.7.5', true],
+    [undefined, '3.6.18', true],
+  ])('of data that etcd %s has written begins with etcd %s: %s', (wrote, version, begins) => {
+    const status = { ...kept, version, keptAside: [{ ...entry, version: wrote }] };
+    const observed = undo(target({ engine: { type: 'Etcd', version } }, status));
+    expect(actionsOf(observed).some(({ kind }) => kind === 'lock')).toBe(begins);
+    const refusal = { reason: 'Rejected', message: expect.stringContaining('Set spec.engine.version to 3.7.5') };
+    expect(completeIn(observed)).toEqual(begins ? undefined : expect.objectContaining(refusal));
+  });
+
   test('needs only the record of the cluster', () => expect(actionsOf(undo({}))).toMatchObject([{ kind: 'lock' }]));
 
   test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([

@@ -20,6 +20,7 @@ import type {
   PodTemplateSpec,
   TopologySpreadConstraint,
   Volume,
+  VolumeMount,
 } from '../../../../kube/shapes.ts';
 import { certificatesMount, certificatesVolume, memberTls, rootSecretName } from '../../../resources/certificates.ts';
 import {
@@ -48,6 +49,7 @@ import { storeEnvironment, storeMounts, storeVolumes } from '../../../resources/
 import { resetsRoot } from '../../../resources/users-state.ts';
 import { hashOf, same } from '../../../runtime/manifests.ts';
 import { askedHash, type Before, runsHash, type WantedTemplate } from '../updates/template-revision.ts';
+import { variablesMount, variablesVolume } from './cached-variables.ts';
 
 /** The archive that members start from, until the cluster has formed. */
 export interface Bootstrap {
@@ -108,7 +110,7 @@ export function memberTemplate(input: TemplateInput): {
   // Applied from spec, this annotation would undo the next restart that a user orders. A change of it in spec still counts.
   const { [RESTARTED_AT]: _, ...annotations } = template?.annotations ?? {};
   const secured = schemeOf(cluster) === 'https';
-  const container = secured ? withMount(parts.container) : parts.container;
+  const container = withMounts(parts.container, [...(secured ? [certificatesMount] : []), variablesMount]);
   const restart = cluster.metadata.annotations?.[RESTART];
   const { namespace = 'default' } = cluster.metadata;
   // A member that always has an init container runs a program of others, which knows no guard.
@@ -137,6 +139,7 @@ export function memberTemplate(input: TemplateInput): {
   );
   const volumes = [
     ...(secured ? [certificatesVolume(cluster, ['server', 'peer'], input.trust)] : []),
+    variablesVolume(whole),
     ...(restore?.volumes ?? []),
     ...(pod.volumes ?? []),
   ];
@@ -150,16 +153,16 @@ export function memberTemplate(input: TemplateInput): {
       ...(init.length > 0 ? ({ initContainers: init } satisfies Partial<PodSpec>) : {}),
       // The hash leaves the guard out: members get it with the image that knows it, and a fixed older image has no use for it.
       containers: [isGuardedByInit ? whole : withNamespaceGuard(whole, namespace)],
-      ...(volumes.length > 0 ? { volumes } : {}),
+      volumes,
     },
   };
 }
 
 const flagOf = (arg: string) => arg.split('=')[0];
 
-function withMount<C extends Container>(container: C): C {
-  const mounts = container.volumeMounts ?? [];
-  return { ...container, volumeMounts: [...mounts, certificatesMount] };
+/** The hash leaves these out, so no member restarts for them. */
+function withMounts<C extends Container>(container: C, more: readonly VolumeMount[]): C {
+  return { ...container, volumeMounts: [...(container.volumeMounts ?? []), ...more] };
 }
 
 function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies, isForEmptyDisks }: TemplateInput) {

@@ -174,8 +174,26 @@ describe('the objects of a RaftCluster', () => {
     const template = memberTemplate(input({}, { bootstrap: { store: volume.spec, key: 'k' } }));
     expect(template.spec).toMatchObject({
       initContainers: [{ volumeMounts: [{ name: 'data' }, { name: 'store', mountPath: '/store', readOnly: true }] }],
-      volumes: [{ name: 'store', persistentVolumeClaim: { claimName: 'archives' } }],
+      volumes: [{ name: 'raftsman-variables' }, { name: 'store', persistentVolumeClaim: { claimName: 'archives' } }],
     });
+  });
+
+  test('a volume names every ConfigMap and Secret from which the member gets variables, and takes none of their keys', () => {
+    const env = [{ name: 'A', valueFrom: { secretKeyRef: { name: 'one', key: 'a' } } }];
+    const envFrom = [{ secretRef: { name: 'one' } }, { secretRef: { name: 'two' } }, { configMapRef: { name: 'map' } }];
+    const { volumes } = memberTemplate(input({ podTemplate: { env, envFrom } })).spec;
+    const { sources = [] } = volumes!.find(({ name }) => name === 'raftsman-variables')!.projected!;
+    const named = (name: string) => ({
+      name,
+      optional: true,
+      items: [expect.objectContaining({ key: 'raftsman-variables' })],
+    });
+    expect(sources).toEqual([
+      { configMap: named('demo-config') },
+      { configMap: named('map') },
+      { secret: named('one') },
+      { secret: named('two') },
+    ]);
   });
 
   test('no pod gets a token of the API server, root, or a writable root file system', () => {

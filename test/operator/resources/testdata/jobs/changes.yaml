@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-0f5e0d18
+  name: s-changes-0d59a77f
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -17,7 +17,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 5da8a0d152755e05
+    raftsman.dev/runs: 9792690c108491d8
     raftsman.dev/refusals: "0"
     raftsman.dev/began: "2026-11-22T02:14:00Z"
     raftsman.dev/clusters: c,d
@@ -118,6 +118,13 @@ spec:
           ports:
             - name: progress
               containerPort: 8082
+          livenessProbe:
+            httpGet:
+              path: /progress
+              port: progress
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 12
           terminationMessagePolicy: File
           resources:
             requests:

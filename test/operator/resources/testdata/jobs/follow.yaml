@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 2e87f709f5f29808
+    raftsman.dev/runs: ed6ed3c06f9e4d7b
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -73,6 +73,13 @@ spec:
           ports:
             - name: progress
               containerPort: 8082
+          livenessProbe:
+            httpGet:
+              path: /progress
+              port: progress
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 12
           terminationMessagePolicy: File
           resources:
             requests:
