@@ -28,7 +28,7 @@ const groups = {
     Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
     ArchiveChanges`,
   'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff DeadlineExceeded
-    DisruptionTarget Eviction FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
+    DisruptionTarget Eviction FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In
     Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
     ContainersReady NoSchedule ReadWriteMany ReadWriteOnce ReadWriteOncePod
     PodDisruptionBudget PodInitializing PodScheduled RuntimeDefault NotIn ScheduleAnyway Secret Service StatefulSet

@@ -81,6 +81,8 @@ export const reasons: Vocabulary['reasons'] = {
     UpdateWaits:
       'Members have yet to follow an update of the operator, and other clusters go first. The message has the command that starts the update now.',
     OutsideWindow: 'An update waits for `spec.maintenanceWindow`. The message has the command that starts it now.',
+    ClaimDeleted:
+      "A restart, a scale-down, hibernation, a restore or a recovery would lose data, since [a member's claim is being deleted](../run/disks.md#a-claim-that-is-being-deleted). Take a snapshot, and replace that member.",
     OddMemberStays:
       'A scale-down would leave no majority with the right data. First replace the [member whose data differ](../run/equal-data.md).',
     MemberDown: 'A member that the majority would need is down, so no member can join or leave. Repair that one first.',
@@ -99,7 +101,7 @@ export const reasons: Vocabulary['reasons'] = {
     VersionRefused:
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd). They keep theirs, or do not start on retained disks. Set `spec.engine` as the message says.',
     DiskCannotGrow:
-      'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
+      'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, choose a size that the storage allows, or use `kubectl raftsman replace`.',
     AwaitingArchive:
       'The members wait for [the Job that gives them the archive](../back-up/stores/volume.md#restores). If it cannot start, the message says why.',
     ArchiveUnreadable:

@@ -30,6 +30,13 @@ const memberStatus = Type.Object(
     nodeSilent: Type.Optional(
       flag('Its pod was deleted, and that node has not confirmed it in time: the node is probably dead.'),
     ),
+    diverged: Type.Optional(
+      flag('It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.'),
+    ),
+    hungSince: Type.Optional(
+      time('Since when this member of etcd has hung while the others serve. A restart does not change this time.'),
+    ),
+    claimDeleted: Type.Optional(flag('Its claim is being deleted, so it loses its data when its pod ends.')),
   },
   { description: 'The last known state of one member.' },
 );
@@ -127,6 +134,9 @@ const memberWithoutQuorum = Type.Object(
   {
     name: memberName('The name of the member.'),
     answers: flag('Whether the member still answers the operator.'),
+    diverged: Type.Optional(
+      flag('It has writes that the others lack. A recovery takes its data only as a last resort.'),
+    ),
     lastSeen: Type.Optional(time('The last time when the member answered, if it no longer does. Absent: unknown.')),
     index: Type.Optional(count('The index of the last log entry that the member is known to have applied.')),
     hasAllUntil: Type.Optional(

@@ -133,6 +133,8 @@ export interface Crash {
   readonly unexplained?: boolean;
   /** It could not write, because its volume is mounted read-only. */
   readonly isReadOnly?: boolean;
+  /** Its committed entries contradict its leader's. This is no verdict: its disk may have the only copy of acknowledged writes. */
+  readonly isDiverged?: boolean;
 }
 
 export interface EngineProfile {

@@ -176,5 +176,6 @@ function crash(message: string | undefined): Crash {
   const { text, isWhole } = lastLine(message);
   const code = isWhole ? /^raftsman node: ([A-Z_]+): /.exec(text)?.[1] : undefined;
   const verdict = code === undefined ? undefined : verdicts[code];
-  return blameMount({ text: text.trim().slice(0, 500), verdict });
+  const isDiverged = code === 'NODE_DATA_DIVERGED';
+  return blameMount({ text: text.trim().slice(0, 500), verdict, ...(isDiverged && { isDiverged }) });
 }

@@ -17,6 +17,7 @@ import { findDifference, listOddMembers } from '../resources/odd-members.ts';
 import { isAttachedElsewhere, releaseNode, releaseVolumeSteps } from '../resources/pods/dead-node.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
+import { describeDivergedLoss, findDivergence, findLongHang, nameDiverged } from './disk-troubles.ts';
 import type { Cause, Trouble } from './finding.ts';
 import {
   keepsDisks,
@@ -49,7 +50,7 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trou
 function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefined {
   const { status } = cluster;
   const named = namedAs(cluster);
-  const [available, ready, degraded, progressing] = ['Available', 'Ready', 'Degraded', 'Progressing'].map((type) =>
+  const [available, ready, degraded] = ['Available', 'Ready', 'Degraded'].map((type) =>
     findCondition(status?.conditions, type),
   );
   if (hibernates(cluster)) return undefined;
@@ -77,16 +78,27 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
   }
   const alarm = judgeAlarm(cluster, command);
   if (alarm) return alarm;
+  const divergence = findDivergence(cluster);
   if (status?.formed && available?.status === 'False')
-    return { id: 'ServesNoClient', title: cause ?? 'It serves no client', message, command };
-  const blind = 'The operator cannot ask its members';
-  if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
-    return { id: 'MembersUnseen', title: blind, message: progressing.message, command };
-  if (available?.status === 'Unknown' && available.reason !== 'Asking')
-    return { id: 'MembersUnseen', title: blind, message, command };
-  if (degraded?.status !== 'True' && !(cause && hasLasted())) return undefined;
+    return { id: 'ServesNoClient', title: divergence?.title ?? cause ?? 'It serves no client', message, command };
+  const unseen = findUnseen(cluster, { message, command });
+  if (unseen) return unseen;
+  const needsDisk = divergence ?? findLongHang(cluster, patience);
+  if (degraded?.status !== 'True' && !needsDisk && !(cause && hasLasted())) return undefined;
   const title = cause ?? 'Not all members serve';
-  return findDeadNodes(cluster) ?? { id: 'MembersNotServing', title, message, command, steps: obstacle?.steps };
+  // No member is replaced while another one is down, so a dead node comes first.
+  return (
+    findDeadNodes(cluster) ?? needsDisk ?? { id: 'MembersNotServing', title, message, command, steps: obstacle?.steps }
+  );
+}
+
+function findUnseen({ status }: AnyCluster, { message, command }: Absence): Trouble | undefined {
+  const progressing = findCondition(status?.conditions, 'Progressing');
+  const available = findCondition(status?.conditions, 'Available');
+  const unseen = { id: 'MembersUnseen', title: 'The operator cannot ask its members', message, command } as const;
+  if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
+    return { ...unseen, message: progressing.message };
+  return available?.status === 'Unknown' && available.reason !== 'Asking' ? unseen : undefined;
 }
 
 function findDeadNodes(cluster: AnyCluster): Trouble | undefined {
@@ -155,6 +167,12 @@ function judgeQuorumLoss(cluster: AnyCluster, loss: QuorumLoss, { message, comma
         ? [progressing.message, pluginCommand('snapshots', named)]
         : [ways, kubectlCommand('edit', cluster.kind, named)];
     return { id: 'OutOfResources', title, message: `${cure}; ${message}`, command: next };
+  }
+  const diverged = members.filter((member) => member.diverged).map(({ name }) => name);
+  if (diverged.length > 0) {
+    const title = `The majority is lost: ${nameDiverged(diverged)}`;
+    const why = `${message}. ${describeDivergedLoss(diverged, members.length)} this shows what a recovery would lose, and asks before it begins:`;
+    return { id: 'MajorityLost', title, message: why, command: recovery(cluster).command };
   }
   const lost = status?.members?.filter(({ state }) => state === 'Lost').map(({ name }) => name) ?? [];
   if (members.length === 1 && lost.length === 0 && isOwn(cluster))

@@ -8,6 +8,8 @@ export const limitsMs = {
   firstStatus: MINUTE_MS,
   /** A restore keeps clients out for some seconds. */
   clientsOut: 5 * MINUTE_MS,
+  /** The liveness probe has restarted a member that hangs several times by then. */
+  hung: 5 * MINUTE_MS,
   step: 10 * MINUTE_MS,
   /** A service that takes heartbeats may be away for a while. */
   heartbeat: 15 * MINUTE_MS,

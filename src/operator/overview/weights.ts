@@ -73,6 +73,17 @@ export const weights = {
   Alarm: down('Another alarm refuses clients.'),
   ServesNoClient: down('Too few members serve.'),
   MembersUnseen: needsYou('The operator cannot ask the members.'),
+  // An outage makes it worse: a person may delete pods to end that.
+  ClaimDeleted: needsYou("[A running member's claim is being deleted](disks.md#a-claim-that-is-being-deleted).", {
+    ...always,
+    check: 'member',
+  }),
+  Diverged: needsYou(
+    'A member has stopped, since [it has writes that the others lack](equal-data.md#volumes-from-different-times).',
+    {
+      check: 'agreement',
+    },
+  ),
   MembersNotServing: needsYou('A member does not serve, or cannot start.'),
   Recorded: needsYou('The operator has found a trouble in an object that you may not list.'),
   NoOperator: needsYou('It has had no status for a minute.', always),

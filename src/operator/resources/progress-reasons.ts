@@ -60,6 +60,7 @@ const progressWeights = {
   ArchiveUnreadable: stalls,
   BackupFound: stalls,
   BackupUnclear: stalls,
+  ClaimDeleted: stalls,
   DataKeptAside: stalls,
   DataLost: stalls,
   DiskCannotGrow: stalls,

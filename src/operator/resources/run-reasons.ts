@@ -80,6 +80,7 @@ const runWeights = {
   JobRefused: forPerson,
   NeedsAcknowledgement: forPerson,
   NeedsYou: forPerson,
+  ClaimDeleted: forPerson,
   NoSurvivor: forPerson,
   PodsRefused: forPerson,
   PutBackNotAllowed: forPerson,

@@ -1,5 +1,6 @@
-/** Whether a member's claim is still the one that it has served from. Pure. */
+/** Whether a member's claim is still the one that it has served from, and stays. Pure. */
 
+import { quorumOf } from '../../engines/engine.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
 import { MEMBER } from './labels.ts';
@@ -10,3 +11,22 @@ export const hasUsedClaim = (disks: readonly Live<PersistentVolumeClaim>[], memb
   disks.some(
     ({ metadata }) => metadata.name === diskOf(member) && !metadata.deletionTimestamp && metadata.annotations?.[MEMBER],
   );
+
+export const findDeletedClaim = (disks: readonly Live<PersistentVolumeClaim>[] | undefined, member: string) =>
+  disks?.find(({ metadata }) => metadata.name === diskOf(member) && metadata.deletionTimestamp !== undefined);
+
+interface Holder {
+  readonly name: string;
+  readonly claimDeleted?: boolean | undefined;
+  readonly diverged?: boolean | undefined;
+}
+
+/** The members with deleted claims, if no majority would have the data after all pods have ended. Otherwise none. */
+export function listFatalClaims(voters: readonly Holder[]): string[] {
+  const keepers = voters.filter(({ claimDeleted, diverged }) => !claimDeleted && !diverged);
+  if (keepers.length >= quorumOf(voters.length)) return [];
+  return voters.filter(({ claimDeleted }) => claimDeleted).map(({ name }) => name);
+}
+
+export const describeDeletedClaims = (members: readonly string[]): string =>
+  `${members.length === 1 ? 'claim' : 'claims'} ${members.map((member) => diskOf(member)).join(', ')} ${members.length === 1 ? 'is' : 'are'} being deleted`;

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "777"
+    raftsman.dev/extent: "781"
 spec:
   group: raftsman.dev
   names:
@@ -3449,6 +3449,16 @@ spec:
                       nodeSilent:
                         description: "Its pod was deleted, and that node has not confirmed it in time: the node is probably dead."
                         type: boolean
+                      diverged:
+                        description: It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.
+                        type: boolean
+                      hungSince:
+                        description: Since when this member of etcd has hung while the others serve. A restart does not change this time.
+                        type: string
+                        format: date-time
+                      claimDeleted:
+                        description: Its claim is being deleted, so it loses its data when its pod ends.
+                        type: boolean
                 quorumLoss:
                   description: Set while a majority of the members does not answer, so that the cluster cannot serve. If they do not
                     return, a RaftRecovery brings it back with the data of a member that still answers.
@@ -3499,6 +3509,9 @@ spec:
                             maxLength: 253
                           answers:
                             description: Whether the member still answers the operator.
+                            type: boolean
+                          diverged:
+                            description: It has writes that the others lack. A recovery takes its data only as a last resort.
                             type: boolean
                           lastSeen:
                             description: "The last time when the member answered, if it no longer does. Absent: unknown."

@@ -23,6 +23,7 @@ import type { Blocked, ClusterWork } from './cluster-step.ts';
 import { type Bypass, findBypass, needsCure, passLearners, withCures } from './cures.ts';
 import { planFirstServer, type Serving } from './first-archive-server.ts';
 import type { MemberObserved } from './members/cluster-members.ts';
+import { findHibernationBlock, withoutFatalRestart } from './members/deleted-claims.ts';
 import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
 import { type NewDisks, planNewDisks, presentAsOne } from './members/new-disks.ts';
@@ -89,7 +90,8 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   if (filling) return { ...decision, work: filling };
   const work = workOf(observed, facts, decision, now);
   const known = { voters: membership.voters, outdated: update.outdated };
-  return { ...decision, work: withRemount(observed, members, withCures(observed, facts, known, work, now), now) };
+  const whole = withRemount(observed, members, withCures(observed, facts, known, work, now), now);
+  return { ...decision, work: withoutFatalRestart(members, membership.voters, whole) };
 }
 
 /** A new pod would start on a volume that is half filled, and Velero would wait for hours for the old one. */
@@ -167,16 +169,15 @@ function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boole
   return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
 }
 
-function blockedBy(
-  { cluster, children: { statefulSet }, tls }: ClusterObserved,
-  facts: ClusterFacts,
-  update: UpdatePlan,
-): Blocked | undefined {
+function blockedBy(observed: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {
+  const { cluster, tls } = observed;
+  const { statefulSet } = observed.children;
   // A template from before the first start lacks the backup that was chosen since, so members would start empty with it.
   const startsFirst = !facts.formed && statefulSet?.spec.replicas === 0 && cluster.spec.replicas > 0;
   return (
     facts.ownership.blocked ??
     facts.start.blocked ??
+    findHibernationBlock(observed, facts) ??
     // It is not known yet which CAs members have to trust.
     (tls && tls.trust === undefined ? tls.report : undefined) ??
     (statefulSet === undefined || startsFirst ? update.refused : undefined)

@@ -18,7 +18,7 @@ import { lineageOf, superseded, variableIn, withoutOldMarks } from './cluster-li
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
 import { type MemberObserved, type MemberViews, observeMembers } from './members/cluster-members.ts';
-import { mayHold } from './members/listed-members.ts';
+import { holdsDeletedClaim, mayHold } from './members/listed-members.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type Ownership, ownershipOf } from './objects/cluster-ownership.ts';
 import { bornWith } from './objects/disks.ts';
@@ -77,6 +77,7 @@ export function factsOf(observed: ClusterObserved): ClusterFacts {
     refusedPods: observed.refusedPods,
     views,
     disks,
+    onDeletedClaims: pods.filter((pod) => holdsDeletedClaim(pod, disks)).map(({ metadata }) => metadata.name),
     missingClasses: observed.missingClasses,
     formed: ownership.formed,
     list,
@@ -171,6 +172,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     size,
     shrinks: running > size || pods.some(({ metadata }) => isAbove(metadata.name)),
     list,
+    hasDeletedClaim: facts.members.some(({ isClaimDeleted }) => isClaimDeleted),
     born: bornWith(children.statefulSet),
     trust: tls?.trust,
     bootstrap: start.archive,

@@ -17,6 +17,7 @@ import {
   upTo,
 } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { mergeReports } from '../../../base/certificate-report.ts';
 import { keepsClientsOut, knowsLeader, type Member, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -174,10 +175,11 @@ function listImages(members: readonly MemberObserved[]): string | undefined {
 }
 
 function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus {
-  const { name, ready, status, message, pod } = member;
+  const { name, ready, status, message, pod, isDiverged, isClaimDeleted } = member;
   const { cluster, refusedPods } = input.observed;
   const node = pod?.spec.nodeName;
   const nodeSilent = node !== undefined && awaitsKubelet(pod!, input.now);
+  const hungSince = findHungSince(member, input);
   const obstacle = pod ? findObstacle(pod, refusedPods) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
   return {
     name,
@@ -186,10 +188,22 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
     ready,
     state: chooseState(member, obstacle, input),
     message: message && upTo(1024, message),
-    ...(obstacle && !ready && { obstacle }),
+    ...(obstacle && !ready && !isDiverged && { obstacle }),
     ...(node && { node }),
     ...(nodeSilent && { nodeSilent, message: `its node ${node} does not answer` }),
+    ...(isDiverged && { diverged: true }),
+    ...(hungSince && !nodeSilent && { hungSince }),
+    ...(isClaimDeleted && { claimDeleted: true }),
   };
+}
+
+/** An embedded member ends by itself if it cannot follow its leader. An etcd hangs, and does so again after each restart. */
+function findHungSince({ name, state, mayHang }: MemberObserved, input: StatusInput): string | undefined {
+  const { spec, status } = input.observed.cluster;
+  if (spec.engine.type !== 'Etcd' || !mayHang || !input.voters?.includes(name) || input.loss) return undefined;
+  const { hungSince } = status?.members?.find((member) => member.name === name) ?? {};
+  const begins = state === 'Hung' && proofOfQuorum(input.members) === 'serves';
+  return hungSince ?? (begins ? timestamp(input.now) : undefined);
 }
 
 /** A finalizer or a slow volume also keeps a deleted pod. But then the kubelet has reported that its container has ended. */
@@ -330,14 +344,18 @@ const reopening = { reason: 'Restoring', message: 'a restore has ended, and clie
 
 /** Pods that still exist although the cluster is to hibernate. */
 const stopping = (input: StatusInput) =>
-  hibernates(input) ? input.observed.pods.map(({ metadata }) => metadata.name).sort() : [];
+  hibernates(input) && !keepsRunning(input) ? input.observed.pods.map(({ metadata }) => metadata.name).sort() : [];
 
 const hibernates = ({ observed }: StatusInput) => observed.cluster.spec.replicas === 0;
+/** The members must not end, but the operator no longer asks them. */
+const keepsRunning = ({ blocked }: StatusInput) => blocked?.reason === 'ClaimDeleted';
+const unasked = { reason: 'ClaimDeleted', message: `spec.replicas is 0, but the members keep running; ${SEE_READY}` };
 const hibernated = 'spec.replicas is 0: the cluster hibernates, and its disks are kept';
 
 /** Asks for a quorum of the members in spec: the first of three that starts is no cluster yet. */
 function available({ input, leader, serve, cause, quorum, writable }: StatusFacts): ConditionBody {
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
+  if (keepsRunning(input)) return { status: 'Unknown', ...unasked };
   if (hibernates(input)) return { status: 'False', reason: 'Hibernated', message: hibernated };
   if (writable === 'yes' && leader !== undefined)
     return { status: 'True', reason: 'QuorumServes', message: `${serve}, ${leader} leads` };
@@ -363,8 +381,8 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   const { input, ready, leader, serve, why } = facts;
   const { blocked, formed, members, observed } = input;
   const { replicas } = observed.cluster.spec;
-  // These messages end with a command, and no member exists.
-  if (blocked && ((input.autoRestore && !formed) || blocked.reason === NAMESPACE_COPY))
+  // These messages end with a command, and no member is asked.
+  if (blocked && ((input.autoRestore && !formed) || blocked.reason === NAMESPACE_COPY || keepsRunning(input)))
     return { status: 'False', reason: blocked.reason, message: blocked.message };
   if (blocked) return { status: 'False', reason: blocked.reason, message: `${blocked.message} (${serve})` };
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
@@ -443,6 +461,7 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
   const { formed, members, now, operation, voters } = input;
   if (!formed) return { status: 'False', reason: 'NotFormed', message: 'the members have not yet served together' };
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
+  if (keepsRunning(input)) return { status: 'True', ...unasked };
   if (hibernates(input)) return { status: 'False', reason: 'Hibernated', message: hibernated };
   if (isReopening(input)) return { status: 'False', ...reopening };
   const alarms = alarmsOf(members) ?? [];
@@ -471,7 +490,7 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
     return { status: 'False', reason: 'ReplacingMembers', message: `${serve}, ${rest}${cause}` };
   }
   // A dead member may come back with its data, unless they are known to be lost: an empty one in its place would be the greater risk.
-  const dead = down.filter(({ state }) => state === 'Dead').map(({ name }) => name);
+  const dead = down.filter(({ state, isDiverged }) => state === 'Dead' && !isDiverged).map(({ name }) => name);
   const waits =
     dead.length === 0 ? '' : `. The operator does not replace ${dead.join(', ')}, since the data may come back`;
   return writable !== 'no'

@@ -3,6 +3,7 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findIgnoredInCluster } from '../../../api/ignored-settings.ts';
 import { isLasting } from '../../resources/labels.ts';
+import { findDeletedClaims } from '../disk-troubles.ts';
 import type { Finding } from '../finding.ts';
 import { findMissedData } from '../first-start-words.ts';
 import { findDifferenceTrouble, findMemberTrouble, findRefusedClients } from '../member-troubles.ts';
@@ -62,6 +63,7 @@ export function listFindings(
     ...away,
     recorded?.id === 'Recorded' ? recorded : undefined,
     ofMembers,
+    findDeletedClaims(cluster),
     ...listSpecFindings(cluster, related, patience),
     findMissedData(cluster),
     findDifferenceTrouble(cluster),

@@ -5,6 +5,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { listVoters } from '../../overview/majority.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { diskOf, memberNames } from '../../resources/names.ts';
 import { isReading } from '../../resources/outcome.ts';
@@ -13,6 +14,7 @@ import { lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { lockedAgainst } from '../../resources/replacement/lock.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { inUnits } from '../../resources/units.ts';
+import { describeDeletedClaims, listFatalClaims } from '../../resources/used-claims.ts';
 import { wantsUsers } from '../../resources/users-state.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
@@ -50,6 +52,12 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
     return {
       reason: 'QuorumLost',
       message: `${cluster} does not serve, so its members cannot agree on anything: ${available?.message}. To have the data now, use spec.target.newCluster in another RaftRestore`,
+    };
+  const doomed = listFatalClaims(listVoters(target));
+  if (doomed.length > 0)
+    return {
+      reason: 'ClaimDeleted',
+      message: `a restore restarts all members of ${cluster}, and ${describeDeletedClaims(doomed)}. The restore goes on once you have replaced ${doomed.join(', ')}`,
     };
   const block = findBlock(status.conditions);
   if (block)

@@ -8,7 +8,7 @@ import { formatRecoveryQuestion } from '../../resources/replacement/question.ts'
 import { describeChoice, describeStored, formatSource, mayLoseLess } from './changes-instead.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
-import { acknowledgementFor, bestOf, clockTime, type Facts, lossOf, lossWords } from './what-is-left.ts';
+import { acknowledgementFor, bestOf, clockTime, type Facts, hasDiverged, lossOf, lossWords } from './what-is-left.ts';
 
 /** How soon to look again at what no watch reports. */
 export const LOOK_AGAIN_MS = 1_000;
@@ -59,13 +59,16 @@ export function planQuestion(
     odd.length === 0
       ? ''
       : ` The data of ${odd.join(' and ')} differed from the majority's: a restore of a backup is safer.`;
+  const divergence = hasDiverged(cluster.status, member)
+    ? ` ${member} has diverged: it lacks all that the others have written since, and has writes that they did not have. A backup may be newer.`
+    : '';
   const { changes } = observed;
   const archivedChanges = changes && mayLoseLess(changes, survivors) ? changes : undefined;
   const best = survivors.find((one) => one.member === member);
   const choice = archivedChanges ? ` ${describeChoice(cluster.metadata.name, archivedChanges, best)}` : '';
   const message = formatRecoveryQuestion(
     observed.recovery,
-    `${more.problem ?? ''}${loss}.${doubt}${first}${choice}${off}`,
+    `${more.problem ?? ''}${loss}.${doubt}${divergence}${first}${choice}${off}`,
     acknowledge,
   );
   const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, archivedChanges, ...more.facts };

@@ -30,7 +30,7 @@ import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './askin
 import { findEarlierData } from './earlier-data.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
-import { acknowledgementFor, bestOf, type Left, lossOf, rankOdd, saysEmpty } from './what-is-left.ts';
+import { acknowledgementFor, bestOf, hasDiverged, type Left, lossOf, rankOdd, saysEmpty } from './what-is-left.ts';
 
 /** After this time the choice is made without survivors that have not said where their logs end. */
 const SPEAK_MS = 60_000;
@@ -295,6 +295,12 @@ function damageWords(member: string, words: Extract<LastWords, { damage: unknown
 
 type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'] & { readonly member: string };
 
+/** The log of a diverged member may end last, and still lack what the others have acknowledged. */
+function withoutDiverged({ status }: Live<RaftCluster>, ends: LogEnd[], lineage: number): LogEnd[] {
+  const others = ends.filter(({ member }) => !hasDiverged(status, member));
+  return others.some((end) => end.lineage >= lineage) ? others : ends;
+}
+
 function chooseSurvivor(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
@@ -305,9 +311,10 @@ function chooseSurvivor(
   const { lineage, before } = replacement;
   const { survivors = [], others = [], lostAt } = recovery.status!;
   const lastWords = new Map(pods.map((pod) => [pod.metadata.name, readLastWords(pod, lineage!.number)]));
-  const ends = [...lastWords].flatMap(([member, words]): LogEnd[] =>
+  const all = [...lastWords].flatMap(([member, words]): LogEnd[] =>
     words && 'logEnd' in words ? [{ member, ...words.logEnd }] : [],
   );
+  const ends = withoutDiverged(cluster, all, before.lineage);
   const damaged = [...lastWords].flatMap(([member, words]) =>
     words && 'damage' in words ? [damageWords(member, words)] : [],
   );
@@ -336,7 +343,9 @@ function chooseSurvivor(
   const accepted = lossOf(survivors, lostAt);
   const seconds = lossOf(left.survivors, lostAt);
   const isMore = seconds === undefined ? accepted !== undefined : accepted !== undefined && seconds > accepted;
-  if (isMore && recovery.spec.acknowledge !== acknowledgementFor(cluster, { ...left, lostAt })) {
+  const isOtherHistory =
+    hasDiverged(cluster.status, best.member) && !survivors.some(({ member }) => member === best.member);
+  if ((isMore || isOtherHistory) && recovery.spec.acknowledge !== acknowledgementFor(cluster, { ...left, lostAt })) {
     // The loss that was accepted is that of the survivors in the status, so these stay there.
     return planQuestion(observed, cluster, { ...left, lostAt }, now, {
       best: best.member,

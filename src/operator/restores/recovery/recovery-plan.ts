@@ -14,6 +14,7 @@ import { notFound } from '../../resources/not-found.ts';
 import { mayHaveRun, pastOf } from '../../resources/outcome.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
 import type { RunExplanation } from '../../resources/run-reasons.ts';
+import { findDeletedClaim } from '../../resources/used-claims.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
@@ -190,9 +191,10 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
 const seemsMajority = (
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
-  { survivors, others, disarmed }: Left,
+  { survivors, others, disarmed, areDiverged }: Left,
 ): boolean =>
   disarmed === undefined &&
+  !areDiverged &&
   survivors.length >= quorumOf(survivors.length + others.length) &&
   unrecoveredLineage(observed, cluster) === undefined;
 
@@ -236,6 +238,12 @@ function waitsFor(
     return {
       reason: 'MembersStarting',
       message: `${starting.join(' and ')} ${starting.length === 1 ? 'has a new pod' : 'have new pods'}, and may come back with data: the operator waits for up to a minute and a half`,
+    };
+  const doomed = survivors.find(({ member }) => findDeletedClaim(observed.disks, member));
+  if (doomed)
+    return {
+      reason: 'ClaimDeleted',
+      message: `a recovery restarts ${doomed.member}, whose claim is being deleted, so its data would be lost. First keep its volume: see "A claim that is being deleted" in docs/run/disks.md. ${restoreInstead(observed)}`,
     };
   if (survivors.length > 0) return undefined;
   const cure = cluster.status?.quorumLoss?.allDataLost

@@ -29,6 +29,8 @@ export interface Left extends Required<Pick<RaftRecoveryStatus, 'survivors' | 'o
   readonly refused: readonly OtherMember[];
   /** The lineage of a failed restore, if the survivors refuse to leave it. */
   readonly disarmed?: number;
+  /** Only diverged members are left. They never elect a leader. */
+  readonly areDiverged?: boolean;
 }
 
 /** So long a new pod may take to say whether it has data. */
@@ -54,38 +56,62 @@ export function whatIsLeft(
   const unseen: string[] = [];
   const starting: string[] = [];
   const unheard: string[] = [];
+  const lastResort: Survivor[] = [];
   const { crash } = profileOf(spec.engine.type);
   for (const recorded of quorumLoss.members.toSorted((a, b) => rankOdd(status, a.name) - rankOdd(status, b.name))) {
-    const { name, answers, lastSeen } = recorded;
+    const { name, answers, diverged } = recorded;
     const disk = disks.find(({ metadata }) => metadata.name === diskOf(name));
     const pod = pods.find(({ metadata }) => metadata.name === name);
     const { state, message } = states.find((one) => one.name === name) ?? {};
     const { isHeld = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
     const isUndecided = isHeld && mayBeEmpty(pod!, disk, now);
-    if (answers || (state !== 'Lost' && isHeld && !isUndecided)) {
+    if (diverged && isHeld) lastResort.push({ member: name });
+    if (answers || (state !== 'Lost' && isHeld && !isUndecided && !diverged)) {
       survivors.push(describeSurvivor(recorded, disk, statuses.get(name)?.revision));
       if (!answers && lacksMark(disk)) unheard.push(name);
       continue;
     }
     if (pod && podReady(pod)) unseen.push(name);
-    else if (
-      isUndecided ||
-      (pod && !hasEnded && now.getTime() - Date.parse(pod.metadata.creationTimestamp) < STARTS_MS)
-    )
-      starting.push(name);
-    others.push({
-      member: name,
-      stopped: state === 'Lost' || hasEnded ? 'Proven' : 'Unproven',
-      ...(lastSeen && { lastSeen }),
-      ...(pod?.spec.nodeName && { node: pod.spec.nodeName }),
-      ...(message && { message }),
-    });
+    else if (!diverged && (isUndecided || (pod && !hasEnded && isNew(pod, now)))) starting.push(name);
+    others.push(describeOther(recorded, state === 'Lost' || hasEnded, pod, message));
   }
   const isRefused = (member: string) =>
     states.some(({ name, obstacle }) => name === member && obstacle === 'PodRefused');
-  const refused = others.filter(({ member }) => isRefused(member) && hasUsedClaim(disks, member));
+  const refused = others.filter(
+    ({ member }) => isRefused(member) && hasUsedClaim(disks, member) && !hasDiverged(status, member),
+  );
   const reached = pods.filter(({ metadata }) => !unreachable?.has(metadata.name));
-  return preferDisarmed({ survivors, others, unseen, starting, unheard, refused, lostAt: quorumLoss.since }, reached);
+  const left = { survivors, others, unseen, starting, unheard, refused, lostAt: quorumLoss.since };
+  return orDiverged(preferDisarmed(left, reached), lastResort);
+}
+
+function describeOther(
+  { name, lastSeen, diverged }: QuorumLoss['members'][number],
+  hasEnded: boolean,
+  pod: Live<Pod> | undefined,
+  message: string | undefined,
+): OtherMember {
+  return {
+    member: name,
+    stopped: hasEnded || diverged ? 'Proven' : 'Unproven',
+    ...(lastSeen && { lastSeen }),
+    ...(pod?.spec.nodeName && { node: pod.spec.nodeName }),
+    ...(message && { message }),
+  };
+}
+
+const isNew = ({ metadata }: Live<Pod>, now: Date): boolean =>
+  now.getTime() - Date.parse(metadata.creationTimestamp) < STARTS_MS;
+
+/** The record of the loss stays during a recovery, whose pods no longer tell. */
+export const hasDiverged = (status: RaftCluster['status'], member: string): boolean =>
+  status?.quorumLoss?.members.some(({ name, diverged }) => name === member && diverged) ?? false;
+
+/** A diverged member lacks all that the cluster has acknowledged since, however long its log is. */
+function orDiverged(left: Left, diverged: readonly Survivor[]): Left {
+  if (left.survivors.length > 0 || diverged.length === 0) return left;
+  const others = left.others.filter(({ member }) => !diverged.some((survivor) => survivor.member === member));
+  return { ...left, survivors: [...diverged], others, areDiverged: true };
 }
 
 /**
@@ -167,7 +193,7 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
 }
 
 /** What a value to acknowledge stands for. */
-export type Facts = Omit<Left, 'unseen' | 'starting' | 'unheard' | 'refused'>;
+export type Facts = Omit<Left, 'unseen' | 'starting' | 'unheard' | 'refused' | 'areDiverged'>;
 
 /** Between equal logs, a member whose data have differed comes last. The verdict is read as it is, since a recovery voids it. */
 export const rankOdd = (status: RaftCluster['status'], member: string): number =>

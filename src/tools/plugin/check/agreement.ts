@@ -1,7 +1,9 @@
 /** When did the members last have the same data? Pure. */
+
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { findDivergence } from '../../../operator/overview/disk-troubles.ts';
 import { findDifferenceTrouble } from '../../../operator/overview/member-troubles.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { isCompared } from '../../../operator/resources/odd-members.ts';
@@ -11,6 +13,10 @@ const MAX_AGE_MS = 2 * DAY_MS;
 
 export function checkAgreement({ details, now }: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
   if (cluster.spec.engine.type !== 'Embedded') return undefined;
+  const diverged = findDivergence(cluster);
+  // Without a majority, the cure is that of the outage.
+  const command = details.state === 'Down' ? details.command : diverged?.command;
+  if (diverged) return { result: 'Problem', message: `${diverged.title}. ${diverged.message}`, command };
   if (!isCompared(cluster))
     return {
       result: 'Note',

@@ -1,8 +1,10 @@
 /** Do clients keep writing after the loss of a member, a node or a zone? Pure. */
+
 import { hibernates, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kinds.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { countSpare, groupByPlace, listVoters } from '../../../operator/overview/majority.ts';
+import type { ShownFinding } from '../../../operator/overview/shown.ts';
 import { acceptsPod, ZONE_LABEL } from '../nodes.ts';
 import { type CheckFacts, type CheckFinding, findingsFor, findMissingRight, joinNames } from './finding.ts';
 
@@ -28,6 +30,13 @@ function describeAbsent({ details }: CheckFacts, voters: readonly MemberStatus[]
   return { result: 'Problem', message, command: pluginCommand('status', details) };
 }
 
+/** The command is the first step, and the advice names those after it. */
+function describeDoomed({ title, message, command, steps = [] }: ShownFinding): CheckFinding {
+  const [first, ...later] = steps;
+  const advice = first && `take a snapshot, and then type ${later.map((step) => `"${step.command}"`).join(', ')}:`;
+  return { result: 'Problem', message: `${title}. ${message}`, advice, command: first?.command ?? command };
+}
+
 export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   const { cluster, details } = facts;
   const voters = readVoters(facts);
@@ -35,6 +44,8 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   if (voters.length === 0) return { result: 'Unknown', message: 'its status names no member yet' };
   if (details.unformed)
     return { result: 'Problem', message: 'it takes no writes yet', command: pluginCommand('status', details) };
+  const doomed = findingsFor(facts, 'member').find(({ id }) => id === 'ClaimDeleted');
+  if (doomed) return describeDoomed(doomed);
   // New members cannot join a cluster that is down.
   if (voters.length < 3 && details.state === 'Down')
     return voters.some(({ ready }) => !ready)

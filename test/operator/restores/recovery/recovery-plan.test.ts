@@ -608,3 +608,48 @@ describe('members whose pods a quota refuses', () => {
     expect(message).toContain('Kubernetes cannot start c-0 and c-2');
   });
 });
+
+describe('diverged members', () => {
+  const stops = (ordinal: number) => ended(ordinal, 'raftsman node: NODE_DATA_DIVERGED: other entries');
+  const lossWith = (...diverged: string[]): RaftClusterStatus => {
+    const members = loss.members.map((member) =>
+      diverged.includes(member.name) ? { name: member.name, answers: false, diverged: true } : member,
+    );
+    return { ...lost, quorumLoss: { ...loss, members } };
+  };
+
+  test.each([
+    ['make no majority with a sound one', ['c-2'], [cutOff(0), waiting(1), stops(2)], ['c-1']],
+    ['make none of their own', ['c-0', 'c-2'], [stops(0), waiting(1), stops(2)], ['c-1']],
+    ['are the last resort', ['c-1'], [cutOff(0), stops(1), cutOff(2)], ['c-1']],
+    ['are that even if they are most', ['c-1', 'c-2'], [cutOff(0), stops(1), stops(2)], ['c-1', 'c-2']],
+  ])('%s', (_, diverged, pods, survivors) => {
+    const isLastResort = diverged.includes('c-1');
+    const cluster = clusterOf('c', {}, lossWith(...diverged));
+    const { reason, message, status } = look({ cluster, pods, answers: isLastResort ? new Map() : alone });
+    expect([reason, status!.survivors!.map(({ member }) => member)]).toEqual(['NeedsAcknowledgement', survivors]);
+    expect(message.includes('c-1 has diverged')).toBe(isLastResort);
+  });
+
+  const choose = (soundWords: string) => {
+    const lineage = { number: 2, origin: { logEnd: true } };
+    const replacement = { step: 'Choosing', since: ago(5), lineage, before: { lineage: 1, revision: 800 } } as const;
+    const pods = [ended(1, soundWords), ended(2, 'LOG_ENDS: the last entry of lineage 1 has term 9 and index 999')];
+    return look({
+      recovery: recoveryOf({}, { startTime: ago(5), survivors: [{ member: 'c-1' }], replacement }),
+      cluster: clusterOf('c', {}, { ...lossWith('c-2'), lineage: 2, operation: { ...held, holder: 'RaftRecovery/y' } }),
+      pods: pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, annotations: { [LINEAGE]: '2' } } })),
+    }).status;
+  };
+
+  test('are not chosen for their longer logs, and never without a question', () => {
+    const sound = 'LOG_ENDS: the last entry of lineage 1 has term 3 and index 6';
+    expect(choose(sound)).toMatchObject({ state: 'Renewing', best: 'c-1' });
+    expect(choose(noData)).toMatchObject({ state: 'NeedsAcknowledgement', best: 'c-2' });
+  });
+});
+
+test('a recovery restarts no survivor whose claim is being deleted', () => {
+  const disks = [diskOf('c', 1, 'token', true, { deletionTimestamp: ago(5) })];
+  expect(look({ disks }, { acknowledge: look().status!.acknowledge })).toMatchObject({ reason: 'ClaimDeleted' });
+});

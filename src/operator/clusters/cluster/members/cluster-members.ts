@@ -1,4 +1,5 @@
 /** What is known of each member: from its pod, and from the member itself. Pure. */
+
 import { firstArchiveOf, type MemberState, type QuorumLoss, type RaftCluster } from '../../../../api/cluster.ts';
 import { isFailure, parseOutcome } from '../../../../archives/contract/job-result.ts';
 import type { Unavailable } from '../../../../base/engine-error.ts';
@@ -8,6 +9,7 @@ import type { Crash, EngineProfile } from '../../../../engines/profile.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
+import { replaceDisk } from '../../../overview/outage-cures.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
 import { isBeingFilled, isFromVelero } from '../../../resources/pods/brought-back.ts';
 import { findOwn, lastEndOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
@@ -65,6 +67,12 @@ export interface MemberObserved {
   readonly lacksData?: boolean;
   /** It has ended several times, the last time because its volume is read-only. */
   readonly isReadOnly?: boolean;
+  /** It has stopped for good, because it has writes that the others lack. It is `Dead`, and never `Lost`. */
+  readonly isDiverged?: boolean;
+  /** It does not serve, and nothing but a hang explains that: it hangs now, or is being restarted from outside. */
+  readonly mayHang?: boolean;
+  /** Its claim is being deleted, and only its pod keeps it. */
+  readonly isClaimDeleted?: boolean;
   readonly state: MemberState;
   /** It is up to date, and counts as slow only because its answers take long. */
   readonly late?: boolean;
@@ -88,6 +96,8 @@ export interface MembersInput {
   readonly refusedPods?: RefusedPods;
   readonly views: MemberViews;
   readonly disks?: readonly Live<PersistentVolumeClaim>[];
+  /** The members whose pods keep a claim that is being deleted. */
+  readonly onDeletedClaims?: readonly string[];
   readonly missingClasses?: ReadonlySet<string> | undefined;
   /** Whether the cluster has once been complete: a member that is away is dead then, and not just starting. */
   readonly formed: boolean;
@@ -125,6 +135,9 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       isEmpty: found.isEmpty,
       isDamaged: found.isDamaged,
       isReadOnly: found.isReadOnly,
+      isDiverged: found.isDiverged,
+      isClaimDeleted: (input.formed && found.state !== 'Lost' && input.onDeletedClaims?.includes(name)) || undefined,
+      mayHang: (!ready && mayHang(found.state, pod, view)) || undefined,
       lacksData: (pod && !heard && lacksData(input, pod, view)) || undefined,
       status: heard ? view.status : undefined,
       message,
@@ -148,6 +161,31 @@ function adviseOnLaterCopy(
   if (!runs || leaderId === undefined || !pod || !isFromVelero(pod)) return '';
   const command = pluginCommand('replace', namedAs(cluster), pod.metadata.name);
   return `. Velero may have copied its volume later than the others, which serve without its last writes. If this lasts, give it their data: ${command}`;
+}
+
+/** The exit codes of a process that its liveness probe has ended. */
+const ENDED_FROM_OUTSIDE = [0, 137, 143];
+
+function mayHang(state: MemberState, pod: Live<Pod> | undefined, view: MemberView | undefined): boolean {
+  if (state !== 'Dead') return state !== 'Lost';
+  if (!pod || view?.reason === 'unreachable' || view?.reason === 'tls') return false;
+  const end = endOf(pod, true);
+  if (end === undefined) return obstacleOf(pod) === undefined && view?.failures !== 0;
+  return end.lack === undefined && ENDED_FROM_OUTSIDE.includes(end.exitCode);
+}
+
+/** Also true during the moment for which the kubelet runs it again. A new member of its name only waits for its own disk. */
+function hasDiverged(input: MembersInput, pod: Live<Pod>): boolean {
+  const { cluster, list, crash } = input;
+  const { name } = pod.metadata;
+  const isListed = list?.some((member) => identityOf(cluster, member)?.name === name) ?? true;
+  return isListed && !neverStarted(input, name) && crash(endOf(pod, true)?.message).isDiverged === true;
+}
+
+function ofDivergence({ cluster, leaderId }: MembersInput, name: string): MemberCondition {
+  const cause = 'it has stopped with NODE_DATA_DIVERGED, since it has writes that the other members lack';
+  const cure = `. Those writes do not come back. Give it the data of the others: ${replaceDisk(cluster, name)}`;
+  return { state: 'Dead', isDiverged: true, message: leaderId === undefined ? cause : cause + cure };
 }
 
 function lacksData({ crash }: MembersInput, pod: Live<Pod>, view: MemberView | undefined): boolean {
@@ -191,7 +229,10 @@ const adviseOnSpread = (obstacle: string): string =>
     ? '. Add nodes, or remove spec.podTemplate.topologySpreadConstraints to let members share one'
     : '';
 
-type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'isDamaged' | 'isReadOnly' | 'message'>;
+type MemberCondition = Pick<
+  MemberObserved,
+  'state' | 'late' | 'isEmpty' | 'isDamaged' | 'isReadOnly' | 'isDiverged' | 'message'
+>;
 
 function stateOf(
   input: MembersInput,
@@ -207,6 +248,7 @@ function stateOf(
   if (pod.metadata.deletionTimestamp !== undefined) return { state: away, message: 'its pod is being deleted' };
   const answered = view?.status;
   if (answered && view.failures === 0) return ofAnswer(input, name, view, answered, newest);
+  if (hasDiverged(input, pod)) return ofDivergence(input, name);
   const end = endOf(pod);
   // If the process runs again and has answered since, that end does not explain why it is silent now.
   if (end && (end.waits || !answered)) return ofEnd(input, pod, end);

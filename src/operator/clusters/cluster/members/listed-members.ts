@@ -11,6 +11,7 @@ import { MEMBER } from '../../../resources/labels.ts';
 import { DISK, diskOf, formatDiskDeletion, identityOf, ordinalOf } from '../../../resources/names.ts';
 import { formatSteps, releaseNode } from '../../../resources/pods/dead-node.ts';
 import type { Progress } from '../../../resources/progress-reasons.ts';
+import { findDeletedClaim } from '../../../resources/used-claims.ts';
 import type { MemberObserved } from './cluster-members.ts';
 
 export interface MembershipInput {
@@ -269,6 +270,14 @@ function heldBy(mark: string | undefined): HeldMember | undefined {
 
 export const heldOn = ({ metadata }: Live<PersistentVolumeClaim>): HeldMember | undefined =>
   heldBy(metadata.annotations?.[MEMBER]);
+
+/** False for the disk of a removed member, which the operator deletes itself. A pod without a node keeps no claim. */
+export function holdsDeletedClaim(pod: Live<Pod> | undefined, disks?: readonly Live<PersistentVolumeClaim>[]): boolean {
+  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
+  const claim = findDeletedClaim(disks, pod.metadata.name);
+  const isPlaced = pod.spec.nodeName !== undefined || pod.status?.phase === 'Running';
+  return isPlaced && claim !== undefined && heldOn(claim)?.as !== 'left';
+}
 
 interface Parting {
   readonly disk: Live<PersistentVolumeClaim>;

@@ -227,8 +227,9 @@ function renewal(view: MembershipView, member: ListedMember): ClusterWork | unde
   const operation = arrivalOf(view, ordinal, name, `the operator replaces the disk of ${name} with a new one`);
   const pod = observed?.pod?.metadata;
   if (metadata.deletionTimestamp !== undefined && (!pod || pod.deletionTimestamp !== undefined)) return { operation };
-  // Before that, the disk must say that a majority removed its member.
-  if (heldOn(disk)?.as !== 'left') return { operation, recheckMs: STEP_RETRY_MS };
+  // Before that, the disk must say that a majority removed its member. One that is being deleted gets no more marks.
+  if (heldOn(disk)?.as !== 'left' && metadata.deletionTimestamp === undefined)
+    return { operation, recheckMs: STEP_RETRY_MS };
   return {
     operation,
     step: {
@@ -264,7 +265,9 @@ function replacement(view: MembershipView, lost: readonly ListedMember[]): Clust
 /** A member that is to get a new disk, and holds no copy that counts. */
 function leavingAtOnce({ listed, voters, input: { goal } }: MembershipView): ClusterWork | undefined {
   const { leaving = [], broken = [] } = goal ?? {};
-  const othersServe = voters.every((voter) => serves(voter) || broken.includes(voter.name));
+  // A lost member waits for this one in turn.
+  const isOut = ({ name, observed }: ListedMember) => broken.includes(name) || observed?.state === 'Lost';
+  const othersServe = voters.every((voter) => serves(voter) || isOut(voter));
   const member = listed.find(({ name, votes }) =>
     votes ? othersServe && broken.includes(name) : leaving.includes(name),
   );
@@ -293,6 +296,12 @@ function scaleDown(view: MembershipView): ClusterWork {
     return waits(
       'OddMemberStays',
       `${member.name} is not removed, since the data of ${odd.join(' and ')} differ: set spec.replicas back to ${view.voters.length}, and replace ${odd[0]} first`,
+    );
+  const doomed = staying.filter(({ name, observed }) => observed?.isClaimDeleted && !goal?.leaving?.includes(name));
+  if (member.votes && !isExtra && doomed.length > 0 && staying.length - doomed.length < quorumOf(staying.length))
+    return waits(
+      'ClaimDeleted',
+      `${member.name} is not removed, since the claim of ${doomed[0]!.name} is being deleted: replace that member first`,
     );
   return isExtra
     ? handOver(view, member, operation, cluster.spec.replicas - (goal?.makesRoom ? 1 : 0))

@@ -5,6 +5,7 @@
 
 import { timestamp } from '../../../../api/timestamp.ts';
 import { quantity } from '../../../../kube/quantity.ts';
+import { limitsMs } from '../../../overview/patience.ts';
 import { advise } from '../../../resources/advice.ts';
 import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { memberNames } from '../../../resources/names.ts';
@@ -59,9 +60,9 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
   const { replicas } = cluster.spec;
   const born = bornWith(children.statefulSet);
   // A learner's disk may still be that of the member before it.
-  const isDue = ({ id, disk }: ListedMember) =>
+  const isDue = ({ id, disk, observed: member }: ListedMember) =>
     disk !== undefined &&
-    disk.metadata.deletionTimestamp === undefined &&
+    (disk.metadata.deletionTimestamp === undefined || member?.isClaimDeleted === true) &&
     (heldOn(disk)?.memberId ?? id) === id &&
     isDueToGo(cluster, born, disk, now.getTime());
   const due = listed.filter((member) => member.ordinal < replicas && isDue(member));
@@ -90,7 +91,9 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
 
   const before = renewTemplate(observed) ?? waitForTurn(observed);
   // Such a member is no copy, and no member can be added while it is down.
-  const broken = due.filter((member) => isOrderedAway(cluster, member.disk!, now.getTime()) && cannotRun(member, now));
+  const broken = due.filter(
+    (member) => isOrderedAway(cluster, member.disk!, now.getTime()) && cannotRun(observed, member, now),
+  );
   const isWithout = forgoesExtra(observed, due, now.getTime());
   const hasExtra = above
     ? !isDue(above) && (above.votes || !isWithout)
@@ -128,13 +131,15 @@ function mayMakeRoom({ cluster, settings }: ClusterObserved, unplaced: ListedMem
   return spec.replicas > 2 && Boolean(rules?.length) && why.includes('existing pods anti-affinity rules');
 }
 
-function cannotRun(member: ListedMember, now: Date): boolean {
+function cannotRun({ cluster }: ClusterObserved, member: ListedMember, now: Date): boolean {
   const pod = member.observed?.pod;
   if (serves(member) || pod === undefined) return false;
   // The operator's own requests may have been lost, so the kubelet must agree. But the kubelet does not notice if Velero has copied
   // this volume last. While its log is longer than the leader's, etcd passes its probe and answers no client.
   const hangs = member.observed?.state === 'Hung' && (!podReady(pod) || [pod, member.disk].some(isFromVelero));
-  return hangs || isHopeless(pod) || isStuck(pod, now);
+  const { hungSince = '' } = cluster.status?.members?.find(({ name }) => name === member.name) ?? {};
+  const hasHungForLong = now.getTime() - Date.parse(hungSince) >= limitsMs.hung;
+  return hangs || hasHungForLong || member.observed?.isDiverged === true || isHopeless(pod) || isStuck(pod, now);
 }
 
 /** A restore came while the extra member was the only one. */

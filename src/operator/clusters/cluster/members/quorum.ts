@@ -10,6 +10,7 @@ import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
+import { describeDivergedLoss } from '../../../overview/disk-troubles.ts';
 import { formatCure, lastMoment, lastMomentElsewhere, recovery } from '../../../overview/outage-cures.ts';
 import { endsOf, findOwn, obstacleOf, podReady, runsUnready } from '../../../resources/pods/pods.ts';
 import { defined } from '../shared-status.ts';
@@ -161,9 +162,10 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
   const isUpdated = ({ name, pod }: MemberObserved) =>
     operation?.type === 'Update' && operation.member === name && !(pod && isStuck(pod, now));
   // No update brings lost data back, but a recovery can go on with those of another voter.
-  const needsRecovery = voters.length > 1 && silent.some(({ state }) => state === 'Lost');
-  // An init container has found the damage before the member ran, so the update is not the cause.
-  const needsRestore = isOnlyMemberDamaged(members) && !isPrepared(members[0]!.pod!);
+  const needsRecovery = silent.some(({ state, isDiverged }) => isDiverged || (state === 'Lost' && voters.length > 1));
+  const isEmpty = members.length > 0 && members.every(({ lacksData }) => lacksData);
+  // If an init container has found the damage before the member ran, the update is not the cause.
+  const needsRestore = isEmpty || (isOnlyMemberDamaged(members) && !isPrepared(members[0]!.pod!));
   if (silent.every(isUpdated) && !needsRecovery && !needsRestore) return undefined;
   const known = heard();
   const hasServed =
@@ -172,7 +174,7 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
     findCondition(conditions, 'Available')?.status === 'True';
   const degraded = findCondition(conditions, 'Degraded');
   const isLate = degraded?.status === 'True' && now.getTime() - Date.parse(degraded.lastTransitionTime) >= WAKES_MS;
-  return hasServed || isLate ? lossOf(input, voters, known) : undefined;
+  return hasServed || isLate || isEmpty ? lossOf(input, voters, known) : undefined;
 }
 
 /** What was recorded of a member stays until that one answers otherwise: this operator may have started since, and know less. */
@@ -184,10 +186,12 @@ function lossOf(
   const { cluster, now } = input;
   const before = cluster.status?.quorumLoss;
   const ago = (milliseconds: number) => timestamp(new Date(now.getTime() - milliseconds));
-  const members = voters.map(({ name, status: answer, state }): QuorumLoss['members'][number] => {
+  const members = voters.map(({ name, status: answer, state, isDiverged }): QuorumLoss['members'][number] => {
     const answers = answer !== undefined;
     if (state === 'Lost') return { name, answers };
     const known = before?.members.find((one) => one.name === name);
+    // Its index is of another history. A pod that a recovery has started does not say again that it has diverged.
+    if (isDiverged || (known?.diverged && !answers)) return { name, answers, diverged: true };
     const { seenMs, index = known?.index, hasAllMs } = heard.get(name) ?? {};
     if (known?.answers === answers && known.index === index) return known;
     const isAsFar = index !== undefined && index >= (known?.index ?? Number.POSITIVE_INFINITY);
@@ -222,7 +226,7 @@ const RETURNS_MS = 300_000;
 
 /** What silent members ran out of, if a majority still has its data. New pods do not tell, so `before` stays a while. */
 function findCurableLack(voters: readonly MemberObserved[], before: Lack | undefined, now: Date): Lack | undefined {
-  const withData = voters.filter(({ state }) => state !== 'Lost');
+  const withData = voters.filter(({ state, isDiverged }) => state !== 'Lost' && !isDiverged);
   if (withData.length < quorumOf(voters.length)) return undefined;
   const isOld = (time = '') => now.getTime() - Date.parse(time) > RETURNS_MS;
   const pods = withData.filter(({ status }) => status === undefined).map(({ pod }) => pod);
@@ -236,6 +240,8 @@ function findCurableLack(voters: readonly MemberObserved[], before: Lack | undef
 
 function waysOut({ cluster, storeName, onUsedClaims = [] }: LossInput, voters: readonly MemberObserved[]): string {
   const recover = formatCure(recovery(cluster));
+  const diverged = voters.filter(({ isDiverged }) => isDiverged).map(({ name }) => name);
+  if (diverged.length > 0) return `. ${describeDivergedLoss(diverged, voters.length)} ${recover}`;
   const mayBeEmpty = ({ name, status }: MemberObserved) => status === undefined && !onUsedClaims.includes(name);
   // The cure depends on whether any data are left, and only the members' next start tells that.
   if (voters.every(mayBeEmpty))

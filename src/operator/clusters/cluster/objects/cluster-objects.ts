@@ -60,6 +60,8 @@ export interface ClusterInput extends TemplateInput {
   readonly size: number;
   /** Pods of removed members still have to go. */
   readonly shrinks?: boolean;
+  /** A member would lose its data with its pod. */
+  readonly hasDeletedClaim?: boolean;
   /** The member list, while a member reports it. */
   readonly list?: readonly Member[];
   /** The names of the members that a new one finds in its configuration, once the cluster has formed. */
@@ -184,9 +186,13 @@ function disruptionBudget(input: ClusterInput): ManifestOf<PodDisruptionBudgetSp
   const { name } = cluster.metadata;
   const voters = list?.filter(({ isLearner }) => !isLearner);
   const strangers = voters?.filter((member) => identityOf(cluster, member) === undefined);
+  const count = voters?.length ?? size;
+  const spec = disruptionBudgetSpec(name, count, cluster.spec.replicas, strangers?.length);
+  // A cluster that can spare no member lets one be evicted only because it returns with its data.
+  const isFatal = input.hasDeletedClaim && spare(count) === 0;
   return {
     ...head(input, 'policy/v1', 'PodDisruptionBudget', clusterNames(name).disruptionBudget),
-    spec: disruptionBudgetSpec(name, voters?.length ?? size, cluster.spec.replicas, strangers?.length),
+    spec: isFatal ? { ...spec, maxUnavailable: 0 } : spec,
   };
 }
 

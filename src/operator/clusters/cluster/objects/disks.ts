@@ -111,7 +111,7 @@ export function planDisks(input: DisksInput): ClusterWork {
       // Without a pod the disk cannot finish growing: its file system grows when it is mounted.
       (mounted || !disk.status?.conditions?.some(({ type }) => type === 'FileSystemResizePending')),
   );
-  if (growing) return { operation: { type: 'GrowDisk', ...underway(growing, size) } };
+  if (growing) return awaitGrowth(growing, size);
   // A volume may be larger than its claim asks for, as one made by hand often is. Then it does not matter that it cannot grow.
   const small = behind(input).filter(
     (disk) => (quantity(capacityOf(disk)) ?? 0) < wanted || obstacle(disk, mayGrow, size) === undefined,
@@ -165,20 +165,32 @@ function obstacle(
   };
 }
 
+/** The state of a resize that has failed for good. Before Kubernetes 1.31 these states ended in `Failed`. */
+const findFailedResize = ({ status }: Disk): string | undefined =>
+  Object.values(status?.allocatedResourceStatuses ?? {}).find((state) => /(Infeasible|Failed)$/.test(state));
+
+function awaitGrowth(disk: Disk, size: string): ClusterWork {
+  const progress = underway(disk, size);
+  // The state is of an earlier size until the resizer has seen this one.
+  const tried = disk.status?.allocatedResources?.['storage'] ?? size;
+  if (findFailedResize(disk) === undefined || quantity(tried) !== quantity(size))
+    return { operation: { type: 'GrowDisk', ...progress } };
+  const message = `the storage refuses to let ${disk.metadata.name} grow to ${size}${describeResize(disk)}. Set spec.storage.size to a size that it allows, or back to ${capacityOf(disk)}. Or give each member a new disk with kubectl raftsman replace`;
+  return { waiting: { reason: 'DiskCannotGrow', message } };
+}
+
 /** What the kubelet and the storage driver report about a disk that grows. */
+function describeResize(disk: Disk): string {
+  const condition = disk.status?.conditions?.find(({ status, message }) => status === 'True' && message);
+  const details = [findFailedResize(disk), condition && `${condition.type}: ${condition.message}`].filter(Boolean);
+  return details.length === 0 ? '' : ` (${upTo(768, details.join('; '))})`;
+}
+
 function underway(disk: Live<PersistentVolumeClaim>, size: string) {
   const { name } = disk.metadata;
-  const condition = disk.status?.conditions?.find(({ status, message }) => status === 'True' && message);
-  const infeasible = Object.values(disk.status?.allocatedResourceStatuses ?? {}).find((state) =>
-    state.endsWith('Infeasible'),
-  );
-  const detail = [
-    ...(infeasible ? [infeasible] : []),
-    ...(condition ? [`${condition.type}: ${condition.message}`] : []),
-  ];
   return {
     member: name.slice(`${DISK}-`.length),
-    message: upTo(1024, `${name} grows to ${size}${detail.length === 0 ? '' : ` (${detail.join('; ')})`}`),
+    message: upTo(1024, `${name} grows to ${size}${describeResize(disk)}`),
   };
 }
 

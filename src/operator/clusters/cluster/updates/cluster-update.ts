@@ -226,7 +226,8 @@ function waitFor({ member, kind, why }: UnfitMember, left?: string): ClusterWork
   const operation = { type: 'Update', member: member.name, message } as const;
   // No watch reports that a cluster has been without a quorum for long.
   const recheck = { recheckMs: LOST_AFTER_MS };
-  if (kind !== 'broken') return { operation, ...recheck };
+  // No spec brings a diverged member back.
+  if (kind !== 'broken' || member.isDiverged) return { operation, ...recheck };
   const rest = left === undefined ? '' : `; the others stay as they are (${left})`;
   return {
     operation,

@@ -114,12 +114,12 @@ describe('disks that should grow', () => {
     const look = {
       ...growing,
       conditions: [{ type: 'FileSystemResizePending', status: 'True', message: 'waiting for kubelet' }],
-      states: { storage: 'NodeResizeInfeasible' },
+      states: { storage: 'NodeResizePending' },
     };
     expect(planDisks(input('2Gi', three(look))).operation).toEqual({
       type: 'GrowDisk',
       member: 'c-0',
-      message: 'data-c-0 grows to 2Gi (NodeResizeInfeasible; FileSystemResizePending: waiting for kubelet)',
+      message: 'data-c-0 grows to 2Gi (FileSystemResizePending: waiting for kubelet)',
     });
   });
 

@@ -1,0 +1,88 @@
+/** Members whose cure is a new disk: they have diverged, they hang, or their claims are being deleted. Pure. */
+
+import type { AnyCluster, MemberStatus } from '../../api/cluster.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { quorumOf } from '../../engines/engine.ts';
+import { diskOf } from '../resources/names.ts';
+import { describeDeletedClaims } from '../resources/used-claims.ts';
+import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
+import type { Step, Trouble } from './finding.ts';
+import { keepsDisks, replaceDisk } from './outage-cures.ts';
+import { limitsMs, type Patience } from './patience.ts';
+import { formatUtc } from './time-words.ts';
+
+const listMembers = ({ status }: AnyCluster, holds: (member: MemberStatus) => boolean | undefined): string[] =>
+  (status?.members ?? []).filter(holds).map(({ name }) => name);
+
+/** No member joins while another is down. So all of them are ordered at once, and only the last command waits. */
+function replaceAll(cluster: AnyCluster, members: readonly string[]): Pick<Trouble, 'command' | 'steps'> {
+  const waitsNot = keepsDisks(cluster) ? '' : ' --no-wait';
+  const steps = members.map(
+    (member, at): Step => ({ command: replaceDisk(cluster, member) + (at < members.length - 1 ? waitsNot : '') }),
+  );
+  return { command: steps[0]!.command, ...(steps.length > 1 && { steps }) };
+}
+
+export const nameDiverged = (members: readonly string[]): string =>
+  `${members.join(' and ')} ${members.length === 1 ? 'has' : 'have'} writes that the others lack`;
+
+/** The cure holds only while a majority serves. */
+export function findDivergence(cluster: AnyCluster): Trouble | undefined {
+  const members = listMembers(cluster, ({ diverged }) => diverged);
+  if (members.length === 0) return undefined;
+  const [subject, object] = members.length === 1 ? ['The member has', 'it'] : ['These members have', 'them'];
+  return {
+    id: 'Diverged',
+    title: nameDiverged(members),
+    message: `${subject} stopped, as after volumes return from different times. Those last writes do not come back. Give ${object} the data of the others`,
+    ...replaceAll(cluster, members),
+  };
+}
+
+/** Ends before the words for a recovery. */
+export function describeDivergedLoss(diverged: readonly string[], voters: number): string {
+  const cause = `${nameDiverged(diverged)}, and ${diverged.length === 1 ? 'does' : 'do'} not serve again`;
+  return voters - diverged.length >= quorumOf(voters)
+    ? `${cause}. Bring the others back. If that is impossible,`
+    : `${cause}. The others are too few, so`;
+}
+
+export function findLongHang(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+  const hung = (cluster.status?.members ?? []).filter(({ hungSince }) => patience.hasRunOut(limitsMs.hung, hungSince));
+  if (hung.length === 0) return undefined;
+  const names = hung.map(({ name }) => name);
+  const [verb, object] = names.length === 1 ? ['hangs', 'it'] : ['hang', 'them'];
+  return {
+    id: 'MembersNotServing',
+    title: `${names.join(' and ')} ${verb}`,
+    message: `${names[0]} has not answered since ${formatUtc(hung[0]!.hungSince!)}, while the others serve. An etcd does that after volumes return from different times, and its last writes then do not come back. Give ${object} the data of the others`,
+    ...replaceAll(cluster, names),
+  };
+}
+
+export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
+  const members = listMembers(cluster, ({ claimDeleted }) => claimDeleted);
+  if (members[0] === undefined) return undefined;
+  const named = namedAs(cluster);
+  const danger = `${members.length === 1 ? `${members[0]} loses its` : 'Each of these members loses its'} data when its pod ends, and Kubernetes cannot take the deletion back. Delete no pod, and drain no node`;
+  const trouble = {
+    id: 'ClaimDeleted',
+    title: `The ${describeDeletedClaims(members)}`,
+    tells: ['reason/ClaimDeleted'],
+  } as const;
+  if (!isTrue(cluster.status?.conditions, 'Available'))
+    return {
+      ...trouble,
+      message: `${danger}. Without a majority no member gets a new disk. To keep a volume, see "A claim that is being deleted" in docs/run/disks.md`,
+      command: kubectlCommand('describe', 'pvc', { ...named, name: diskOf(members[0]) }),
+    };
+  const snapshot = pluginCommand('snapshot', named);
+  // Never the deletion of a pod, which `replaceDisk` may advise: that is what would lose the data.
+  const replacements = members.map((member, at) => ({
+    ...(at === 0 && { words: 'Then move the data to a new disk. Clients keep writing:' }),
+    command: pluginCommand('replace', named, member),
+  }));
+  const steps = [{ words: 'First take a snapshot:', command: snapshot }, ...replacements];
+  // A snapshot alone does not end this, so no screen shows it as the cure.
+  return { ...trouble, message: danger, command: pluginCommand('status', named), steps };
+}
