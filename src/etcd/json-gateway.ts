@@ -37,10 +37,9 @@ const httpStatus: Readonly<Record<status, number>> = {
 const malformed = (error: unknown): EtcdError =>
   new EtcdError('ETCD_MALFORMED', status.INVALID_ARGUMENT, (error as Error).message, { cause: error });
 
-const header = (request: IncomingMessage, name: string): string | undefined => {
-  const value = request.headers[name];
-  return Array.isArray(value) ? value[0] : value;
-};
+/** As in etcd, the first value of a repeated header counts. */
+const header = (request: IncomingMessage, name: string): string | undefined =>
+  request.headers[name] === undefined ? undefined : request.headersDistinct[name]?.[0];
 
 /** As in etcd, client certificates name users for gRPC only. Metadata of a gRPC call comes in headers `Grpc-Metadata-…`. */
 const callerOf = (request: IncomingMessage, response: ServerResponse): Caller => ({
@@ -164,12 +163,24 @@ export class JsonGateway {
 async function readOne(request: IncomingMessage, max: number): Promise<string> {
   const values = new JsonValues();
   let first: string | undefined;
-  for await (const text of request) {
-    if (first !== undefined) continue;
-    first = values.push(text as string)[0];
-    if (values.pending > charactersPerByte * max) throw tooLarge(values.pending, max);
-  }
+  const isTooLarge = (): boolean => values.pending > charactersPerByte * max;
+  // Reads to the end in any case. Many clients read no answer before they have sent everything.
+  for await (const text of request) if (first === undefined && !isTooLarge()) first = values.push(text as string)[0];
+  if (isTooLarge()) throw tooLarge(values.pending, max);
   return first ?? values.end() ?? '{}';
+}
+
+/**
+ * Writes one chunk of HTTP/1, since `etcd3gw` parses each chunk as one JSON value. Node joins the writes of one tick into one chunk, unless
+ * the socket is corked already. `response.uncork()` would separate them too, but it can emit 'drain' before the caller waits for that.
+ */
+function writeChunk(response: ServerResponse, text: string, onSent: () => void): boolean {
+  const { socket } = response;
+  if (socket && !socket.writableCorked) {
+    socket.cork();
+    process.nextTick(() => socket.uncork());
+  }
+  return response.write(text, onSent);
 }
 
 interface Exchange {
@@ -230,7 +241,7 @@ function serveStream(
         if (ended) return false;
         begin(200);
         counts.messagesSent++;
-        return response.write(`${JSON.stringify({ result: encode(answer) })}\n`, () => onSent?.());
+        return writeChunk(response, `${JSON.stringify({ result: encode(answer) })}\n`, () => onSent?.());
       },
       pause: () => void request.pause(),
       resume: () => void request.resume(),
@@ -253,6 +264,7 @@ function serveStream(
     return;
   }
   request.on('data', (text: string) => {
+    if (ended) return;
     for (const value of values.push(text)) receive(value);
     if (values.pending > charactersPerByte * max) end(tooLarge(values.pending, max));
   });

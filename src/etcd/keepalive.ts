@@ -1,8 +1,9 @@
 /** Closes connections of clients that have vanished, and finds clients that send pings too often. */
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 
 export interface Keepalive {
-  /** The shortest time between two pings of a client. 0: no limit. */
+  /** The shortest time between two pings of a client without TLS. 0: no limit. */
   readonly minTimeMs: number;
   /** How long a client may be silent before the server sends it a ping. 0: the server sends none. */
   readonly intervalMs: number;
@@ -20,8 +21,46 @@ const idleMinTimeMs = 7_200_000;
 /** The size of a PING frame, or of its acknowledgement. */
 const pingBytes = 17;
 
+/** Far more than any client needs to keep a connection alive. */
+const maxPingsPerSecond = 100;
+
+interface PingLimit {
+  /** Called for each ping. `isIdle`: no call is open on the connection. False: the client pings too often. */
+  accept(isIdle: boolean): boolean;
+}
+
+/** etcd applies gRPC's limits only on ports without TLS. Libraries rely on that: by default, jetcd pings without an open call. */
+export const pingLimitFor = (socket: Socket, { minTimeMs }: Keepalive): PingLimit =>
+  (socket as Partial<TLSSocket>).encrypted ? new PingsPerSecond(socket) : new PingStrikes(socket, minTimeMs);
+
+/** Stops only floods. A busy client measures the round trip with a ping after each answer, so an answer starts the count again. */
+class PingsPerSecond implements PingLimit {
+  readonly #socket: Socket;
+  #allPings = 0;
+  /** The bytes that the server had sent when the count began, without acknowledgements of pings. */
+  #answerBytes = 0;
+  #countedSince = Number.NEGATIVE_INFINITY;
+  #count = 0;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+  }
+
+  accept(): boolean {
+    const now = performance.now();
+    const answerBytes = this.#socket.bytesWritten - this.#allPings * pingBytes;
+    if (answerBytes > this.#answerBytes || now - this.#countedSince >= 1000) {
+      this.#answerBytes = Math.max(answerBytes, this.#answerBytes);
+      this.#countedSince = now;
+      this.#count = 0;
+    }
+    this.#allPings++;
+    return ++this.#count <= maxPingsPerSecond;
+  }
+}
+
 /** Counts pings that one client has sent too early. When the server has sent more than acknowledgements, it starts again at 0, as in gRPC. */
-export class PingStrikes {
+class PingStrikes implements PingLimit {
   readonly #socket: Socket;
   readonly #minTimeMs: number;
   #lastPingAt = Number.NEGATIVE_INFINITY;
@@ -33,7 +72,6 @@ export class PingStrikes {
     this.#minTimeMs = minTimeMs;
   }
 
-  /** Called for each ping. `isIdle`: no call is open on the connection. False: too many pings came too early. */
   accept(isIdle: boolean): boolean {
     if (this.#minTimeMs === 0) return true;
     const now = performance.now();

@@ -24,6 +24,10 @@ class CompatRequest extends Readable {
     this.headers = { ...Object.fromEntries(headers), ...(authority === undefined ? {} : { host: authority }) };
   }
 
+  get headersDistinct(): Record<string, string[]> {
+    return Object.fromEntries(Object.entries(this.headers).map(([name, value]) => [name, [value]]));
+  }
+
   receive(bytes: Buffer): void {
     this.#unread += bytes.length;
     if (this.push(bytes)) this._read();

@@ -1,7 +1,7 @@
 /** Serves the HTTP/2 connections that server.ts has accepted: gRPC calls, and all other requests as HTTP/1 serves them. */
 import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Keepalive, KeepaliveMonitor, PingStrikes } from '../keepalive.ts';
+import { type Keepalive, KeepaliveMonitor, pingLimitFor } from '../keepalive.ts';
 import { type ConnectionLimits, Http2Connection } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import type { GrpcOptions } from './grpc-call.ts';
@@ -34,7 +34,7 @@ export class Http2Server {
 
   serve(socket: Socket): void {
     const { limits, keepalive } = this.#options;
-    const pings = new PingStrikes(socket, keepalive.minTimeMs);
+    const pings = pingLimitFor(socket, keepalive);
     const handleOther = http1Handler(this.#options.pages, this.#held);
     const connection = new Http2Connection({
       socket,

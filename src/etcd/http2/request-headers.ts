@@ -6,7 +6,7 @@ export interface RequestHeaders {
   readonly method: string;
   readonly path: string;
   readonly authority: string | undefined;
-  /** Names are in lower case. Several values of one name are joined as HTTP defines it. */
+  /** Names are in lower case. Several values of one name are joined as HTTP defines it, except for `singleValued`. */
   readonly headers: ReadonlyMap<string, string>;
   /** Undefined if the client does not send it. */
   readonly contentLength: number | undefined;
@@ -19,6 +19,8 @@ const maxCachedBytes = 512;
 const pseudoHeaders = new Set([':method', ':scheme', ':authority', ':path']);
 /** Headers that belong to a connection of HTTP/1. HTTP/2 forbids them. */
 const connectionSpecific = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
+/** etcd reads only the first value of these. Some libraries send them twice, as Python's `etcd3` does with its token over TLS. */
+const singleValued = new Set(['token', 'authorization', 'hasleader', 'grpc-metadata-token', 'grpc-metadata-hasleader']);
 const validName = /^[a-z0-9!#$%&'*+.^_`|~-]+$/;
 const invalidValue = /[\0\r\n]/;
 
@@ -41,7 +43,8 @@ export function readRequestHeaders(fields: readonly Header[]): RequestHeaders | 
     }
     if (isInvalid(field)) return undefined;
     const before = headers.get(name);
-    headers.set(name, before === undefined ? value : `${before}${name === 'cookie' ? '; ' : ', '}${value}`);
+    if (before === undefined) headers.set(name, value);
+    else if (!singleValued.has(name)) headers.set(name, `${before}${name === 'cookie' ? '; ' : ', '}${value}`);
   }
   const [method, path] = [pseudo.get(':method'), pseudo.get(':path')];
   if (method === undefined || !pseudo.has(':scheme') || !path) return undefined;

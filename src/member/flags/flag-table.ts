@@ -103,7 +103,7 @@ export const flags = {
   'grpc-keepalive-min-time': {
     value: 'DURATION',
     default: '5s',
-    help: 'shortest interval between a client’s keepalive pings',
+    help: 'shortest interval between a client’s keepalive pings, on ports without TLS',
   },
   'grpc-keepalive-interval': {
     value: 'DURATION',
