@@ -36,7 +36,7 @@ const memberStatus = Type.Object(
     hungSince: Type.Optional(
       time('Since when this member of etcd has hung while the others serve. A restart does not change this time.'),
     ),
-    claimDeleted: Type.Optional(flag('Its claim is being deleted, so it loses its data when its pod ends.')),
+    claimDeletedTime: Type.Optional(time('When its claim was deleted. It loses its data when its pod ends.')),
   },
   { description: 'The last known state of one member.' },
 );

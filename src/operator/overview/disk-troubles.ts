@@ -61,7 +61,7 @@ export function findLongHang(cluster: AnyCluster, patience: Patience): Trouble |
 }
 
 export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
-  const members = listMembers(cluster, ({ claimDeleted }) => claimDeleted);
+  const members = listMembers(cluster, ({ claimDeletedTime }) => claimDeletedTime !== undefined);
   if (members[0] === undefined) return undefined;
   const named = namedAs(cluster);
   const danger = `${members.length === 1 ? `${members[0]} loses its` : 'Each of these members loses its'} data when its pod ends, and Kubernetes cannot take the deletion back. Delete no pod, and drain no node`;
@@ -76,13 +76,16 @@ export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
       message: `${danger}. Without a majority no member gets a new disk. To keep a volume, see "A claim that is being deleted" in docs/run/disks.md`,
       command: kubectlCommand('describe', 'pvc', { ...named, name: diskOf(members[0]) }),
     };
-  const snapshot = pluginCommand('snapshot', named);
+  const { lastSnapshot, members: all = [] } = cluster.status ?? {};
+  const isSaved = all.every(({ claimDeletedTime = '' }) => claimDeletedTime <= (lastSnapshot?.time ?? ''));
+  const words = `${isSaved ? 'Move' : 'Then move'} the data to a new disk. Clients keep writing:`;
   // Never the deletion of a pod, which `replaceDisk` may advise: that is what would lose the data.
-  const replacements = members.map((member, at) => ({
-    ...(at === 0 && { words: 'Then move the data to a new disk. Clients keep writing:' }),
+  const cures = members.map((member, at) => ({
+    ...(at === 0 && { words }),
     command: pluginCommand('replace', named, member),
   }));
-  const steps = [{ words: 'First take a snapshot:', command: snapshot }, ...replacements];
-  // A snapshot alone does not end this, so no screen shows it as the cure.
-  return { ...trouble, message: danger, command: pluginCommand('status', named), steps };
+  const steps = isSaved
+    ? cures
+    : [{ words: 'First take a snapshot:', command: pluginCommand('snapshot', named) }, ...cures];
+  return { ...trouble, message: danger, command: steps[0]!.command, steps };
 }

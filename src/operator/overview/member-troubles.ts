@@ -168,17 +168,17 @@ function judgeQuorumLoss(cluster: AnyCluster, loss: QuorumLoss, { message, comma
         : [ways, kubectlCommand('edit', cluster.kind, named)];
     return { id: 'OutOfResources', title, message: `${cure}; ${message}`, command: next };
   }
-  const diverged = members.filter((member) => member.diverged).map(({ name }) => name);
-  if (diverged.length > 0) {
-    const title = `The majority is lost: ${nameDiverged(diverged)}`;
-    const why = `${message}. ${describeDivergedLoss(diverged, members.length)} this shows what a recovery would lose, and asks before it begins:`;
-    return { id: 'MajorityLost', title, message: why, command: recovery(cluster).command };
-  }
   const lost = status?.members?.filter(({ state }) => state === 'Lost').map(({ name }) => name) ?? [];
-  if (members.length === 1 && lost.length === 0 && isOwn(cluster))
+  if (members.length === 1 && lost.length === 0 && !members[0]!.diverged && isOwn(cluster))
     return describeOnlyMember(cluster, loss, { message, command });
   const silent = members.filter(({ answers }) => !answers).map(({ name }) => name);
   const what = `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer${since ? ` since ${formatUtc(since)}` : ''}`;
+  const diverged = members.filter((member) => member.diverged).map(({ name }) => name);
+  if (diverged.length > 0) {
+    const title = `The majority is lost: ${nameDiverged(diverged)}`;
+    const why = `${what}. ${describeDivergedLoss(diverged, members.length)} this shows what a recovery would lose, and asks before it begins:`;
+    return { id: 'MajorityLost', title, message: why, command: recovery(cluster).command };
+  }
   const back =
     lost.length === 0
       ? 'Bring them back: then nothing is lost'

@@ -1,5 +1,6 @@
 /** Whether a member's claim is still the one that it has served from, and stays. Pure. */
 
+import type { MemberStatus } from '../../api/cluster.ts';
 import { quorumOf } from '../../engines/engine.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -15,17 +16,13 @@ export const hasUsedClaim = (disks: readonly Live<PersistentVolumeClaim>[], memb
 export const findDeletedClaim = (disks: readonly Live<PersistentVolumeClaim>[] | undefined, member: string) =>
   disks?.find(({ metadata }) => metadata.name === diskOf(member) && metadata.deletionTimestamp !== undefined);
 
-interface Holder {
-  readonly name: string;
-  readonly claimDeleted?: boolean | undefined;
-  readonly diverged?: boolean | undefined;
-}
+type Holder = Pick<MemberStatus, 'name' | 'claimDeletedTime' | 'diverged'>;
 
 /** The members with deleted claims, if no majority would have the data after all pods have ended. Otherwise none. */
 export function listFatalClaims(voters: readonly Holder[]): string[] {
-  const keepers = voters.filter(({ claimDeleted, diverged }) => !claimDeleted && !diverged);
+  const keepers = voters.filter(({ claimDeletedTime, diverged }) => !claimDeletedTime && !diverged);
   if (keepers.length >= quorumOf(voters.length)) return [];
-  return voters.filter(({ claimDeleted }) => claimDeleted).map(({ name }) => name);
+  return voters.filter(({ claimDeletedTime }) => claimDeletedTime).map(({ name }) => name);
 }
 
 export const describeDeletedClaims = (members: readonly string[]): string =>

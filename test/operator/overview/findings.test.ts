@@ -105,7 +105,7 @@ const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
   Alarm: ['Down silent status web member:Problem', alarm('Corrupt')],
   ServesNoClient: ['Down silent status web member:Problem', { said: [is('Available False NoLeader')] }],
   MembersUnseen: ['NeedsYou silent status web health:Problem', { said: [is('Progressing False MembersUnseen')] }],
-  ClaimDeleted: ['NeedsYou silent status web member:Problem', { status: { members: [member(0), member(1), member(2, { claimDeleted: true })] } }],
+  ClaimDeleted: ['NeedsYou silent status web member:Problem', { status: { members: [member(0), member(1), member(2, { claimDeletedTime: ago(1) })] } }],
   Diverged: ['NeedsYou silent status web agreement:Problem', { status: { members: [member(0), member(1), member(2, { ready: false, diverged: true })] } }],
   MembersNotServing: ['NeedsYou silent status web health:Problem', { said: [is('Degraded True MembersNotReady')] }],
   // The operator sees all objects, so the heartbeat never has this one.

@@ -3456,9 +3456,10 @@ spec:
                         description: Since when this member of etcd has hung while the others serve. A restart does not change this time.
                         type: string
                         format: date-time
-                      claimDeleted:
-                        description: Its claim is being deleted, so it loses its data when its pod ends.
-                        type: boolean
+                      claimDeletedTime:
+                        description: When its claim was deleted. It loses its data when its pod ends.
+                        type: string
+                        format: date-time
                 quorumLoss:
                   description: Set while a majority of the members does not answer, so that the cluster cannot serve. If they do not
                     return, a RaftRecovery brings it back with the data of a member that still answers.

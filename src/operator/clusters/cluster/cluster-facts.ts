@@ -10,7 +10,7 @@ import { type Live, ownedBy } from '../../../kube/objects.ts';
 import { type ArchiveServer, nameServer, needsServer, storeBehind } from '../../archive-server/archive-server.ts';
 import { RESTORE_TEMPLATE } from '../../resources/labels.ts';
 import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
-import { listClaims } from '../../resources/pods/pods.ts';
+import { listClaims, podReady } from '../../resources/pods/pods.ts';
 import { describeStoreAccess } from '../../resources/stores/store-access.ts';
 import { isReadable, whyNotReady } from '../../resources/stores/store-readiness.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
@@ -172,6 +172,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     size,
     shrinks: running > size || pods.some(({ metadata }) => isAbove(metadata.name)),
     list,
+    hungButReady: facts.members.filter(({ state, pod }) => state === 'Hung' && pod && podReady(pod)).length,
     hasDeletedClaim: facts.members.some(({ isClaimDeleted }) => isClaimDeleted),
     born: bornWith(children.statefulSet),
     trust: tls?.trust,

@@ -34,6 +34,7 @@ import { isResting, type Progress, weighProgress } from '../../resources/progres
 import type { RefusedPods } from '../../resources/refused-pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { findUndersized } from '../../resources/undersized.ts';
+import { findDeletedClaim } from '../../resources/used-claims.ts';
 import { staysOff } from '../../resources/users-state.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
@@ -176,7 +177,7 @@ function listImages(members: readonly MemberObserved[]): string | undefined {
 
 function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus {
   const { name, ready, status, message, pod, isDiverged, isClaimDeleted } = member;
-  const { cluster, refusedPods } = input.observed;
+  const { cluster, disks, refusedPods } = input.observed;
   const node = pod?.spec.nodeName;
   const nodeSilent = node !== undefined && awaitsKubelet(pod!, input.now);
   const hungSince = findHungSince(member, input);
@@ -193,7 +194,7 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
     ...(nodeSilent && { nodeSilent, message: `its node ${node} does not answer` }),
     ...(isDiverged && { diverged: true }),
     ...(hungSince && !nodeSilent && { hungSince }),
-    ...(isClaimDeleted && { claimDeleted: true }),
+    ...(isClaimDeleted && { claimDeletedTime: findDeletedClaim(disks, name)?.metadata.deletionTimestamp }),
   };
 }
 

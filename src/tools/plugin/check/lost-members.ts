@@ -30,11 +30,11 @@ function describeAbsent({ details }: CheckFacts, voters: readonly MemberStatus[]
   return { result: 'Problem', message, command: pluginCommand('status', details) };
 }
 
-/** The command is the first step, and the advice names those after it. */
+/** A line has one command, so the advice names those after it. */
 function describeDoomed({ title, message, command, steps = [] }: ShownFinding): CheckFinding {
-  const [first, ...later] = steps;
-  const advice = first && `take a snapshot, and then type ${later.map((step) => `"${step.command}"`).join(', ')}:`;
-  return { result: 'Problem', message: `${title}. ${message}`, advice, command: first?.command ?? command };
+  const later = steps.slice(1).map((step) => `"${step.command}"`);
+  const advice = later.length === 0 ? undefined : `type this, and after it ${later.join(', ')}:`;
+  return { result: 'Problem', message: `${title}. ${message}`, advice, command };
 }
 
 export function checkMemberLoss(facts: CheckFacts): CheckFinding {

@@ -127,6 +127,22 @@ describe('before the data of a cluster are replaced', () => {
       /"c" does not exist/,
     ],
     ['it must not be paused', target({ paused: true }), 'ClusterPaused', /goes on once it is not/],
+    [
+      'a majority must keep its claims',
+      target(
+        {},
+        {
+          ...serving,
+          members: [0, 1, 2].map((at) => ({
+            name: `c-${at}`,
+            ready: true,
+            claimDeletedTime: at > 0 ? '2026-11-22T02:10:00Z' : undefined,
+          })),
+        },
+      ),
+      'ClaimDeleted',
+      /data-c-1, data-c-2 are being deleted/,
+    ],
     ['it must run', target({ replicas: 0 }), 'ClusterHibernated', /goes on once it runs/],
     ['it must have formed', target({}, { ...serving, formed: false }), 'ClusterNotReady', /goes on after that/],
     [

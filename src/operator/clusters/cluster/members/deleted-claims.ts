@@ -8,7 +8,7 @@ import { kubectlCommand, namedAs } from '../../../overview/cluster-state.ts';
 import { advise } from '../../../resources/advice.ts';
 import { memberNames } from '../../../resources/names.ts';
 import { endsOf, podReady } from '../../../resources/pods/pods.ts';
-import { describeDeletedClaims, listFatalClaims } from '../../../resources/used-claims.ts';
+import { describeDeletedClaims, findDeletedClaim, listFatalClaims } from '../../../resources/used-claims.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked, ClusterWork } from '../cluster-step.ts';
@@ -45,7 +45,8 @@ export function findHibernationBlock(
   const holders = memberNames(cluster.metadata.name, size).map((name) => {
     const pod = pods.find(({ metadata }) => metadata.name === name);
     const diverged = pod && !podReady(pod) && endsOf(pod).some(({ message }) => crash(message).isDiverged);
-    return { name, claimDeleted: holdsDeletedClaim(pod, disks), diverged };
+    const claim = holdsDeletedClaim(pod, disks) ? findDeletedClaim(disks, name) : undefined;
+    return { name, claimDeletedTime: claim?.metadata.deletionTimestamp, diverged };
   });
   const doomed = listFatalClaims(holders);
   if (doomed.length === 0) return undefined;

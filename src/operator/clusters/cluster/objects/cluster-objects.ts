@@ -60,6 +60,8 @@ export interface ClusterInput extends TemplateInput {
   readonly size: number;
   /** Pods of removed members still have to go. */
   readonly shrinks?: boolean;
+  /** How many members hang while Kubernetes counts their pods as healthy. */
+  readonly hungButReady?: number;
   /** A member would lose its data with its pod. */
   readonly hasDeletedClaim?: boolean;
   /** The member list, while a member reports it. */
@@ -187,12 +189,12 @@ function disruptionBudget(input: ClusterInput): ManifestOf<PodDisruptionBudgetSp
   const voters = list?.filter(({ isLearner }) => !isLearner);
   const strangers = voters?.filter((member) => identityOf(cluster, member) === undefined);
   const count = voters?.length ?? size;
-  const spec = disruptionBudgetSpec(name, count, cluster.spec.replicas, strangers?.length);
+  const evictable = mayBeEvicted(count, cluster.spec.replicas, strangers?.length);
   // A cluster that can spare no member lets one be evicted only because it returns with its data.
   const isFatal = input.hasDeletedClaim && spare(count) === 0;
   return {
     ...head(input, 'policy/v1', 'PodDisruptionBudget', clusterNames(name).disruptionBudget),
-    spec: isFatal ? { ...spec, maxUnavailable: 0 } : spec,
+    spec: disruptionBudgetSpec(name, isFatal ? 0 : Math.max(0, evictable - (input.hungButReady ?? 0))),
   };
 }
 
@@ -298,10 +300,10 @@ export function mayBeEvicted(voters: number, asked: number, strangers = 0): numb
   return Math.min(spare(voters), spare(voters + Math.sign(asked - voters)));
 }
 
-/** Allows as many evictions as mayBeEvicted says. A pod that is not ready may always be evicted. */
-function disruptionBudgetSpec(cluster: string, voters: number, asked: number, strangers = 0): PodDisruptionBudgetSpec {
+/** A pod that is not ready may always be evicted. */
+function disruptionBudgetSpec(cluster: string, maxUnavailable: number): PodDisruptionBudgetSpec {
   return {
-    maxUnavailable: mayBeEvicted(voters, asked, strangers),
+    maxUnavailable,
     unhealthyPodEvictionPolicy: 'AlwaysAllow',
     selector: { matchLabels: memberSelector(cluster) },
   };

@@ -1,10 +1,12 @@
 /** Members whose cure is a new disk, from their pods and claims to the plan and to every screen. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../../src/api/conditions.ts';
 import { timestamp } from '../../../../../src/api/timestamp.ts';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { findDeletedClaims } from '../../../../../src/operator/overview/disk-troubles.ts';
 import { MEMBER, REPLACE, SKIP_SNAPSHOTS, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { findContradiction, readScreens } from '../../../overview/screens.ts';
 import { condition, diskOf, formedStatus, listOf, now, viewsOf } from '../../../resources/objects.ts';
@@ -160,6 +162,13 @@ describe('a member of etcd that hangs while the others serve', () => {
   const spec = { engine: { type: 'Etcd' } };
   const since = (seconds: number) => ({ members: [{ name: 'c-2', ready: false, hungSince: ago(seconds) }] });
 
+  test.each([
+    [3, 0],
+    [5, 1],
+  ])('takes from the disruption budget of %i members, although its pod is ready', (size, maxUnavailable) => {
+    expect(plan({ spec, size, hung: [2] }).applied('disruptionBudget')).toMatchObject({ spec: { maxUnavailable } });
+  });
+
   test('is not yet to be replaced', () => {
     const { status, healthChangesAt } = plan({ spec, hung: [2] });
     expect(status.members?.[2]?.hungSince).toBe(ago(0));
@@ -200,6 +209,15 @@ describe('a claim that is being deleted under a running member', () => {
     expect(JSON.stringify(screens.check.lines.member)).toContain(replace('c-1'));
   });
 
+  test.each([
+    [6, 'kubectl raftsman snapshot c -n default'],
+    [4, replace('c-1')],
+  ])('with a snapshot of %i seconds ago has the next step %s', (seconds, command) => {
+    const { status } = plan({ deleted: [1] });
+    const cluster = { ...observe({}).cluster, status: { ...status, lastSnapshot: { name: 's', time: ago(seconds) } } };
+    expect(findDeletedClaims(cluster)?.command).toBe(command);
+  });
+
   test('is no trouble if the operator has deleted it', () => {
     const { status } = plan({ deleted: [1] }, (observed) => {
       const left = diskOf('c', 1, token, true, {
@@ -208,7 +226,7 @@ describe('a claim that is being deleted under a running member', () => {
       });
       return { ...observed, disks: observed.disks.with(1, left) };
     });
-    expect(status.members?.[1]?.claimDeleted).toBeUndefined();
+    expect(status.members?.[1]?.claimDeletedTime).toBeUndefined();
   });
 
   const readOnly = ended('raftsman node: DATA_DIR_UNUSABLE: EROFS: read-only file system');
