@@ -118,7 +118,7 @@ function dataLostError(name: string, data: string, settled: Settled): PrepareErr
     settled.state === 'old' ? `only earlier data, which cannot be used (${settled.why})` : `no data in ${data}`;
   return new PrepareError(
     'ETCD_DATA_LOST',
-    `the disk of ${name} holds ${found}, although its cluster has formed. It does not start empty, since that could lose data: the operator replaces it with a new member${settled.words === undefined ? '' : `. ${settled.words}`}`,
+    `the disk of ${name} holds ${found}, although its cluster has formed. It does not start empty, since that could lose data. If a majority serves, the operator replaces it with a new member${settled.words === undefined ? '' : `. ${settled.words}`}`,
   );
 }
 
