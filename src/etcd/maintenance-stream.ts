@@ -40,19 +40,12 @@ export interface SnapshotMember {
 
 export const metadataKey = 'raftsman-snapshot';
 
-/**
- * The user agent of Raftsman 0.1.0 and 0.2.0. They know only the engine's own form and do not ask for it, and they may still run hours
- * after an update.
- */
-const earlierReleases = 'grpc-node-js/1.14.7';
-
 export function askForOwnForm(metadata: Metadata): Metadata {
   metadata.set(metadataKey, 'wanted');
   return metadata;
 }
 
-export const wantsOwnForm = ({ metadata }: Pick<Caller, 'metadata'>): boolean =>
-  metadata !== undefined && (metadata(metadataKey) !== undefined || metadata('user-agent') === earlierReleases);
+export const wantsOwnForm = ({ metadata }: Pick<Caller, 'metadata'>): boolean => metadata?.(metadataKey) !== undefined;
 
 export const hashBytes = 32;
 const blockBytes = 512;

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import type { SnapshotResponse } from '../../src/etcd/gen/rpc.ts';
-import { metadataKey } from '../../src/etcd/maintenance-stream.ts';
+import { askForOwnForm, metadataKey } from '../../src/etcd/maintenance-stream.ts';
 import { methods } from '../../src/etcd/methods.ts';
 
 export interface SavedSnapshot {
@@ -11,17 +11,15 @@ export interface SavedSnapshot {
   readonly described: string | undefined;
 }
 
-/**
- * `earlier` is a Job of Raftsman 0.1.0 or 0.2.0. It asks for no format, and its user agent is the version of gRPC in these releases. Their
- * members gave `etcdctl snapshot save` the same answer.
- */
-export async function saveAs(who: 'etcdctl' | 'earlier', url: string, path: string): Promise<SavedSnapshot> {
+/** `earlier` writes the engine's own format, which members of Raftsman 0.1.0 and 0.2.0 gave to `etcdctl snapshot save`. */
+export async function saveAs(who: 'etcdctl' | 'node' | 'earlier', url: string, path: string): Promise<SavedSnapshot> {
   const options = who === 'etcdctl' ? { 'grpc.primary_user_agent': 'grpc-go/1.80.0' } : {};
   const client = new Client(url.replace('http://', ''), credentials.createInsecure(), options);
   const file = await open(path, 'w');
   try {
     const { path: method, requestSerialize, responseDeserialize } = methods.snapshot;
-    const call = client.makeServerStreamRequest(method, requestSerialize, responseDeserialize, {}, new Metadata());
+    const asked = who === 'earlier' ? askForOwnForm(new Metadata()) : new Metadata();
+    const call = client.makeServerStreamRequest(method, requestSerialize, responseDeserialize, {}, asked);
     let head: Metadata | undefined;
     call.on('metadata', (metadata: Metadata) => {
       head = metadata;

@@ -42,6 +42,7 @@ beforeAll(async () => {
   const left = responses.map(({ remainingBytes }) => remainingBytes);
   expect(left).toEqual(left.toSorted((a, b) => b - a));
   expect(left.slice(-2)).toEqual([0, 0]);
+  await saveAs('node', single.url, place('node.db'));
   // The JSON gateway sends the same bytes.
   const answer = await fetch(`${single.url}/v3/maintenance/snapshot`, { method: 'POST', body: '{}' });
   const lines = (await answer.text()).trim().split('\n');
@@ -89,6 +90,10 @@ describe.each([
     const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${fetched}`];
     expect(everyKey(await openData(place(`${name}.data${hash ? 1 : 0}`), flags))).toEqual(keys);
   });
+});
+
+test('a client in Node.js gets the same file as etcdctl', () => {
+  expect(readFileSync(place('node.db')).equals(readFileSync(place('etcd.db')))).toBe(true);
 });
 
 test('is refused if it is damaged or cut off', async () => {
