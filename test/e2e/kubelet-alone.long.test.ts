@@ -81,6 +81,8 @@ function findApiServer(): number[] {
   return readdirSync('/proc').filter(isIt).map(Number);
 }
 
+const parentOf = (pid: number) => Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+
 test('members of both engines that crash while kube-apiserver does not answer come back with their data', async () => {
   const members = await Promise.all(
     clusters.map(async (cluster) => {
@@ -107,7 +109,8 @@ test('members of both engines that crash while kube-apiserver does not answer co
       ).toEqual([]);
     }
   } finally {
-    signalProcesses(apiServer, 'SIGCONT');
+    // nsenter stops when its child does.
+    signalProcesses([...apiServer, ...apiServer.map(parentOf)], 'SIGCONT');
   }
   for (const cluster of clusters) await cluster.calm(1);
 });
