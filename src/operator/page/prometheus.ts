@@ -2,8 +2,12 @@
 
 import type { Sample } from '../overview/page-answers.ts';
 import type { Named } from '../overview/shown.ts';
+import { type PlainAnswer, plainGet, RefusedAnswer } from '../runtime/plain-get.ts';
 
 const TIMEOUT_MS = 5_000;
+const MAX_REDIRECTS = 20;
+/** A series of all steps takes some ten KiB, and each member has one. */
+const MAX_BYTES = 4 << 20;
 const STEPS = 360;
 
 interface Series {
@@ -42,14 +46,32 @@ function seriesOf(metric: string, { namespace, name }: Named): string {
 async function queryRange(address: string, query: Readonly<Record<string, string>>): Promise<readonly Series[]> {
   const { origin, pathname, username, password } = new URL(address);
   const user = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
-  const url = `${origin}${pathname.replace(/\/$/, '')}/api/v1/query_range?${new URLSearchParams(query)}`;
-  const headers: Record<string, string> = username === '' ? {} : { authorization: `Basic ${user}` };
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((error: Error) => {
-    const { code = error.name } = (error.cause ?? {}) as NodeJS.ErrnoException;
-    throw new Error(`it does not answer (${code})`);
+  const url = new URL(`${origin}${pathname.replace(/\/$/, '')}/api/v1/query_range?${new URLSearchParams(query)}`);
+  const login: Record<string, string> = username === '' ? {} : { authorization: `Basic ${user}` };
+  const { status, text } = await followRedirects(url, login).catch((error: NodeJS.ErrnoException) => {
+    const code = typeof error.code === 'string' ? error.code : error.name;
+    throw new Error(error instanceof RefusedAnswer ? `it ${error.message}` : `it does not answer (${code})`);
   });
-  const body = (await response.json().catch(() => undefined)) as { data?: { result?: Series[] } } | undefined;
-  if (!response.ok || !Array.isArray(body?.data?.result))
-    throw new Error(`it answers ${response.status}, without data`);
-  return body.data.result;
+  const result = status < 300 ? parseResult(text) : undefined;
+  if (!Array.isArray(result)) throw new Error(`it answers ${status}, without data`);
+  return result;
+}
+
+/** `login` goes to no other server than that of `first`. */
+async function followRedirects(first: URL, login: Readonly<Record<string, string>>): Promise<PlainAnswer> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  for (let url = first, redirects = 0; ; redirects++) {
+    const headers = url.origin === first.origin ? login : {};
+    const answer = await plainGet(url, { signal, maxBytes: MAX_BYTES, headers });
+    if (answer.location === undefined || redirects === MAX_REDIRECTS) return answer;
+    url = new URL(answer.location, url);
+  }
+}
+
+function parseResult(text: string): unknown {
+  try {
+    return JSON.parse(text).data.result;
+  } catch {
+    return undefined;
+  }
 }

@@ -48,6 +48,7 @@ import { restoreController } from '../restores/restore-controller.ts';
 import { severalIn } from '../runtime/cache.ts';
 import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';
+import { plainGet, RefusedAnswer } from '../runtime/plain-get.ts';
 import { predecessorEnded } from '../runtime/predecessor.ts';
 import { measureProcess } from '../runtime/process-metrics.ts';
 import { createResponsibility, type LeaseTimings } from '../runtime/responsibility.ts';
@@ -405,15 +406,9 @@ const MAX_BYTES = 4096;
  * soon as the answer exceeds `maxBytes` or redirects, or when `signal` aborts.
  */
 export async function readAnswer(url: string, signal: AbortSignal, maxBytes = MAX_BYTES): Promise<string> {
-  const response = await fetch(url, { signal, redirect: 'error' });
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of response.body ?? []) {
-    bytes += chunk.length;
-    // Leaving the loop cancels the stream, and with it the connection.
-    if (bytes > maxBytes) throw new Error(`${url} answers more than ${maxBytes} bytes`);
-    chunks.push(chunk);
-  }
-  if (!response.ok) throw new Error(`${url} answers ${response.status}`);
-  return Buffer.concat(chunks).toString('utf8');
+  const { status, text } = await plainGet(new URL(url), { signal, maxBytes }).catch((error: unknown) => {
+    throw error instanceof RefusedAnswer ? new Error(`${url} ${error.message}`) : error;
+  });
+  if (status < 200 || status >= 300) throw new Error(`${url} answers ${status}`);
+  return text;
 }

@@ -1,5 +1,6 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { readAnswer } from '../../../src/operator/start/operator.ts';
 
@@ -69,6 +70,19 @@ describe('a pod’s answer to the operator', () => {
       setImmediate(() => time.abort());
     });
     await expect(readAnswer(url, time.signal)).rejects.toThrow(/abort/);
+  });
+
+  test.each([
+    ['br', brotliCompressSync],
+    ['gzip', gzipSync],
+  ])('in the encoding %s is not asked for, and not decoded', async (encoding, encode) => {
+    let accepted: unknown;
+    const url = await serving((request, response) => {
+      accepted = request.headers['accept-encoding'];
+      response.writeHead(200, { 'content-encoding': encoding }).end(encode('{}'));
+    });
+    await expect(readAnswer(url, signal)).rejects.toThrow('answers with an encoding');
+    expect(accepted).toBe('identity');
   });
 
   test('with an error status is refused', async () => {
