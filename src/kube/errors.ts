@@ -6,6 +6,7 @@ export interface Status {
   readonly reason?: string;
   readonly code?: number;
   readonly details?: {
+    readonly name?: string;
     readonly retryAfterSeconds?: number;
     readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[];
   };
@@ -78,10 +79,11 @@ const is = (status: number, reason?: string) => (error: unknown) =>
 
 export const isNotFound: (error: unknown) => boolean = is(404);
 /**
- * Whether the API server itself says that there is no such object. A 404 without its Status comes from something in front of it, such as a
+ * Whether the API server itself says that there is no such object. A 404 that names none comes from something in front of it, such as a
  * load balancer, or means that it does not serve the kind. Neither says anything about an object.
  */
-export const isAbsent = (error: unknown): boolean => isNotFound(error) && (error as ApiError).body?.kind === 'Status';
+export const isAbsent = (error: unknown): boolean =>
+  isNotFound(error) && Boolean((error as ApiError).body?.details?.name);
 export const isConflict: (error: unknown) => boolean = is(409, 'Conflict');
 export const isAlreadyExists: (error: unknown) => boolean = is(409, 'AlreadyExists');
 export const isInvalid: (error: unknown) => boolean = is(422);

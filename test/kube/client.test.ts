@@ -28,6 +28,13 @@ const json = (response: import('node:http').ServerResponse, status: number, body
   response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
 };
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } };
+const noSuchObject = {
+  kind: 'Status',
+  code: 404,
+  reason: 'NotFound',
+  message: 'configmaps "a" not found',
+  details: { name: 'a', kind: 'configmaps' },
+};
 const failed = (code: number, reason: string, message = '') => ({
   kind: 'Status',
   status: 'Failure',
@@ -68,9 +75,7 @@ describe('client', () => {
   });
 
   test('an error has the request, status, reason and message, and a stable code', async () => {
-    const { client } = await serve((_, response) =>
-      json(response, 404, failed(404, 'NotFound', 'configmaps "a" not found')),
-    );
+    const { client } = await serve((_, response) => json(response, 404, noSuchObject));
     const error = await rejection(client.get(configMaps, { namespace: 'ns', name: 'a' }));
     expect(error).toBeInstanceOf(ApiError);
     expect(error).toMatchObject({ status: 404, reason: 'NotFound', code: 'KUBE_NOT_FOUND' });
@@ -250,14 +255,16 @@ describe('client', () => {
 
   test('only a 404 from the API server itself means that an object does not exist: any other is an error', async () => {
     const ref = { namespace: 'ns', name: 'a' };
-    const absent = await serve((_, response) =>
-      json(response, 404, failed(404, 'NotFound', 'configmaps "a" not found')),
-    );
+    const absent = await serve((_, response) => json(response, 404, noSuchObject));
     expect(await absent.client.find(configMaps, ref)).toBeUndefined();
     expect(await absent.client.delete(configMaps, ref)).toBe(false);
     const proxy = await serve((_, response) => response.writeHead(404).end('<html>no such site</html>'));
     expect(await rejection(proxy.client.find(configMaps, ref))).toMatchObject({ status: 404 });
     expect(await rejection(proxy.client.delete(configMaps, ref))).toMatchObject({ status: 404 });
+    // So answers Kubernetes 1.38 for a kind that it does not serve.
+    const noKind = { ...failed(404, 'NotFound', 'the server could not find the requested resource'), details: {} };
+    const newer = await serve((_, response) => json(response, 404, noKind));
+    expect(await rejection(newer.client.find(configMaps, ref))).toMatchObject({ status: 404 });
   });
 
   test('a fenced client sends no write that its guard forbids, but still reads', async () => {

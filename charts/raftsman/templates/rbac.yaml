@@ -148,6 +148,7 @@ subjects:
 {{- end }}
 {{- end }}
 {{- if include "raftsman.isOn" (.Values.rbac).aggregate }}
+{{- $kinds := list "raftclusters" "raftsnapshotstores" "raftsnapshots" "raftsnapshotpolicies" "raftrestores" "raftrecoveries" "raftcompactions" "raftcompactionpolicies" "raftclients" }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -158,7 +159,7 @@ metadata:
   {{- include "raftsman.metadata" (dict "root" . "labels" $view) | nindent 2 }}
 rules:
   - apiGroups: [raftsman.dev]
-    resources: ["*"]
+    resources: [raftclusters/scale{{ range $kinds }}, {{ . }}, {{ . }}/status{{ end }}]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -168,7 +169,7 @@ metadata:
   {{- include "raftsman.metadata" (dict "root" . "labels" $edit) | nindent 2 }}
 rules:
   - apiGroups: [raftsman.dev]
-    resources: [raftclusters, raftclusters/scale, raftsnapshotstores, raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions, raftcompactionpolicies, raftclients]
+    resources: [raftclusters/scale{{ range $kinds }}, {{ . }}{{ end }}]
     verbs: [create, update, patch, delete, deletecollection]
 {{- end }}
 {{- end }}

@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Document, parse, parseAllDocuments, stringify } from 'yaml';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { kinds } from '../../../src/api/kinds.ts';
 import { podTemplate } from '../../../src/api/pod.ts';
 import { newFolder } from '../../setup/folder.ts';
 
@@ -420,4 +421,13 @@ test('without the page, there is no Service, account or role for it', async () =
   expect(objects.filter(({ metadata }) => /-(page|reader)$/.test(metadata.name))).toEqual([]);
   const deployment = objects.find(({ kind }) => kind === 'Deployment');
   expect(at(deployment, 'spec.template.spec.containers.0.args')).toContain('--page=off');
+});
+
+test('viewers may read every kind with its status, and no rule has a wildcard', async () => {
+  const objects = await render({});
+  const view = objects.find(({ metadata }) => metadata.labels?.['rbac.authorization.k8s.io/aggregate-to-view']);
+  const resources = kinds.flatMap(({ plural }) => [plural, `${plural}/status`]);
+  expect((at(view, 'rules.0.resources') as string[]).sort()).toEqual([...resources, 'raftclusters/scale'].sort());
+  const roles = objects.filter(({ kind }) => kind.endsWith('Role'));
+  expect(JSON.stringify(roles.map(({ rules }) => rules))).not.toContain('"*"');
 });
