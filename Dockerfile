@@ -7,8 +7,8 @@ ARG BUILDER=
 ARG RUNTIME=${BASE:-scratch}
 
 # The defaults are stages, because Dependabot updates only an image that a FROM line spells out.
-FROM docker.io/library/node:26.10.0-bookworm-slim@sha256:3ffc19ea878019d9e9ae8971732ad4a03cda44f167107173174b60ed7c65bed3 AS public
-FROM --platform=${BUILDPLATFORM:-linux/amd64} docker.io/library/node:26.10.0-bookworm-slim@sha256:3ffc19ea878019d9e9ae8971732ad4a03cda44f167107173174b60ed7c65bed3 AS public-builder
+FROM docker.io/library/node:26.15.0-bookworm-slim AS public
+FROM --platform=${BUILDPLATFORM:-linux/amd64} docker.io/library/node:26.15.0-bookworm-slim AS public-builder
 
 # Buildah 1.28 skips an unused stage only if the whole choice is on the FROM line.
 FROM ${DEBIAN:-${BASE:-public}} AS debian
@@ -28,7 +28,7 @@ COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 ARG BUILDARCH
 ARG TARGETARCH
-COPY LICENSE esbuild.config.js ./
+COPY LICENSE esbuild.config.js tsconfig.json ./
 COPY src/ src/
 # Besides the program, V8's code for each command's modules, compiled once instead of at each start: a member that comes back takes
 # 0.2 s less of the processors that those which serve meanwhile need. An image for another architecture does without.

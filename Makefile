@@ -64,7 +64,9 @@ $(INSTALLED): package.json package-lock.json
 	@npm ci --loglevel=error --no-fund --no-audit >/dev/null
 	@# npm 9, as in Debian and Ubuntu, deletes this link together with the Node.js packages of the other platforms.
 	@[ -e $(NODE) ] || (cd node_modules/.bin && ln -sf ../node-*/bin/node node)
-	@[ -e $(NODE) ] || { echo "make: npm installed no Node.js 26. It needs Linux or macOS on x64 or arm64, and an npm that does not omit optional packages" >&2; exit 1; }
+	@# npm has no current Node.js for Intel Macs.
+	@[ -e $(NODE) ] || ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' || ln -sf "$$(node -p process.execPath)" $(NODE)
+	@[ -e $(NODE) ] || { echo "make: npm installed no Node.js 26. Put one on PATH, or use Linux or Apple silicon, and an npm that does not omit optional packages" >&2; exit 1; }
 	@touch $@
 
 ##@ Every day
@@ -224,7 +226,7 @@ sizing: $(INSTALLED) ## Backs up, restores and grows a cluster of MEGABYTES=1000
 
 ##@ Releasing
 
-audit: $(INSTALLED) ## Scan the bundled packages for known vulnerabilities. Fails too if npm's registry cannot tell
+audit: $(INSTALLED) ## Scan Node.js and the bundled packages for known vulnerabilities. Fails too if npm's registry or Node.js' list of releases cannot tell
 	@$(RUN) hack/audit/main.ts
 
 krew: dist ## Pack the kubectl plugin for each platform, and its manifest for Krew, into dist/krew (URL= where the archives will be)

@@ -6,6 +6,8 @@ import { execFile } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { lockedNodeVersion } from '../release/locked-node.ts';
+import { listMissedFixes } from './node-releases.ts';
 
 /** A mirror without advisories may call every package clean. This one is not (CVE-2021-44906). It is never installed. */
 export const CANARY = { name: 'minimist', version: '1.2.5' };
@@ -49,7 +51,17 @@ async function askNpm(packages: Packages, env: NodeJS.ProcessEnv): Promise<Findi
   }
 }
 
-/** Resolves to the number of packages if all are clean. `app`: the output of esbuild.config.js. */
+async function auditNode(env: NodeJS.ProcessEnv): Promise<string[]> {
+  const version = lockedNodeVersion();
+  const missed = await listMissedFixes(version, env).catch((error: Error) => {
+    throw notScanned(error.message);
+  });
+  return missed.map(
+    (fix) => `Node.js ${version} lacks the security release ${fix}: update package.json and the Dockerfile`,
+  );
+}
+
+/** Resolves to the number of packages if all are clean, and so is Node.js. `app`: the output of esbuild.config.js. */
 export async function auditBundle(app: string, env = process.env): Promise<number> {
   const bundled = readBundled(app);
   const count = Object.keys(bundled).length;
@@ -64,6 +76,7 @@ export async function auditBundle(app: string, env = process.env): Promise<numbe
         via.map(({ severity, title, url }) => `${name} ${version} (${severity}): ${title} ${url}`),
       ),
   );
-  if (lines.length > 0) throw new Error(`bundled packages have known vulnerabilities:\n${lines.join('\n')}`);
+  lines.push(...(await auditNode(env)));
+  if (lines.length > 0) throw new Error(`Node.js or bundled packages have known vulnerabilities:\n${lines.join('\n')}`);
   return count;
 }

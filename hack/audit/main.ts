@@ -1,4 +1,4 @@
-/** `make audit`: fails unless the bundled packages were scanned, and are clean. */
+/** `make audit`: fails unless Node.js and the bundled packages were scanned, and are clean. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { auditBundle } from './audit.ts';
 const app = mkdtempSync(join(tmpdir(), 'raftsman-bundle-'));
 try {
   await bundle(app);
-  console.log(`${await auditBundle(app)} bundled packages have no known vulnerability`);
+  console.log(`Node.js and ${await auditBundle(app)} bundled packages have no known vulnerability`);
 } catch (error) {
   console.error(`make audit: ${(error as Error).message}`);
   process.exitCode = 1;

@@ -1,11 +1,12 @@
 /** Makes the image that the Dockerfile describes, without Docker and with the same digest each time. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '../../src/base/version.ts';
 import { run } from '../kubernetes/command.ts';
 import { listFiles, writeImage } from '../kubernetes/images.ts';
 import { compileModules, configOf } from '../kubernetes/own-image.ts';
 import { type Architecture, architectures, ownArchitecture } from '../kubernetes/parts.ts';
+import { lockedNodeVersion } from './locked-node.ts';
 import { explain, IMAGE, type Release } from './release.ts';
 import { writeSmallRoot } from './small-root.ts';
 
@@ -21,6 +22,27 @@ export interface ImageSources {
 /** Where `stageImage` leaves the files of the image that it builds on. */
 export const debianFolder = (work: string, architecture: Architecture): string => join(work, `debian-${architecture}`);
 
+/** Every later pull names the digest, so both architectures come from one image even if its tag moves. */
+async function pinImage({ tools }: Release, image: string): Promise<string> {
+  if (image.includes('@')) return image;
+  const digest = await tools
+    .crane('digest', image)
+    .catch(explain(`cannot pull ${image}: name a copy of it with DEBIAN=`));
+  return `${image}@${digest}`;
+}
+
+/** The program of another architecture cannot be run, but it has its version in a string. */
+function refuseOtherNode(image: string, folder: string): void {
+  const file = join(folder, 'usr/local/bin/node');
+  const [, found = 'none'] =
+    /node\.js\/v(\d+\.\d+\.\d+)/.exec(existsSync(file) ? readFileSync(file, 'latin1') : '') ?? [];
+  const tested = lockedNodeVersion();
+  if (found !== tested)
+    throw new Error(
+      `${image} has Node.js ${found}, but the tests ran on ${tested}: name an image with that in DEBIAN=`,
+    );
+}
+
 async function unpackImage({ tools, work }: Release, image: string, architecture: Architecture): Promise<string> {
   const folder = debianFolder(work, architecture);
   mkdirSync(folder);
@@ -31,6 +53,7 @@ async function unpackImage({ tools, work }: Release, image: string, architecture
   // An image for a single platform is pulled for every platform.
   if (JSON.parse(await tools.crane('config', `--platform=linux/${architecture}`, image)).architecture !== architecture)
     throw new Error(`${image} has no ${architecture}: copy it with all its platforms, as crane copy does`);
+  refuseOtherNode(image, folder);
   return folder;
 }
 
@@ -48,11 +71,12 @@ async function writeSbom({ tools, files, commit }: Release, root: string, archit
   writeFileSync(join(files, `sbom-${architecture}.cdx.json`), `${JSON.stringify(sbom, undefined, 2)}\n`);
 }
 
-/** Puts the image into the staging registry, and writes its SBOMs. Resolves to its digest. */
+/** Puts the image into the staging registry, and writes its SBOMs and the name of its base. Resolves to its digest. */
 export async function stageImage(release: Release, sources: ImageSources): Promise<string> {
-  const { tools, work, staging, commit } = release;
+  const { tools, work, files, staging, commit } = release;
   const dockerfile = readFileSync('Dockerfile', 'utf8');
-  const debian = sources.debian || /^FROM (\S+) AS public$/m.exec(dockerfile)![1]!;
+  const debian = await pinImage(release, sources.debian || /^FROM (\S+) AS public$/m.exec(dockerfile)![1]!);
+  writeFileSync(join(files, 'base-image.txt'), `${debian}\n`);
   const values: Readonly<Record<string, string>> = {
     DEBIAN: debian,
     VERSION: version,

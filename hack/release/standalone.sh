@@ -8,11 +8,24 @@ while [ -L "$self" ]; do
   case $link in /*) self=$link ;; *) self=$(dirname "$self")/$link ;; esac
 done
 lib=$(CDPATH='' cd -P -- "$(dirname "$self")" && pwd -P)/lib
-if [ ! -e "$lib/dist/node" ]; then
+node=$lib/dist/node
+# The archive for Intel Macs has no Node.js, only the version that it should have.
+if [ -e "$lib/node-version" ]; then
+  read -r wanted <"$lib/node-version"
+  node=node
+  if ! found=$(node --version 2>/dev/null); then
+    echo "raftsman: this archive needs Node.js on PATH. Install $wanted or newer from https://nodejs.org" >&2
+    exit 1
+  fi
+  oldest=$(printf '%s\n' "$wanted" "${found#v}" | sort -t. -k1,1n -k2,2n -k3,3n | sed 1q)
+  if [ "$oldest" != "$wanted" ] && [ "${0##*/}" != kubectl_complete-raftsman ]; then
+    echo "raftsman: warning: Node.js $found on PATH may lack security fixes. Install $wanted or newer from https://nodejs.org" >&2
+  fi
+elif [ ! -e "$node" ]; then
   echo "raftsman: $lib/dist/node is missing. Keep the archive's folder together, and make a link to this file instead of a copy." >&2
   exit 1
 fi
-starts() { said=$("$lib/dist/node" --version 2>&1); }
+starts() { said=$("$node" --version 2>&1); }
 # Few Linux machines have libatomic. If this one does, its own is used. The plugin hides this entry from the programs that it starts.
 add_libatomic() { [ -d "$lib/atomic" ] && export LD_LIBRARY_PATH="$lib/atomic${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"; }
 if ! starts && ! { add_libatomic && starts; }; then
@@ -28,7 +41,7 @@ fi
 # The archive has this script under three names, and a link may have another one. The plugin does without bin/raftsman, whose variables
 # would reach the shell of `connect`.
 case /${0##*/}/${self##*/}/ in
-  */kubectl_complete-raftsman/*) exec "$lib/dist/node" "$lib/dist/kubectl-raftsman" complete "$@" ;;
-  */kubectl-raftsman/*) exec "$lib/dist/node" "$lib/dist/kubectl-raftsman" "$@" ;;
+  */kubectl_complete-raftsman/*) exec "$node" "$lib/dist/kubectl-raftsman" complete "$@" ;;
+  */kubectl-raftsman/*) exec "$node" "$lib/dist/kubectl-raftsman" "$@" ;;
 esac
 exec "$lib/bin/raftsman" "$@"

@@ -7,7 +7,7 @@ import { PackageIndex } from '../kubernetes/debian-mirror.ts';
 import { listFiles } from '../kubernetes/images.ts';
 import { bundle, root } from '../kubernetes/own-programs.ts';
 import type { Architecture } from '../kubernetes/parts.ts';
-import { unpackNode } from './locked-node.ts';
+import { hasNode, lockedNodeVersion, unpackNode } from './locked-node.ts';
 import { archiveOf, folderOf, type Platform, platforms, splitPlatform } from './platforms.ts';
 
 interface StandaloneSources {
@@ -22,7 +22,7 @@ interface StandaloneSources {
 /** Each is a copy of the script, because Krew unpacks no links. */
 const launchers = ['raftsman', 'kubectl-raftsman', 'kubectl_complete-raftsman'];
 
-function listProgram(app: string, node: string): Entry[] {
+function listProgram(app: string): Entry[] {
   const bundled = listFiles(app, 'lib/dist').flatMap((file): Entry[] =>
     'from' in file ? [[file.path, file.from, file.mode!]] : [],
   );
@@ -30,10 +30,21 @@ function listProgram(app: string, node: string): Entry[] {
     ...launchers.map((name): Entry => [name, join(import.meta.dirname, 'standalone.sh'), 0o755]),
     ['LICENSE', join(root, 'LICENSE'), 0o644],
     ['licenses/THIRD-PARTY-LICENSES.txt', join(app, 'THIRD-PARTY-LICENSES.txt'), 0o644],
-    ['licenses/node.txt', join(node, 'LICENSE'), 0o644],
     ['lib/bin/raftsman', join(root, 'bin/raftsman'), 0o755],
-    ['lib/dist/node', join(node, 'bin/node'), 0o755],
     ...bundled,
+  ];
+}
+
+/** An archive without Node.js has its version instead, and the launcher then takes the one on PATH. */
+async function listNode(platform: Platform, path: string): Promise<Entry[]> {
+  if (!hasNode(platform)) {
+    writeFileSync(path, `${lockedNodeVersion()}\n`);
+    return [['lib/node-version', path, 0o644]];
+  }
+  await unpackNode(platform, path);
+  return [
+    ['licenses/node.txt', join(path, 'LICENSE'), 0o644],
+    ['lib/dist/node', join(path, 'bin/node'), 0o755],
   ];
 }
 
@@ -53,9 +64,8 @@ export async function packStandalone(
   folder: string,
 ): Promise<string> {
   const { os, arch } = splitPlatform(platform);
-  const node = join(work, `node-${platform}`);
-  await unpackNode(platform, node);
-  const files = [...listProgram(app, node), ...(os === 'linux' ? listLibatomic(await debian(arch)) : [])];
+  const node = await listNode(platform, join(work, `node-${platform}`));
+  const files = [...listProgram(app), ...node, ...(os === 'linux' ? listLibatomic(await debian(arch)) : [])];
   const entries = files.map(([path, ...rest]): Entry => [`${folderOf(platform)}/${path}`, ...rest]);
   const archive = join(folder, archiveOf(platform));
   mkdirSync(folder, { recursive: true });

@@ -591,6 +591,7 @@ describe('the README and the pages under docs/', () => {
     const sources = [
       'Dockerfile',
       'Makefile',
+      'hack/audit/node-releases.ts',
       'hack/kubernetes/debian-mirror.ts',
       ...filesIn('src'),
       ...filesIn('charts'),

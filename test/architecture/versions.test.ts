@@ -22,7 +22,7 @@ const found = (file: string, pattern: RegExp) => [...textOf(file).matchAll(patte
 
 test('the image runs on the Node that the tests run on', () => {
   // Dependabot reads only FROM lines.
-  const images = new Set(found('Dockerfile', /^FROM .*\/node:(\S+@sha256:\w+) AS /gm));
+  const images = new Set(found('Dockerfile', /^FROM .*\/node:(\S+) AS /gm));
   expect([...images].map((image) => image!.split('-')[0])).toEqual(nodes);
   expect(new Set(found('docs/start/install.md', /node:([\w.]+)-/g))).toEqual(new Set(nodes));
 });
@@ -61,4 +61,9 @@ test.each([
 
 test('the chart asks for the oldest Kubernetes that the tests run', () => {
   expect(found('charts/raftsman/Chart.yaml', /^kubeVersion: ">=(.*)\.0-0"$/gm)).toEqual([oldestKubernetes]);
+});
+
+test('the image is built with the same tsconfig.json as the bundle of a clone', () => {
+  expect(textOf('.dockerignore').split('\n')).toContain('!tsconfig.json');
+  expect(found('Dockerfile', /^COPY (.*) \.\/$/gm).join(' ')).toContain('tsconfig.json');
 });

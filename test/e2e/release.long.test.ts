@@ -86,7 +86,11 @@ test('a registry that goes away midway gets no tag, and another clone then relea
   for (const name of ['raftsman', 'charts/raftsman']) await expect(digestOf(name)).rejects.toThrow('_UNKNOWN');
 
   const env = { COSIGN_KEY: readFileSync(key, 'utf8'), TZ: 'Asia/Tokyo', XDG_CACHE_HOME: newFolder() };
-  await makeRelease(second, { ...variables, KEY: 'env://COSIGN_KEY' }, env);
+  const DEBIAN = textOf('dist/release/base-image.txt', first).trim();
+  expect(DEBIAN).toBe(`${variables.DEBIAN}@${await tools.crane('digest', variables.DEBIAN)}`);
+  // The tag moves, and the recorded digest still gives the same release.
+  await tools.crane('copy', `${registry}/node:${ownArchitecture}`, variables.DEBIAN);
+  await makeRelease(second, { ...variables, DEBIAN, KEY: 'env://COSIGN_KEY' }, env);
   cpSync(join(second, 'dist/release'), files, { recursive: true });
   const checksums = textOf('dist/release/checksums.txt', first);
   for (const folder of [repository, first, second]) rmSync(folder, { recursive: true });

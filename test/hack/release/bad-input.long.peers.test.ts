@@ -99,6 +99,18 @@ test.each([
   expect(await readTags()).toEqual([null, null]);
 });
 
+test('an image with another Node.js is refused', async () => {
+  const [archive, name] = [join(newFolder(), 'image.tar'), `${server.address}/node:older`];
+  const files = ['/etc/x', '/var/lib/dpkg/status', '/usr/local/bin/node'].map((path) => ({
+    path,
+    text: 'node.js/v26.10.0',
+  }));
+  await writeImage(archive, name, files, {}, 'amd64');
+  await tools.crane('push', archive, name);
+  await expect(release({ DEBIAN: name })).rejects.toThrow(/older@sha256:\w+ has Node.js 26.10.0, but the tests ran on/);
+  expect(await readTags()).toEqual([null, null]);
+});
+
 test('a work tree with changes is refused, and they are named', async () => {
   const file = join(clone, 'src/new.ts');
   writeFileSync(file, '');

@@ -2,10 +2,10 @@
  * Runs the archives of `make standalone` on a Debian without Node.js and libatomic.
  * @needs root debian tar
  */
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { run } from '../../../hack/kubernetes/command.ts';
+import { run, which } from '../../../hack/kubernetes/command.ts';
 import { root } from '../../../hack/kubernetes/own-programs.ts';
 import { architectures, ownArchitecture } from '../../../hack/kubernetes/parts.ts';
 import { readLock, unpackNode } from '../../../hack/release/locked-node.ts';
@@ -57,10 +57,29 @@ test.each([
   expect(String(read('licenses/THIRD-PARTY-LICENSES.txt'))).toContain('@aws-sdk/client-s3');
 });
 
-test.each([
-  ['darwin-amd64', 0x0100_0007],
-  ['darwin-arm64', 0x0100_000c],
-] as const)('the archive for %s has a Node.js for that processor, and nothing for Linux', async (platform, cpu) => {
+test('the archive for Intel Macs takes the Node.js on PATH, and warns if that is older', async () => {
+  const folder = newFolder();
+  await run('tar', ['-xf', join(archives, `${nameOf('darwin-amd64')}.tar.gz`), '-C', folder, '--strip-components=1']);
+  const PATH = newFolder();
+  for (const name of ['dirname', 'mkdir', 'sed', 'sort']) symlinkSync(which(name)!, join(PATH, name));
+  const type = (line: string) => run('/bin/sh', ['-c', `${line} 2>&1`], { cwd: folder, env: { PATH, HOME: folder } });
+  const claim = (said: string) => {
+    const script = `#!/bin/sh\n[ "$1" != --version ] || { echo ${said}; exit; }\nexec ${process.execPath} "$@"\n`;
+    writeFileSync(join(PATH, 'node'), script, { mode: 0o755 });
+  };
+  expect(await type('! ./raftsman version')).toContain('needs Node.js on PATH');
+  for (const line of ['./raftsman version', './kubectl-raftsman version --client']) {
+    for (const said of [process.version, 'v26.100.0']) {
+      claim(said);
+      expect(await type(line)).toBe(`${version}\n`);
+    }
+    claim('v26.9.0');
+    expect(await type(line)).toMatch(new RegExp(`^raftsman: warning: Node.js v26.9.0 on PATH .*\n${version}\n$`));
+  }
+});
+
+test('the archive for Apple silicon has a Node.js for that processor, and nothing for Linux', async () => {
+  const [platform, cpu] = ['darwin-arm64', 0x0100_000c] as const;
   const { disk, type } = await newServer(platform);
   const cwd = join(disk, 'opt', nameOf(platform));
   const node = readFileSync(join(cwd, 'lib/dist/node'));
