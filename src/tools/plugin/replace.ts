@@ -64,8 +64,8 @@ export async function replace(
 
 async function waitForSuccessor(session: Session, before: RaftCluster, member: string, oldId: string | undefined) {
   const { name } = before.metadata;
-  // These say nothing about this order. Disks that cannot grow stall the cluster until each member is replaced.
-  const otherStalls = ['DiskCannotGrow', findCondition(before.status?.conditions, 'Stalled')?.reason];
+  // These say nothing about this order. Disks that cannot grow, or are being deleted, stall the cluster until each member is replaced.
+  const otherStalls = ['DiskCannotGrow', 'ClaimDeleted', findCondition(before.status?.conditions, 'Stalled')?.reason];
   let scheduledAt = performance.now();
   for (let movedAt = performance.now(); ; await pause(systemClock, LOOK_MS, session.signal)) {
     const cluster = await session.cluster(name);

@@ -217,7 +217,13 @@ function workOf(
   const ofMembers = { ...planned, ...planSoundLeader(cluster, facts, (planned.operation ?? update.operation)?.member) };
   // A wait that calls for no action must not hide one that does.
   const rests = ({ waiting }: ClusterWork) => Number(isResting(waiting?.reason));
-  const others = [update, ofDisks, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
+  const safeUpdate = withoutFatalRestart(members, membership.voters, update);
+  // The update may wait for the very member that is to get a new disk.
+  const isCure = members.some(
+    ({ name, isClaimDeleted }) => newDisks.left.includes(name) && (isClaimDeleted || newDisks.broken?.includes(name)),
+  );
+  const changes = isCure ? [ofDisks, safeUpdate] : [safeUpdate, ofDisks];
+  const others = [...changes, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
   const first = bypass
     ? firstWork(observed, members, {}, [passLearners(observed, facts, bypass, update)])
     : firstWork(observed, members, ofMembers, others);

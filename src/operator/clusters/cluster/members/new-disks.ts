@@ -44,6 +44,8 @@ export interface NewDisks {
   readonly goal?: MemberGoal;
   /** The members that still have old disks. */
   readonly left: readonly string[];
+  /** Those of them that a user has ordered away, and that cannot run. */
+  readonly broken?: readonly string[];
   /** The extra member, while it is on the list. */
   readonly extra?: ListedMember | undefined;
   /** The member that the extra one stands in for, while its pod finds no node. */
@@ -100,7 +102,8 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
     : !isWithout && !before && !unplaced && due.some((member) => member.votes && !broken.includes(member));
   const size = replicas + Number(hasExtra);
   const leaving = { leaving: left, broken: broken.map(({ name }) => name), minCopies: replicas - Number(isWithout) };
-  return { left, extra: hasExtra ? above : marked, before, goal: { size, ...(!before && leaving) } };
+  const goal = { size, ...(!before && leaving) };
+  return { left, broken: leaving.broken, extra: hasExtra ? above : marked, before, goal };
 }
 
 /** The annotation holds for all new disks, or for those of the order whose time it has. */

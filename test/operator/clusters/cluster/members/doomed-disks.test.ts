@@ -9,7 +9,7 @@ import { planCluster } from '../../../../../src/operator/clusters/cluster/cluste
 import { findDeletedClaims } from '../../../../../src/operator/overview/disk-troubles.ts';
 import { MEMBER, REPLACE, SKIP_SNAPSHOTS, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { findContradiction, readScreens } from '../../../overview/screens.ts';
-import { condition, diskOf, formedStatus, listOf, now, viewsOf } from '../../../resources/objects.ts';
+import { condition, diskOf, formedStatus, listOf, now, policyOf, viewsOf } from '../../../resources/objects.ts';
 import { running, token } from '../scene.ts';
 
 const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
@@ -266,6 +266,24 @@ describe('a claim that is being deleted under a running member', () => {
   test('is replaced on order, with an extra member', () => {
     const { steps } = plan({ size: 1, deleted: [0], outdated: [0], ordered: [0] });
     expect(steps).toMatchObject([{ kind: 'addMember', member: 'c-1' }]);
+  });
+});
+
+describe('an update that waits for a member holds up no order to replace it', () => {
+  const scenes: [string, Scene][] = [
+    ['a diverged one', { down: { 2: ended(DIVERGED) }, outdated: [0, 1], ordered: [2] }],
+    ['one whose claim is being deleted', { size: 1, deleted: [0], outdated: [0], ordered: [0] }],
+  ];
+
+  test.each(scenes)('%s gets the snapshot that comes first', (_, scene) => {
+    const { steps, status } = plan(scene, (observed) => ({ ...observed, policies: [policyOf()] }));
+    expect(status.operation?.message).toContain('before the change of disks');
+    expect(steps).toMatchObject([{ kind: 'createSnapshot' }]);
+  });
+
+  test('and does not hide what the order waits for', () => {
+    const keptAside = [{ lineage: 1, since: ago(60) }];
+    expect(plan({ ...scenes[1]![1], status: { keptAside } }).stalled?.reason).toBe('DataKeptAside');
   });
 });
 
