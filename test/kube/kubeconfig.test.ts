@@ -119,4 +119,10 @@ test('what only client-node understands works too: token-file, and the auth-prov
   expect(await readToken(await connect({ env }))).toBe('Bearer filed');
   writeConfig({ 'auth-provider': { name: 'gcp', config: { 'access-token': 'google' } } });
   expect(await readToken(await connect({ env }))).toBe('Bearer google');
+  // This runs jsonpath-plus, of which package.json forces a newer major version on client-node.
+  write('answer', JSON.stringify({ credential: { token: 'renewed', expiry: '2999-01-01T00:00:00Z' } }));
+  const keys = { 'token-key': '{.credential.token}', 'expiry-key': '{.credential.expiry}' };
+  const config = { 'cmd-path': 'cat', 'cmd-args': join(home, 'answer'), ...keys };
+  writeConfig({ 'auth-provider': { name: 'gcp', config } });
+  expect(await readToken(await connect({ env }))).toBe('Bearer renewed');
 });
