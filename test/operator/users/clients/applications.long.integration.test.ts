@@ -1,12 +1,9 @@
 /** The manual's recipes with the Secrets of RaftClients, and what becomes of those Secrets over time. */
 import { spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -18,11 +15,11 @@ import { unpackReady } from '../../../../hack/kubernetes/ready.ts';
 import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { certificatesOf, textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { nodePackages, pythonPackages } from '../../../clients/packages.ts';
-import { pageOf } from '../../../e2e/pages.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePort } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane } from '../../resources/plane.ts';
+import { codeOf, standInService } from './manual-code.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -72,21 +69,6 @@ async function signIn(ground: Ground, secret: Secret) {
   return { authorization: JSON.parse((await post(ground, secret, 'auth/authenticate', user)).slice(4)).token };
 }
 
-const recipes = {
-  Node: ['run/clients', '```js\n'],
-  CoreDNS: ['applications/coredns', '# coredns-values.yaml\n'],
-  Patroni: ['applications/patroni', '# container.yaml\n'],
-} as const;
-
-/** The code from the manual, with a folder in place of the mounted Secret. */
-function recipe(name: keyof typeof recipes, { data = {} }: Secret): string {
-  const folder = newFolder();
-  for (const [key, value] of Object.entries(data)) writeFileSync(join(folder, key), value, 'base64');
-  const [page, start] = recipes[name];
-  const [code] = pageOf(`docs/${page}.md`).split(start)[1]!.split('```');
-  return code!.replaceAll('/etc/etcd', folder);
-}
-
 async function askCoreDns(values: string, env: NodeJS.ProcessEnv, name: string) {
   const [file, port] = [join(newFolder(), 'Corefile'), await freePort()];
   const [{ zones, plugins }] = parse(values).servers;
@@ -108,7 +90,7 @@ async function runPatroni(secret: Secret, host: string): Promise<string> {
     PATRONI_SCOPE: 'pg',
     PATRONI_NAME: 'pg-0',
   };
-  for (const { name, value, valueFrom } of parse(recipe('Patroni', secret)).env)
+  for (const { name, value, valueFrom } of parse(codeOf('Patroni', secret)).env)
     env[name] = value ?? (valueFrom.secretKeyRef.key === 'address' ? host : textAt(secret, valueFrom.secretKeyRef.key));
   return (await run('python3', [join(import.meta.dirname, '../../../clients/patroni/lead.py')], { env })).trim();
 }
@@ -133,22 +115,17 @@ test.concurrent.each([embedded, etcd])('$type: JSON needs a token, and the recip
       }
     }
 
-    // It stands in for the Service: certificates of members are also valid for localhost.
-    const member = new URL(ground.node.endpoint('c-0'));
-    const service = createServer((socket) =>
-      pipeline(socket, connect(Number(member.port), member.hostname), socket, () => {}),
-    );
-    const port = await freePort();
-    await once(service.listen(port, '127.0.0.1'), 'listening');
+    const service = await standInService(ground);
+    const { port } = service;
     try {
       const env = { ENDPOINTS: `https://localhost:${port}` };
-      const options = { env, cwd: await nodePackages(), input: recipe('Node', api) };
+      const options = { env, cwd: await nodePackages(), input: codeOf('Node', api) };
       expect((await run(process.execPath, ['--input-type=module'], options)).trim()).toBe('3');
       const patroni = await declare(ground, 'patroni', '/service/pg/', 'ReadWrite', 'Password');
       expect(await runPatroni(patroni, `localhost:${port}`)).toBe('pg-0');
       // etcd resets the streams of CoreDNS 1.8.4 before it looks at rights.
       if (engine === embedded)
-        expect(await askCoreDns(recipe('CoreDNS', dns), env, 'www.example.org')).toEqual(['192.0.2.7']);
+        expect(await askCoreDns(codeOf('CoreDNS', dns), env, 'www.example.org')).toEqual(['192.0.2.7']);
     } finally {
       service.close();
     }
