@@ -19,7 +19,7 @@ export interface Authority extends Pair {
 }
 
 export interface Subject {
-  readonly commonName: string;
+  readonly commonName: string | undefined;
   /** Kubernetes takes these for the user's groups. */
   readonly organizations?: readonly string[];
   /** DNS names and addresses. A certificate with any of them can be used by a server. */

@@ -4,7 +4,7 @@
  * `make test-clients ENGINE=etcd` tests a second real etcd in place of the embedded engine. What fails then is a mistake of the test.
  */
 import { tool } from '../../hack/kubernetes/go-build.ts';
-import { TestCluster } from '../member/members.ts';
+import { TestCluster, type TestTls } from '../member/members.ts';
 
 const names = ['etcd', 'embedded'] as const;
 
@@ -14,10 +14,17 @@ export type EngineName = (typeof names)[number];
 export const tried: EngineName = names.find((name) => name === process.env['ENGINE']) ?? 'embedded';
 
 /** Resolves when the members serve. Default: three members. */
-export async function startMembers(engine: EngineName, flags: readonly string[] = [], size = 3): Promise<TestCluster> {
+export async function startMembers(
+  engine: EngineName,
+  flags: readonly string[] = [],
+  size = 3,
+  tls?: TestTls,
+): Promise<TestCluster> {
   const cluster = await TestCluster.create(
     size,
     engine === 'etcd' ? ['--unsafe-no-fsync', '--log-level=error', ...flags] : flags,
+    'test',
+    tls,
   );
   if (engine === 'etcd') {
     const program = [await tool('etcd')] as const;

@@ -51,15 +51,20 @@ export async function milvusFiles(): Promise<string> {
   return join(folder, 'milvus/data');
 }
 
-/** The folders for `java -cp`, with gRPC's interoperability cases and the program that runs them. */
-export const javaPackages = async (): Promise<string> => {
-  const folder = await installed('java', ['pom.xml', 'Interop.java'], async (aside) => {
+/** The folders for `java -cp`, with a compiled program and its libraries. */
+async function javaProgram(name: string, source: string): Promise<string> {
+  const folder = await installed(name, ['pom.xml', source], async (aside) => {
     const settings = { cwd: aside, failure: 'DOWNLOAD_FAILED' } as const;
     await run('mvn', ['-B', '-q', 'dependency:copy-dependencies', '-DoutputDirectory=jars'], settings);
-    await run('javac', ['-cp', 'jars/*', '-d', '.', 'Interop.java'], { cwd: aside, failure: 'BUILD_FAILED' });
+    await run('javac', ['-cp', 'jars/*', '-d', '.', source], { cwd: aside, failure: 'BUILD_FAILED' });
   });
   return `${folder}:${join(folder, 'jars/*')}`;
-};
+}
+
+/** With gRPC's interoperability cases. */
+export const javaPackages = (): Promise<string> => javaProgram('java', 'Interop.java');
+
+export const jetcdPackages = (): Promise<string> => javaProgram('jetcd', 'Stories.java');
 
 /** A folder with `node_modules`. */
 export const nodePackages = (): Promise<string> =>

@@ -12,7 +12,8 @@ export interface Teller {
 
 /** Resolves when the program has succeeded. */
 export async function tell({ command, args, env }: Teller, cluster: TestCluster): Promise<void> {
-  const child = spawn(command, args, { env: { ...process.env, NODE_OPTIONS: '', ...env } });
+  // A story that hangs ends before its test does, so that its output is shown and the next one has all members.
+  const child = spawn(command, args, { env: { ...process.env, NODE_OPTIONS: '', ...env }, timeout: 110_000 });
   let said = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => {

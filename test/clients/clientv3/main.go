@@ -8,9 +8,12 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sort"
 	"strings"
 	"sync"
@@ -35,6 +38,7 @@ var stories = map[string]story{
 	"naming":         named,
 	"kubernetes":     optimistic,
 	"watch":          watched,
+	"busy-watch":     busyWatch,
 	"large-events":   largeEvents,
 	"many-watches":   manyWatches,
 	"require-leader": requireLeader,
@@ -55,12 +59,31 @@ func (t *teller) clientTo(endpoints ...string) *clientv3.Client {
 	return t.clientWith(clientv3.Config{Endpoints: endpoints})
 }
 
+// secured adds the certificates and the password that the variables name.
+func secured(config clientv3.Config) clientv3.Config {
+	if config.Username == "" {
+		config.Username, config.Password = os.Getenv("STORY_USER"), os.Getenv("STORY_PASSWORD")
+	}
+	folder := os.Getenv("STORY_TLS")
+	if folder == "" {
+		return config
+	}
+	pair, pairErr := tls.LoadX509KeyPair(filepath.Join(folder, "tls.crt"), filepath.Join(folder, "tls.key"))
+	ca, caErr := os.ReadFile(filepath.Join(folder, "ca.crt"))
+	if err := first(pairErr, caErr); err != nil {
+		panic(err)
+	}
+	config.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: x509.NewCertPool()}
+	config.TLS.RootCAs.AppendCertsFromPEM(ca)
+	return config
+}
+
 func (t *teller) clientWith(config clientv3.Config) *clientv3.Client {
 	config.DialTimeout = 10 * time.Second
 	config.DialKeepAliveTime = 2 * time.Second
 	config.DialKeepAliveTimeout = 6 * time.Second
 	config.Logger = zap.NewNop()
-	client, err := clientv3.New(config)
+	client, err := clientv3.New(secured(config))
 	if err != nil {
 		panic(err)
 	}

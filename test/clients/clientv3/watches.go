@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -95,6 +96,41 @@ func watched(ctx context.Context, t *teller) error {
 		expect("the compacted revision", old.CompactRevision, last.Header.Revision),
 		expect("from a future revision on", string((<-future).Events[0].Kv.Value), "5"),
 	)
+}
+
+// busyWatch: eight clients write at once, and a watch has every revision once, and in order.
+func busyWatch(ctx context.Context, t *teller) error {
+	const writers, each = 8, 25
+	events := t.client().Watch(ctx, "busy/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-events
+	var clients []*clientv3.Client
+	for range writers {
+		clients = append(clients, t.client())
+	}
+	written := make([]int64, writers*each)
+	if err := together(writers, func(writer int) error {
+		for at := writer * each; at < (writer+1)*each; at++ {
+			done, err := clients[writer].Put(ctx, fmt.Sprintf("busy/%d", at), "1")
+			if err != nil {
+				return err
+			}
+			written[at] = done.Header.Revision
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	var seen []int64
+	for answer := range events {
+		for _, event := range answer.Events {
+			seen = append(seen, event.Kv.ModRevision)
+		}
+		if len(seen) >= len(written) {
+			break
+		}
+	}
+	slices.Sort(written)
+	return expect("revisions", seen, written)
 }
 
 // largeEvents: more at one revision than one message takes comes in fragments, and is put together again.

@@ -240,7 +240,7 @@ func named(ctx context.Context, t *teller) error {
 
 // optimistic: the calls that a kube-apiserver makes.
 func optimistic(ctx context.Context, t *teller) error {
-	client, err := kubernetes.New(clientv3.Config{Endpoints: t.endpoints, DialTimeout: 10 * time.Second})
+	client, err := kubernetes.New(secured(clientv3.Config{Endpoints: t.endpoints, DialTimeout: 10 * time.Second}))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@
  */
 import { deepStrictEqual as expect } from 'node:assert';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -20,6 +21,17 @@ const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator](
 async function ask(what, member) {
   process.stdout.write(`${what} ${member}\n`);
   await answers.next();
+}
+
+function connect() {
+  const { STORY_TLS: files, STORY_USER: username, STORY_PASSWORD: password } = process.env;
+  const read = (name) => readFileSync(join(files, name));
+  return new Etcd3({
+    // With TLS, the library passes the host as the server's name, and Node refuses an address there.
+    hosts: files ? hosts.map((url) => url.replace('127.0.0.1', 'localhost')) : hosts,
+    credentials: files && { rootCertificate: read('ca.crt'), certChain: read('tls.crt'), privateKey: read('tls.key') },
+    auth: username && { username, password },
+  });
 }
 
 const stories = {
@@ -64,6 +76,32 @@ const stories = {
     await last;
     expect(history.slice(-3), ['js-watch/19=19 ()', 'js-watch/0=again (0)', 'js-watch/0 gone (again)']);
     await watcher.cancel();
+  },
+
+  async 'busy-watch'(client) {
+    const seen = [];
+    const watcher = await client.watch().prefix('js-busy/').create();
+    watcher.on('put', (kv) => seen.push(Number(kv.mod_revision)));
+    const written = [];
+    const write = async (_, name) => {
+      const writer = connect();
+      for (let at = 0; at < 25; at++) {
+        const { header } = await writer.put(`js-busy/${name}/${at}`).value('1');
+        written.push(Number(header.revision));
+      }
+    };
+    await Promise.all(Array.from({ length: 8 }, write));
+    while (seen.length < written.length) await once(watcher, 'put');
+    expect(
+      seen,
+      written.toSorted((a, b) => a - b),
+    );
+  },
+
+  async snapshot(client) {
+    const blobs = [];
+    for await (const { blob } of await client.maintenance.snapshot()) blobs.push(blob);
+    writeFileSync(process.env.STORY_SNAPSHOT, Buffer.concat(blobs));
   },
 
   async leases(client) {
@@ -155,7 +193,7 @@ const stories = {
   },
 };
 
-const client = new Etcd3({ hosts });
+const client = connect();
 await stories[story](client);
 client.close();
 process.exit(0);

@@ -1,19 +1,23 @@
 """Tells one story with a client in Python, and ends with an exception where it goes wrong.
 
-    stories.py STORY HOST:PORT
+    stories.py STORY URL,URL,...
 
 `etcd3` speaks gRPC, `etcd3gw` JSON over HTTP.
 """
 
-import io
+import contextlib
 import os
+import queue
 import sys
 import threading
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import urlsplit
 
 import etcd3
 import etcd3gw
+from etcd3gw.watch import Watcher
 
 
 def expect(what, got, wanted):
@@ -21,9 +25,49 @@ def expect(what, got, wanted):
         raise AssertionError(f"{what}: {got!r}, expected {wanted!r}")
 
 
-def keys(host, port):
+def address():
+    """The first member, with the client's certificates. Both libraries take these arguments."""
+    url = urlsplit(sys.argv[2].split(",")[0])
+    folder = os.environ.get("STORY_TLS")
+    files = {"ca_cert": "ca.crt", "cert_cert": "tls.crt", "cert_key": "tls.key"} if folder else {}
+    return {"host": url.hostname, "port": url.port, **{name: os.path.join(folder, file) for name, file in files.items()}}
+
+
+def connect(**options):
+    user, password = os.environ.get("STORY_USER"), os.environ.get("STORY_PASSWORD")
+    return etcd3.client(**address(), user=user, password=password, **options)
+
+
+def connect_gateway():
+    protocol = "https" if "STORY_TLS" in os.environ else "http"
+    client = etcd3gw.client(**address(), protocol=protocol, api_path=None, timeout=60)
+    # Otherwise REQUESTS_CA_BUNDLE would replace the CA.
+    client.session.trust_env = False
+    if "STORY_USER" in os.environ:
+        # The library cannot sign in.
+        user = {"name": os.environ["STORY_USER"], "password": os.environ["STORY_PASSWORD"]}
+        client.session.headers["Authorization"] = client.post(client.get_url("/auth/authenticate"), json=user)["token"]
+    return client
+
+
+def expect_concurrent_writes(new_client, prefix, seen):
+    """Eight clients write at once. The queue `seen` must get the key of each write, in the order of the revisions."""
+
+    def write(writer):
+        client = new_client()
+        for n in range(25):
+            client.put(f"{prefix}{writer}/{n}", "1")
+
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(write, range(8)))
+    written = sorted((metadata.mod_revision, metadata.key) for _, metadata in connect().get_prefix(prefix))
+    expect("writes", len(written), 200)
+    expect("events", [seen.get(timeout=30) for _ in written], [key for _, key in written])
+
+
+def keys():
     """Reads, writes and transactions."""
-    client = etcd3.client(host=host, port=port)
+    client = connect()
     client.put("py/a", "1")
     expect("put_if_not_exists", client.put_if_not_exists("py/a", "2"), False)
     expect("replace", client.replace("py/a", "1", "2"), True)
@@ -42,16 +86,21 @@ def keys(host, port):
     done, _ = client.transaction(compare=[t.value("py/c") == "2"], success=[], failure=[])
     expect("transaction", done, False)
     expect("delete_prefix", client.delete_prefix("py/").deleted, 2)
-    expect("status", client.status().db_size > 0, True)
     expect("members", len(list(client.members)), 3)
-    saved = io.BytesIO()
-    client.snapshot(saved)
-    expect("the end of a snapshot", len(saved.getvalue()) % 512, 32)
 
 
-def watches(host, port):
+def snapshot():
+    """The calls that need root."""
+    client = connect()
+    expect("status", client.status().db_size > 0, True)
+    with open(os.environ["STORY_SNAPSHOT"], "wb") as saved:
+        client.snapshot(saved)
+        expect("the end of a snapshot", saved.tell() % 512, 32)
+
+
+def watches():
     """A prefix and single keys, many of them on one stream; one is cancelled."""
-    client = etcd3.client(host=host, port=port)
+    client = connect()
     revision = client.put("watch/0", "first").header.revision
     events, cancel = client.watch_prefix("watch/", start_revision=revision, prev_kv=True)
     seen = {}
@@ -83,9 +132,32 @@ def watches(host, port):
     expect("the cancelled watch", seen[b"watch/1"], b"1")
 
 
-def leases(host, port):
+def busy_watch():
+    seen = queue.Queue()
+
+    def note(response):
+        for event in response.events:
+            seen.put(event.key)
+
+    client = connect()
+    client.add_watch_prefix_callback("busy-py/", note)
+    expect_concurrent_writes(connect, "busy-py/", seen)
+
+
+def quiet_watch():
+    """The client pings far more often than gRPC's servers allow by default."""
+    client = connect(grpc_options=[("grpc.keepalive_time_ms", 500), ("grpc.http2.max_pings_without_data", 0)])
+    seen = queue.Queue()
+    client.add_watch_callback("quiet", seen.put)
+    with contextlib.suppress(queue.Empty):
+        expect("the watch during the pings", seen.get(timeout=8), "silent")
+    connect().put("quiet", "1")
+    expect("the event", seen.get(timeout=30).events[0].value, b"1")
+
+
+def leases():
     """Granted, kept, and over: then the key is gone."""
-    client = etcd3.client(host=host, port=port)
+    client = connect()
     lease = client.lease(3)
     client.put("lease/key", "1", lease=lease)
     expect("granted", lease.granted_ttl, 3)
@@ -101,12 +173,12 @@ def leases(host, port):
     chosen.revoke()
 
 
-def locks(host, port):
+def locks():
     """Ten threads, one lock."""
     count = [0]
 
     def hold():
-        client = etcd3.client(host=host, port=port)
+        client = connect()
         lock = client.lock("counter", ttl=60)
         # The library begins to watch only after it found the lock taken. It misses a release in between, and would wait for ever.
         while not lock.acquire(timeout=10):
@@ -122,7 +194,7 @@ def locks(host, port):
     for thread in threads:
         thread.join()
     expect("the count", count[0], 10)
-    client = etcd3.client(host=host, port=port)
+    client = connect()
     first, second = client.lock("one"), client.lock("one")
     expect("the first", first.acquire(), True)
     expect("the second", second.acquire(timeout=1), False)
@@ -130,9 +202,9 @@ def locks(host, port):
     expect("the second again", second.acquire(), True)
 
 
-def gateway(host, port):
+def gateway():
     """The same over HTTP and JSON."""
-    client = etcd3gw.client(host=host, port=port, api_path=None)
+    client = connect_gateway()
     expect("the path of the API", client.api_path, "/v3/")
     client.put("gw/a", "1")
     expect("get", client.get("gw/a"), [b"1"])
@@ -157,12 +229,34 @@ def gateway(host, port):
     expect("members", len(client.members()), 3)
 
 
-stories = {story.__name__: story for story in (keys, watches, leases, locks, gateway)}
+def gateway_busy_watch():
+    """The library parses each chunk of the response as one answer."""
+    seen = queue.Queue()
+    client = connect_gateway()
+    # It does not wait until the watch is created, so the watch begins at a known revision.
+    revision = connect().put("before-busy-gw", "1").header.revision
+    Watcher(client, "busy-gw/", lambda event: seen.put(event["kv"]["key"]), range_end="busy-gw0", start_revision=revision)
+    expect_concurrent_writes(connect_gateway, "busy-gw/", seen)
+
+
+def gateway_large_value():
+    """The library reads no answer before it has sent the whole request."""
+    client = connect_gateway()
+    try:
+        expect("the put", client.put("gw-large", "x" * 12_000_000), "refused")
+    except etcd3gw.exceptions.Etcd3Exception as error:
+        expect(f"the reason in {error.detail_text!r}", "larger than max" in error.detail_text, True)
+    expect("the next call", client.get("gw-large"), [])
+
+
+stories = {
+    story.__name__.replace("_", "-"): story
+    for story in (keys, snapshot, watches, busy_watch, quiet_watch, leases, locks, gateway, gateway_busy_watch, gateway_large_value)
+}
 
 if __name__ == "__main__":
-    host, port = sys.argv[2].split(":")
     try:
-        stories[sys.argv[1]](host, int(port))
+        stories[sys.argv[1]]()
         status = 0
     except Exception:
         traceback.print_exc()
