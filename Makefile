@@ -178,7 +178,7 @@ test-integration: $(INSTALLED) ## Controllers against a real kube-apiserver (roo
 test-e2e: $(INSTALLED) ## Whole flows on a real node (root)
 	@$(JEST) $(ARGS) --runInBand --selectProjects e2e
 
-test-clients: $(INSTALLED) ## Other people's clients of etcd: etcdctl, Go, Python, Node, and a Kubernetes kept in three members (root)
+test-clients: $(INSTALLED) ## Other people's clients of etcd: etcdctl, Go, Python, Node, Java, and a Kubernetes kept in three members (root)
 	@ENGINE=$(ENGINE) $(JEST) $(ARGS) --maxWorkers=2 --selectProjects clients
 
 test-applications: $(INSTALLED) ## Patroni, Vault, Traefik and Milvus through upkeep, restores and a loss, with each engine or ENGINE=Etcd (root, Python)
