@@ -1,14 +1,15 @@
 /** Members whose cure is a new disk: they have diverged, they hang, or their claims are being deleted. Pure. */
 
-import type { AnyCluster, MemberStatus } from '../../api/cluster.ts';
+import { type AnyCluster, isOwn, type MemberStatus } from '../../api/cluster.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { quorumOf } from '../../engines/engine.ts';
-import { diskOf } from '../resources/names.ts';
+import { diskOf, memberNames } from '../resources/names.ts';
 import { describeDeletedClaims } from '../resources/used-claims.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Step, Trouble } from './finding.ts';
-import { keepsDisks, replaceDisk } from './outage-cures.ts';
+import { giveUpKeptData, keepsDisks, replaceDisk } from './outage-cures.ts';
 import { limitsMs, type Patience } from './patience.ts';
+import { lacksReadyStore, type Related } from './related.ts';
 import { formatUtc } from './time-words.ts';
 
 const listMembers = ({ status }: AnyCluster, holds: (member: MemberStatus) => boolean | undefined): string[] =>
@@ -55,13 +56,19 @@ export function findLongHang(cluster: AnyCluster, patience: Patience): Trouble |
   return {
     id: 'MembersNotServing',
     title: `${names.join(' and ')} ${verb}`,
-    message: `${names[0]} has not answered since ${formatUtc(hung[0]!.hungSince!)}, while the others serve. An etcd does that after volumes return from different times, and its last writes then do not come back. Give ${object} the data of the others`,
+    message: `${names[0]} has not answered since ${formatUtc(hung[0]!.hungSince!)}, while the others serve. An etcd does that after volumes return from different times, and its last writes then do not come back. Unless you are defragmenting ${object}, give ${object} the data of the others`,
     ...replaceAll(cluster, names),
   };
 }
 
-export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
-  const members = listMembers(cluster, ({ claimDeletedTime }) => claimDeletedTime !== undefined);
+export function findDeletedClaims(cluster: AnyCluster, related: Related): Trouble | undefined {
+  const serves = isTrue(cluster.status?.conditions, 'Available');
+  // A scale-down takes the others away, and `replace` does not know them.
+  const staying = serves && isOwn(cluster) ? memberNames(cluster.metadata.name, cluster.spec.replicas) : undefined;
+  const members = listMembers(
+    cluster,
+    ({ name, claimDeletedTime }) => claimDeletedTime !== undefined && (staying?.includes(name) ?? true),
+  );
   if (members[0] === undefined) return undefined;
   const named = namedAs(cluster);
   const danger = `${members.length === 1 ? `${members[0]} loses its` : 'Each of these members loses its'} data when its pod ends, and Kubernetes cannot take the deletion back. Delete no pod, and drain no node`;
@@ -70,7 +77,7 @@ export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
     title: `The ${describeDeletedClaims(members)}`,
     tells: ['reason/ClaimDeleted'],
   } as const;
-  if (!isTrue(cluster.status?.conditions, 'Available'))
+  if (!serves)
     return {
       ...trouble,
       message: `${danger}. Without a majority no member gets a new disk. To keep a volume, see "A claim that is being deleted" in docs/run/disks.md`,
@@ -78,14 +85,20 @@ export function findDeletedClaims(cluster: AnyCluster): Trouble | undefined {
     };
   const { lastSnapshot, members: all = [] } = cluster.status ?? {};
   const isSaved = all.every(({ claimDeletedTime = '' }) => claimDeletedTime <= (lastSnapshot?.time ?? ''));
-  const words = `${isSaved ? 'Move' : 'Then move'} the data to a new disk. Clients keep writing:`;
+  const first: Step[] = [];
+  if (!isSaved && !lacksReadyStore(cluster, related))
+    first.push({ words: 'First take a snapshot:', command: pluginCommand('snapshot', named) });
+  if (keepsDisks(cluster))
+    first.push({
+      words: 'Give up the data from before a restore or recovery, which the old disks keep:',
+      command: giveUpKeptData(cluster),
+    });
+  const words = `${first.length === 0 ? 'Move' : 'Then move'} the data to a new disk. Clients keep writing:`;
   // Never the deletion of a pod, which `replaceDisk` may advise: that is what would lose the data.
   const cures = members.map((member, at) => ({
     ...(at === 0 && { words }),
     command: pluginCommand('replace', named, member),
   }));
-  const steps = isSaved
-    ? cures
-    : [{ words: 'First take a snapshot:', command: pluginCommand('snapshot', named) }, ...cures];
+  const steps = [...first, ...cures];
   return { ...trouble, message: danger, command: steps[0]!.command, steps };
 }

@@ -1,8 +1,9 @@
 /** The one cure of each outage. `status` prints its command, and messages add the form for kubectl alone. Pure. */
 import type { AnyCluster, MemberStatus, RaftCluster } from '../../api/cluster.ts';
-import { REPLACE } from '../resources/labels.ts';
+import { CONFIRMED, REPLACE } from '../resources/labels.ts';
 import { formatDiskDeletion } from '../resources/names.ts';
 import { formatSteps, releaseNode } from '../resources/pods/dead-node.ts';
+import { lastLineageOf } from '../resources/replacement/kept-aside.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Step } from './finding.ts';
 
@@ -41,6 +42,11 @@ export const formatCure = ({ command, manifest }: Cure): string =>
 
 /** The operator deletes no disk while members keep data from before a restore or recovery, so a person has to. */
 export const keepsDisks = ({ status }: AnyCluster): boolean => (status?.keptAside ?? []).length > 0;
+
+export function giveUpKeptData({ metadata: { name, namespace }, status }: AnyCluster): string {
+  const last = Math.max(...(status?.keptAside ?? []).map(lastLineageOf));
+  return `kubectl annotate raftcluster ${name} --namespace ${namespace} --overwrite ${CONFIRMED}=${last}`;
+}
 
 export const replaceDisk = (cluster: AnyCluster, member: string): string =>
   keepsDisks(cluster)

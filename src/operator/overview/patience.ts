@@ -8,7 +8,7 @@ export const limitsMs = {
   firstStatus: MINUTE_MS,
   /** A restore keeps clients out for some seconds. */
   clientsOut: 5 * MINUTE_MS,
-  /** The liveness probe has restarted a member that hangs several times by then. */
+  /** An etcd that hangs for so long while the others serve does not come back, unless it is being defragmented. */
   hung: 5 * MINUTE_MS,
   step: 10 * MINUTE_MS,
   /** A service that takes heartbeats may be away for a while. */

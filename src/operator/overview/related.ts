@@ -3,6 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { listStoreNames } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { isLasting } from '../resources/labels.ts';
+import { isUsable } from '../resources/stores/store-readiness.ts';
 import type { Policy } from './rows.ts';
 import { clusterOf, type Run } from './run-state.ts';
 
@@ -32,4 +33,10 @@ export function selectOwn({ metadata: { name } }: AnyCluster, related: Related):
     ...policies.flatMap((one) => (one.kind === 'RaftSnapshotPolicy' ? listStoreNames(one) : [])),
   ]);
   return { runs, policies, stores: (related.stores ?? []).filter(({ metadata }) => used.has(metadata.name)) };
+}
+
+/** Whether the cluster has stores, and none of them could take a snapshot now. */
+export function lacksReadyStore(cluster: AnyCluster, related: Related): boolean {
+  const { stores } = selectOwn(cluster, related);
+  return stores.length > 0 && !stores.some(isUsable);
 }

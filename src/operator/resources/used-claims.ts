@@ -16,11 +16,13 @@ export const hasUsedClaim = (disks: readonly Live<PersistentVolumeClaim>[], memb
 export const findDeletedClaim = (disks: readonly Live<PersistentVolumeClaim>[] | undefined, member: string) =>
   disks?.find(({ metadata }) => metadata.name === diskOf(member) && metadata.deletionTimestamp !== undefined);
 
-type Holder = Pick<MemberStatus, 'name' | 'claimDeletedTime' | 'diverged'>;
+type Holder = Pick<MemberStatus, 'name' | 'claimDeletedTime' | 'diverged' | 'state'>;
 
 /** The members with deleted claims, if no majority would have the data after all pods have ended. Otherwise none. */
 export function listFatalClaims(voters: readonly Holder[]): string[] {
-  const keepers = voters.filter(({ claimDeletedTime, diverged }) => !claimDeletedTime && !diverged);
+  const keepers = voters.filter(
+    ({ claimDeletedTime, diverged, state }) => !claimDeletedTime && !diverged && state !== 'Lost',
+  );
   if (keepers.length >= quorumOf(voters.length)) return [];
   return voters.filter(({ claimDeletedTime }) => claimDeletedTime).map(({ name }) => name);
 }

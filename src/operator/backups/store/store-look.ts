@@ -50,7 +50,8 @@ async function lookAtClaim(
 ): Promise<StoreFinding> {
   const namespace = store.metadata.namespace ?? '';
   const found = await deps.client.find(persistentVolumeClaims, { namespace, name: claim }, { signal });
-  if (!found || found.metadata.deletionTimestamp !== undefined) return { kind: 'claimMissing', claim };
+  if (!found) return { kind: 'claimMissing', claim };
+  if (found.metadata.deletionTimestamp !== undefined) return { kind: 'claimMissing', claim, isDeleted: true };
   const cluster = found.metadata.labels?.[CLUSTER] ?? clusterOfDisk(deps, namespace, claim);
   if (cluster !== undefined) return { kind: 'memberDisk', claim, cluster };
   if (found.status?.phase === 'Lost') return { kind: 'claimLost', claim };

@@ -72,7 +72,7 @@ export type StoreFinding =
         readonly elsewhere?: readonly string[];
       };
     }
-  | { readonly kind: 'claimMissing'; readonly claim: string }
+  | { readonly kind: 'claimMissing'; readonly claim: string; readonly isDeleted?: true }
   | { readonly kind: 'claimLost'; readonly claim: string }
   | { readonly kind: 'memberDisk'; readonly claim: string; readonly cluster: string }
   | { readonly kind: 'secretMissing'; readonly secret: string }
@@ -275,7 +275,11 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
     case 'claimMissing':
       return no(
         'ClaimNotFound',
-        `spec.volume.claimName: PersistentVolumeClaim "${finding.claim}" does not exist: create it, and the store becomes ready by itself`,
+        `spec.volume.claimName: PersistentVolumeClaim "${finding.claim}" ${
+          finding.isDeleted
+            ? 'is being deleted. To keep its archives, set persistentVolumeReclaimPolicy: Retain on its PersistentVolume now. Create the claim again once it is gone'
+            : 'does not exist: create it'
+        }, and the store becomes ready by itself`,
       );
     case 'claimLost':
       return no(

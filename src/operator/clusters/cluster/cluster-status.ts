@@ -202,6 +202,8 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
 function findHungSince({ name, state, mayHang }: MemberObserved, input: StatusInput): string | undefined {
   const { spec, status } = input.observed.cluster;
   if (spec.engine.type !== 'Etcd' || !mayHang || !input.voters?.includes(name) || input.loss) return undefined;
+  // A defragmentation may take ten minutes.
+  if (status?.operation?.type === 'Compaction') return undefined;
   const { hungSince } = status?.members?.find((member) => member.name === name) ?? {};
   const begins = state === 'Hung' && proofOfQuorum(input.members) === 'serves';
   return hungSince ?? (begins ? timestamp(input.now) : undefined);

@@ -63,7 +63,7 @@ export function listFindings(
     ...away,
     recorded?.id === 'Recorded' ? recorded : undefined,
     ofMembers,
-    findDeletedClaims(cluster),
+    findDeletedClaims(cluster, related),
     ...listSpecFindings(cluster, related, patience),
     findMissedData(cluster),
     findDifferenceTrouble(cluster),

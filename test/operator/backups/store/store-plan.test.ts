@@ -22,6 +22,11 @@ const conditionOf = (...given: Parameters<typeof plan>) => findCondition(statusO
 
 describe('a RaftSnapshotStore', () => {
   test.each<[StoreFinding, string, string]>([
+    [
+      { kind: 'claimMissing', claim: 'pvc', isDeleted: true },
+      'ClaimNotFound',
+      '"pvc" is being deleted. To keep its archives',
+    ],
     [{ kind: 'claimMissing', claim: 'pvc' }, 'ClaimNotFound', 'spec.volume.claimName: PersistentVolumeClaim "pvc"'],
     [{ kind: 'claimLost', claim: 'pvc' }, 'ClaimLost', 'has lost its volume'],
     [{ kind: 'memberDisk', claim: 'data-c-0', cluster: 'c' }, 'DiskOfMember', 'disk of a member of RaftCluster "c"'],

@@ -8,7 +8,12 @@ import { kubectlCommand, namedAs } from '../../../overview/cluster-state.ts';
 import { advise } from '../../../resources/advice.ts';
 import { memberNames } from '../../../resources/names.ts';
 import { endsOf, podReady } from '../../../resources/pods/pods.ts';
-import { describeDeletedClaims, findDeletedClaim, listFatalClaims } from '../../../resources/used-claims.ts';
+import {
+  describeDeletedClaims,
+  findDeletedClaim,
+  hasUsedClaim,
+  listFatalClaims,
+} from '../../../resources/used-claims.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked, ClusterWork } from '../cluster-step.ts';
@@ -44,13 +49,14 @@ export function findHibernationBlock(
   const { crash } = profileOf(cluster.spec.engine.type);
   const holders = memberNames(cluster.metadata.name, size).map((name) => {
     const pod = pods.find(({ metadata }) => metadata.name === name);
-    const diverged = pod && !podReady(pod) && endsOf(pod).some(({ message }) => crash(message).isDiverged);
+    const crashes = pod && !podReady(pod) ? endsOf(pod).map(({ message }) => crash(message)) : [];
+    const keepsData = hasUsedClaim(disks, name) && !crashes.some(({ verdict, isDiverged }) => verdict ?? isDiverged);
     const claim = holdsDeletedClaim(pod, disks) ? findDeletedClaim(disks, name) : undefined;
-    return { name, claimDeletedTime: claim?.metadata.deletionTimestamp, diverged };
+    return { name, claimDeletedTime: claim?.metadata.deletionTimestamp, ...(!keepsData && { state: 'Lost' as const }) };
   });
   const doomed = listFatalClaims(holders);
   if (doomed.length === 0) return undefined;
-  const words = `the members keep running: ${describeDeletedClaims(doomed)}, so hibernation would lose the data. Take it back, and then follow the status`;
+  const words = `the members keep running: ${describeDeletedClaims(doomed)}, so hibernation would lose the data. Delete no pod, and drain no node. Set spec.replicas back to ${size}, and then follow the status`;
   const command = `${kubectlCommand('scale', cluster.kind, namedAs(cluster))} --replicas=${size}`;
   return { reason: 'ClaimDeleted', ...advise(words, command) };
 }

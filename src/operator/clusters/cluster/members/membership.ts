@@ -297,7 +297,11 @@ function scaleDown(view: MembershipView): ClusterWork {
       'OddMemberStays',
       `${member.name} is not removed, since the data of ${odd.join(' and ')} differ: set spec.replicas back to ${view.voters.length}, and replace ${odd[0]} first`,
     );
-  const doomed = staying.filter(({ name, observed }) => observed?.isClaimDeleted && !goal?.leaving?.includes(name));
+  // A member that is to leave too could not be replaced.
+  const doomed = staying.filter(
+    ({ name, ordinal, observed }) =>
+      observed?.isClaimDeleted && ordinal < cluster.spec.replicas && !goal?.leaving?.includes(name),
+  );
   if (member.votes && !isExtra && doomed.length > 0 && staying.length - doomed.length < quorumOf(staying.length))
     return waits(
       'ClaimDeleted',

@@ -5,16 +5,17 @@
 
 import { timestamp } from '../../../../api/timestamp.ts';
 import { quantity } from '../../../../kube/quantity.ts';
+import { giveUpKeptData } from '../../../overview/outage-cures.ts';
 import { limitsMs } from '../../../overview/patience.ts';
+import { lacksReadyStore } from '../../../overview/related.ts';
 import { advise } from '../../../resources/advice.ts';
-import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
+import { NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { memberNames } from '../../../resources/names.ts';
 import { isFromVelero } from '../../../resources/pods/brought-back.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
 import { obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import { sizeMember } from '../../../resources/pods/sizing.ts';
 import type { Progress } from '../../../resources/progress-reasons.ts';
-import { lastLineageOf } from '../../../resources/replacement/kept-aside.ts';
 import { foreignLock } from '../../../resources/replacement/lock.ts';
 import { planSnapshotFirst } from '../../../resources/snapshot-first.ts';
 import { inUnits } from '../../../resources/units.ts';
@@ -91,7 +92,7 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
   if (kept || due.length === 0)
     return { left, extra: marked, before: renewTemplate(observed) ?? (kept ? { waiting: kept } : undefined) };
 
-  const before = renewTemplate(observed) ?? waitForTurn(observed);
+  const before = renewTemplate(observed) ?? waitForTurn(observed, due);
   // Such a member is no copy, and no member can be added while it is down.
   const broken = due.filter(
     (member) => isOrderedAway(cluster, member.disk!, now.getTime()) && cannotRun(observed, member, now),
@@ -199,7 +200,7 @@ function findKeptData(observed: ClusterObserved): Progress | undefined {
   if (keptAside.length === 0) return undefined;
   const ends = keptAside.map(({ until }) => until).sort();
   const until = ends.includes(undefined) ? 'you give those up' : ends.at(-1);
-  const command = formatAnnotate(observed, `${CONFIRMED}=${Math.max(...keptAside.map(lastLineageOf))}`);
+  const command = giveUpKeptData(observed.cluster);
   return {
     reason: 'DataKeptAside',
     ...advise(
@@ -221,10 +222,13 @@ function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved):
 }
 
 /** The lock, and then the snapshot. */
-function waitForTurn(observed: ClusterObserved): ClusterWork | undefined {
-  const { cluster, holderEnded } = observed;
+function waitForTurn(observed: ClusterObserved, due: readonly ListedMember[]): ClusterWork | undefined {
+  const { cluster, holderEnded, related } = observed;
   const lock = foreignLock(cluster, holderEnded);
   if (lock) return { waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
+  // To stay on a claim that is being deleted is the greater risk.
+  if (related && lacksReadyStore(cluster, related) && due.some((member) => member.observed?.isClaimDeleted))
+    return undefined;
   const id = JSON.stringify([cluster.status?.lineage, readOrders(cluster)]);
   const first = planSnapshotFirst({ ...observed, quorum: true }, { id, title: 'the change of disks' });
   if (first.kind !== 'snapshot') return first.kind === 'failed' ? { waiting: first.waiting } : undefined;

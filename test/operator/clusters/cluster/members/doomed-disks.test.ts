@@ -9,7 +9,16 @@ import { planCluster } from '../../../../../src/operator/clusters/cluster/cluste
 import { findDeletedClaims } from '../../../../../src/operator/overview/disk-troubles.ts';
 import { MEMBER, REPLACE, SKIP_SNAPSHOTS, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { findContradiction, readScreens } from '../../../overview/screens.ts';
-import { condition, diskOf, formedStatus, listOf, now, policyOf, viewsOf } from '../../../resources/objects.ts';
+import {
+  condition,
+  diskOf,
+  formedStatus,
+  listOf,
+  now,
+  policyOf,
+  storeOf,
+  viewsOf,
+} from '../../../resources/objects.ts';
 import { running, token } from '../scene.ts';
 
 const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
@@ -193,10 +202,18 @@ describe('a member of etcd that hangs while the others serve', () => {
   ])('has its time ended once %s', (_, more) => {
     expect(plan({ spec, status: since(300), ...more }).status.members?.[2]?.hungSince).toBeUndefined();
   });
+
+  test('is not timed while a compaction may be defragmenting it', () => {
+    const operation = { type: 'Compaction', holder: 'RaftCompaction/k', since: ago(400) } as const;
+    expect(
+      plan({ spec, hung: [2], status: { ...since(300), operation } }).status.members?.[2]?.hungSince,
+    ).toBeUndefined();
+  });
 });
 
 describe('a claim that is being deleted under a running member', () => {
   const all = [0, 1, 2];
+  const nothing = { runs: [], policies: [] };
 
   test('needs a person, who takes a snapshot first', () => {
     const { status, screens } = plan({ deleted: [1] });
@@ -215,7 +232,7 @@ describe('a claim that is being deleted under a running member', () => {
   ])('with a snapshot of %i seconds ago has the next step %s', (seconds, command) => {
     const { status } = plan({ deleted: [1] });
     const cluster = { ...observe({}).cluster, status: { ...status, lastSnapshot: { name: 's', time: ago(seconds) } } };
-    expect(findDeletedClaims(cluster)?.command).toBe(command);
+    expect(findDeletedClaims(cluster, nothing)?.command).toBe(command);
   });
 
   test('is no trouble if the operator has deleted it', () => {
@@ -253,6 +270,45 @@ describe('a claim that is being deleted under a running member', () => {
     const { applied, kinds, status } = plan({ spec, deleted: [0, 1] });
     expect([applied('statefulSet'), kinds.includes('endPods')]).toEqual([undefined, false]);
     expect(status.health).toMatchObject({ state: 'NeedsYou', command: expect.stringContaining('--replicas=3') });
+  });
+
+  test.each<[string, Scene, (observed: ClusterObserved) => ClusterObserved]>([
+    ['have ended without data', { down: { 1: ended(EMPTY), 2: ended(EMPTY) } }, (observed) => observed],
+    ['have no claims', {}, (observed) => ({ ...observed, disks: observed.disks.slice(0, 1) })],
+    [
+      'have new claims',
+      {},
+      (observed) => ({
+        ...observed,
+        disks: [observed.disks[0]!, ...[1, 2].map((at) => diskOf('c', at, token, false))],
+      }),
+    ],
+  ])('holds up hibernation if the other members %s', (_, scene, change) => {
+    const { applied, kinds, stalled } = plan({ spec: { replicas: 0 }, deleted: [0], ...scene }, change);
+    expect([applied('statefulSet'), kinds.includes('endPods')]).toEqual([undefined, false]);
+    expect(stalled?.message).toContain('Delete no pod');
+  });
+
+  test('holds up no scale-down that removes its member, and that member is not to be replaced', () => {
+    const { steps, screens } = plan({ deleted: [1, 2], spec: { replicas: 1 } });
+    expect(steps).toMatchObject([{ kind: 'removeMember', member: 'c-2' }]);
+    expect(screens.status).not.toContain('raftsman replace');
+  });
+
+  test('waits for no snapshot while the store is not ready, as when its claim was deleted too', () => {
+    const related = { runs: [], policies: [policyOf()], stores: [storeOf('s', false)] };
+    const withStore = (observed: ClusterObserved) => ({ ...observed, policies: related.policies, related });
+    const { status } = plan({ deleted: all });
+    expect(findDeletedClaims({ ...observe({}).cluster, status }, related)?.command).toBe(replace('c-0'));
+    const { actions } = planCluster(withStore(observe({ deleted: all, ordered: [0] })), now);
+    expect(actions.flatMap((action) => (action.kind === 'step' ? action.step.kind : []))).toEqual(['addMember']);
+  });
+
+  test('is replaced after a restore only once its undo is given up', () => {
+    const { status } = plan({ deleted: [1] });
+    const more = { keptAside: [{ lineage: 1, since: ago(60) }], lastSnapshot: { name: 's', time: ago(1) } };
+    const { steps = [] } = findDeletedClaims({ ...observe({}).cluster, status: { ...status, ...more } }, nothing)!;
+    expect(steps.map(({ command }) => command)).toEqual([expect.stringMatching(/confirmed=1$/), replace('c-1')]);
   });
 
   test.each([
