@@ -240,7 +240,13 @@ async function load(files: TlsFiles): Promise<Loaded> {
     try {
       return await readFile(path, 'utf8');
     } catch (error) {
-      throw unusable(flag, `${(error as Error).message}: check the path, and that the file may be read`, error);
+      // Node.js names the path only if it cannot be opened, and not if it is a folder.
+      const { message, path: named } = error as NodeJS.ErrnoException;
+      throw unusable(
+        flag,
+        `${message}${named ? '' : ` '${path}'`}: check the path, and that the file may be read`,
+        error,
+      );
     }
   };
   const certificatesIn = async (flag: string, path: string): Promise<{ text: string; all: X509Certificate[] }> => {
