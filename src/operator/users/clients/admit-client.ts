@@ -25,7 +25,7 @@ function findExcess(client: RaftClient, cluster: RaftCluster): Explanation | und
   };
 }
 
-/** Why the client gets neither a user nor a Secret. `users`: the names of the cluster's users, as far as they are known. */
+/** Why the client gets neither a user nor a certificate. `users`: the names of the cluster's users, as far as they are known. */
 export function findRefusal(
   client: RaftClient,
   cluster: AnyCluster,
@@ -75,7 +75,8 @@ export function findPattern({ spec }: RaftClient): string | undefined {
 /** What becomes of a client's user and Secret. `stays`: it is neither created, changed nor removed. */
 export interface Treatment {
   readonly user: 'follows' | 'stays' | 'goes';
-  readonly secret: 'follows' | 'stays' | 'goes';
+  /** A certificate opens all keys while users are off. A password opens none without its user, and the application still has it later. */
+  readonly secret: 'follows' | 'stays' | 'losesCertificate';
   /** Absent if both follow the spec. */
   readonly why?: Explanation;
   /** Both follow, but the client gets less than it asks for. */
@@ -88,11 +89,12 @@ export interface Treatment {
 export function treatClient(client: RaftClient, cluster: AnyCluster, users: readonly string[]): Treatment {
   const refusal = findRefusal(client, cluster, users);
   const unknown = cluster.metadata.unknownFields ?? client.metadata.unknownFields;
-  if (unknown === undefined) return refusal ? { user: 'goes', secret: 'goes', why: refusal } : follow(client, cluster);
+  const refused = { user: 'goes', secret: 'losesCertificate', why: refusal } as const;
+  if (unknown === undefined) return refusal ? refused : follow(client, cluster);
   const stays = { user: 'stays', secret: 'stays', why: { reason: 'SpecNotKnown', message: unknown } } as const;
   if (cluster.metadata.unknownFields !== undefined || isExternal(cluster)) return stays;
   // A tenant can write the managedFields of its RaftClient. That must not keep the cluster's owner from ending its rights.
-  if (refusal?.reason === 'NotAllowed') return { user: 'goes', secret: 'stays', why: refusal };
+  if (refusal?.reason === 'NotAllowed') return refused;
   const [limit, excess] = [allowedRights(client, cluster), findExcess(client, cluster)];
   return {
     ...stays,

@@ -21,7 +21,7 @@ import { messageOf, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import { type ControllerDefinition, type ReconcileContext, watch } from '../../runtime/runtime-types.ts';
-import { deleteCascading, NameTakenError, writeStatus } from '../../runtime/writes.ts';
+import { NameTakenError, writeStatus } from '../../runtime/writes.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
 import { writeSecret } from '../../tls/issue-certificates.ts';
 import { findPattern, treatClient } from './admit-client.ts';
@@ -93,8 +93,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     const [found, cluster, there] = [anyCluster(views, key), views.clusters.get(key), declared.secretOf(client)];
     const held = cluster && declared.in(cluster);
     const { secret, why, shortfall } = (found && treatClient(client, found, held?.names ?? [])) ?? {};
-    if (there && secret === 'goes')
-      await deleteCascading(deps.client, secrets, refOf(keyOf(there)), there.metadata.uid, context.signal);
+    if (why && there && secret === 'losesCertificate') return refuse(there, why, context);
     if (why) return { state: 'Stalled', ...why };
     // The Secret stays, so that the application keeps its password when the cluster comes back.
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
@@ -119,6 +118,24 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     if (wasServed && there && !describeEmptied(there) && cluster.status?.formed) return undefined;
     const message = `the members of RaftCluster "${key}" do not have these rights yet. They get them once the cluster serves, is not paused, and has the condition UsersReady`;
     return withShortfall({ state: 'Reconciling', reason: 'ClusterNotReady', message }, shortfall);
+  }
+
+  async function refuse(secret: Live<Secret>, why: Explanation, { signal }: ReconcileContext): Promise<Outcome> {
+    const stalled = { state: 'Stalled', ...why } as const;
+    const { metadata, data = {} } = secret;
+    if (!('tls.crt' in data || 'tls.key' in data)) return stalled;
+    const patch = {
+      metadata: { resourceVersion: metadata.resourceVersion },
+      data: { 'tls.crt': null, 'tls.key': null },
+    };
+    try {
+      views.secrets.wrote(await deps.client.patch<Secret>(secrets, refOf(keyOf(secret)), patch, { signal }));
+      return stalled;
+    } catch (error) {
+      if (!isApiRefusal(error)) throw error;
+      const message = `${why.message}. Secret "${metadata.name}" still has its certificate, because Kubernetes refuses the change: ${withMarksCure(messageOf(error), 'spec.secretTemplate')}`;
+      return { ...stalled, message, requeueAfterMs: RECHECK_MS };
+    }
   }
 
   async function provide(admitted: Admitted, { now, signal }: ReconcileContext): Promise<Outcome> {

@@ -66,6 +66,12 @@ export function application({ client, namespace: home }: Ground, namespace: stri
         spec: { cluster: { name: 'c', namespace: home }, ...spec },
       } as never),
     secret: () => reaches('SecretReady').then(() => client.get(secrets, ref)),
+    /** Resolves to what is left of the Secret. */
+    losesCertificate: () =>
+      until(`${name} to lose its certificate`, async () => {
+        const secret = await client.get(secrets, ref);
+        return !secret.data?.['tls.crt'] && !secret.data?.['tls.key'] && secret;
+      }),
     delete: () => client.delete(kinds.client, ref),
   };
 }

@@ -101,7 +101,7 @@ test.concurrent.each(engines)('$type: a password client writes all along, whiche
 
     await allow(right('/other/'));
     await gets('-- -- -- --');
-    await until(async () => (await ground.client.find(secrets, api.ref)) === undefined);
+    await api.losesCertificate();
   }),
 );
 

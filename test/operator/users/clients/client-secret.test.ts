@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { RaftClient } from '../../../../src/api/client.ts';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
+import { ApiError } from '../../../../src/kube/errors.ts';
 import type { Secret } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { encode } from '../../../../src/operator/tls/authority.ts';
@@ -28,17 +29,27 @@ const clientOf = (spec = {}) =>
   }) as Live<RaftClient>;
 
 /** One reconcile of an operator that has just started. `written` is undefined if it leaves the Secret alone. */
-async function reconcile(client: Live<RaftClient>, there?: Secret, of: Live<RaftCluster> = cluster, hasService = true) {
+async function reconcile(
+  client: Live<RaftClient>,
+  there?: Secret,
+  of: Live<RaftCluster> = cluster,
+  hasService = true,
+  api = {},
+) {
   const result: { written?: Secret; status?: RaftClient['status']; events: string[] } = { events: [] };
   const write = async (_: unknown, object: Secret | RaftClient) => {
     if (object.kind === 'Secret') result.written = object as Secret;
     else result.status = (object as RaftClient).status;
     return object;
   };
+  const patch = (_: unknown, __: unknown, { data }: { data: object }) => {
+    const entries = Object.entries({ ...there?.data, ...data }).filter(([, value]) => value !== null);
+    return write(_, { ...there!, data: Object.fromEntries(entries) });
+  };
   const secrets = there ? view({ ...there, metadata: meta('api', there.metadata) } as never) : view();
   const services = hasService ? view({ metadata: meta('c-client') } as never) : view();
   const deps = fakeDependencies({
-    client: { create: write, replace: write },
+    client: { create: write, replace: write, patch, ...api },
     events: { record: (_: unknown, { reason }: { reason: string }) => result.events.push(reason) },
     views: { clients: view(client), clusters: view(of), secrets, services },
   });
@@ -62,6 +73,32 @@ test('a Secret of version 0.6 gains host, port and address only with its next ch
     expect((await reconcile(clientOf(), { ...fresh, data: { ...old, [key]: encode('x') } })).written?.data).toEqual(
       fresh.data,
     );
+});
+
+const certificate = { 'tls.crt': encode('certificate'), 'tls.key': encode('key') };
+const usersOff = clusterOf('c', { tls: { mode: 'Disabled' } });
+
+test.each<[string, Live<RaftClient>, Live<RaftCluster>]>([
+  ['UsersOff', clientOf(), usersOff],
+  ['NeedsPassword', clientOf({ authentication: 'Certificate' }), cluster],
+])('a client that is refused with %s loses its certificate, and keeps its password', async (reason, client, of) => {
+  const served = (await reconcile(clientOf())).written!;
+  const { written, status } = await reconcile(client, { ...served, data: { ...served.data, ...certificate } }, of);
+  expect([status?.conditions?.[0]?.reason, written?.data]).toEqual([reason, served.data]);
+  expect((await reconcile(client, written, of)).written).toBeUndefined();
+  expect((await reconcile(client, undefined, of)).written).toBeUndefined();
+  expect((await reconcile(clientOf(), written)).status?.user).toBe(textAt(served, 'username'));
+});
+
+test('if Kubernetes refuses to remove the certificate, the status says so beside the cause', async () => {
+  const served = (await reconcile(clientOf())).written!;
+  const patch = () => Promise.reject(new ApiError('PATCH', 403, { message: 'a rule denies it' }));
+  const there = { ...served, data: { ...served.data, ...certificate } };
+  const { status } = await reconcile(clientOf(), there, usersOff, true, { patch });
+  expect(status?.conditions?.[0]).toMatchObject({
+    reason: 'UsersOff',
+    message: expect.stringMatching(/users\.enabled .*Secret "api" still has its certificate.*a rule denies it/),
+  });
 });
 
 const serving = { formed: true, clusterId: 'a1', conditions: [condition('Available', 'True', 'QuorumServes')] };

@@ -82,7 +82,13 @@ test.concurrent.each([{ type: 'Embedded' }, { type: 'Etcd', version: versions.et
       expect(await client.find(secrets, json.ref)).toEqual(signed);
       await change({ allowedClients: [{ namespace: shop, ...right('/shop/a/', 'Read') }] });
       await until(async () => (await table()).join() === `r- -- --${',-- -- --'.repeat(3)},r- -- --`);
-      await until(async () => (await client.find(secrets, json.ref)) === undefined);
+      const { 'tls.crt': certificate, 'tls.key': _, ...kept } = signed.data!;
+      expect((await json.losesCertificate()).data).toEqual(kept);
+      await change({ allowedClients: [{ namespace: shop, ...right('/shop/') }] });
+      const allowedAgain = await json.secret();
+      expect(allowedAgain.data).toMatchObject(kept);
+      expect(allowedAgain.data!['tls.crt']).not.toBe(certificate);
+      for (const secret of [signed, allowedAgain]) expect(await rightsOf(ground, secret, '/shop/ä/1')).toBe('rw');
       expect((await use(ground, operator, (etcd) => etcd.call(authMethods.userList, {}))).users).toContain(byHand.name);
     };
     await server.on(`data-${type}`, story, { operator: { namespace: `${shop},${shop.replace('shop', 'data')}` } });
@@ -132,6 +138,14 @@ test.concurrent('without TLS: a taken name, a new password, a clone, and an auto
     expect(await api.secret()).toEqual(second);
     expect(await rightsOf(ground, second, '/shop/1')).toBe('r-');
     expect(await use(ground, second, (etcd) => valueAt(etcd, '/shop/1'))).toBe('x');
+
+    // A restore that creates a lost cluster again knows nothing of spec.engine, until the manifest is applied again.
+    await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { engine: { embedded: { users: null } } } });
+    await api.reaches('UsersOff');
+    await until(async () => (await rightsOf(ground, second, '/shop/1')) === '--');
+    await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { engine } });
+    expect(await api.secret()).toEqual(second);
+    expect(await rightsOf(ground, second, '/shop/1')).toBe('r-');
   }));
 
 test.concurrent('a Secret follows its template, also when it is created again', () =>

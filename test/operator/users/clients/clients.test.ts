@@ -73,7 +73,13 @@ test.each<[string, object, object, string, string]>([
   ["a user has the cluster's name", { ...tooMuch, ...password }, etcd, 'goes', 'UserNamedAsCluster'],
 ])('the user and the Secret of a client that asks for too much, if %s', (_, ofClient, spec, fate, reason) => {
   const { user, secret, why, shortfall } = treatClient(clientOf('a', ofClient), clusterWith(spec), ['c']);
-  expect([user, secret, (why ?? shortfall)?.reason]).toEqual([fate, fate, reason]);
+  const ofSecret = fate === 'goes' ? 'losesCertificate' : fate;
+  expect([user, secret, (why ?? shortfall)?.reason]).toEqual([fate, ofSecret, reason]);
+});
+
+test('a client with unknown fields also loses its certificate when its allowance ends', () => {
+  const client = clientOf('a', asks('/bank/'), { unknownFields: 'spec.field was dropped' });
+  expect(treatClient(client, clusterWith(), [])).toMatchObject({ user: 'goes', secret: 'losesCertificate' });
 });
 
 test('the status names each refused entry, and what the client gets', () => {

@@ -68,7 +68,7 @@ test('a dropped allowedClients revokes nothing, and a deleted RaftClient loses i
       await client.patch(kinds.cluster, ref, { metadata: { managedFields: [{}] } });
       await api.reaches('NotAllowed');
       await until(async () => (await rights()) === '-- -- --');
-      expect(await client.find(secrets, api.ref)).toBeUndefined();
+      await api.losesCertificate();
     },
     { operator: { namespace: `${shop},${shop.replace('shop', 'data')}` } },
   );
