@@ -29,7 +29,8 @@ export async function plainGet(url: URL, { signal, maxBytes, headers }: PlainReq
   // A later error also ends the answer, where it is read.
   request.on('error', () => {});
   try {
-    const [response] = (await once(request, 'response')) as [http.IncomingMessage];
+    // After the status 101, Node.js closes the request without a response or an error.
+    const [response] = (await once(request, 'response', { signal })) as [http.IncomingMessage];
     const { statusCode: status = 0, headers: said } = response;
     if ((said['content-encoding'] ?? 'identity').toLowerCase() !== 'identity')
       throw new RefusedAnswer('answers with an encoding, although it was asked for none');

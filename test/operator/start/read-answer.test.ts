@@ -72,6 +72,15 @@ describe('a pod’s answer to the operator', () => {
     await expect(readAnswer(url, time.signal)).rejects.toThrow(/abort/);
   });
 
+  test('that switches to another protocol is given up at its deadline', async () => {
+    const time = new AbortController();
+    const url = await serving((request, response) => {
+      request.socket.on('close', () => time.abort());
+      response.writeHead(101, { connection: 'Upgrade', upgrade: 'websocket' }).flushHeaders();
+    });
+    await expect(readAnswer(url, time.signal)).rejects.toThrow(/abort/);
+  }, 10_000);
+
   test.each([
     ['br', brotliCompressSync],
     ['gzip', gzipSync],
