@@ -1,9 +1,11 @@
 /** `save-secrets`: writes the Secrets that a rebuild needs, in a form that applies in any namespace, and over Secrets that exist. */
-import { isOwn, type RaftCluster } from '../../api/cluster.ts';
+import { type AnyCluster, isOwn, type RaftCluster } from '../../api/cluster.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { type ConfigMap, configMaps, type Secret, secrets } from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/objects.ts';
 import { copyOf, isOwnSeed } from '../../operator/resources/ca-seed.ts';
+import { type Ancestor, mergeInherited } from '../../operator/resources/inheritance.ts';
 import { SET_PASSWORD } from '../../operator/resources/labels.ts';
 import { trustOf } from '../../operator/resources/stores/store-access.ts';
 import { buildSavedStores } from '../archive/saved-stores.ts';
@@ -31,6 +33,13 @@ function toSaved({ metadata: { name, labels, annotations = {} }, type, data }: S
   return { apiVersion: 'v1', kind: 'Secret', metadata, ...(type !== 'Opaque' && { type }), data };
 }
 
+/** An admission rule may demand these labels when the file is applied. An inherited annotation could make a controller copy the Secret. */
+function withLabels<T extends KubeObject>(object: T, ...ancestors: readonly Ancestor[]): T {
+  const labels = mergeInherited(...ancestors)?.labels;
+  if (labels === undefined) return object;
+  return { ...object, metadata: { ...object.metadata, labels: { ...labels, ...object.metadata.labels } } };
+}
+
 /** Only a cluster whose data outlive it has the operator's copy, and that of a paused one may lag. */
 function buildSeed(cluster: RaftCluster, { authority, copy }: CaSecrets): Secret | undefined {
   const isReplaced = copy === undefined || (isOwnSeed(cluster, copy) && cluster.status?.formed);
@@ -38,13 +47,14 @@ function buildSeed(cluster: RaftCluster, { authority, copy }: CaSecrets): Secret
 }
 
 /** With the ConfigMaps that hold their CAs. */
-async function saveStores(session: Session, cluster: string, stores: readonly RaftSnapshotStore[]): Promise<Secret[]> {
-  const objects: object[] = stores.map(({ apiVersion, kind, metadata: { name }, spec }) => ({
-    apiVersion,
-    kind,
-    metadata: { name },
-    spec,
-  }));
+async function saveStores(
+  session: Session,
+  cluster: AnyCluster,
+  stores: readonly RaftSnapshotStore[],
+): Promise<Secret[]> {
+  const objects: object[] = stores.map(({ apiVersion, kind, metadata: { name }, spec }) =>
+    withLabels({ apiVersion, kind, metadata: { name }, spec }, cluster.spec, spec),
+  );
   const trusted = stores.map(({ spec }) => trustOf(spec)).filter((one) => one?.kind === 'ConfigMap');
   for (const name of new Set(trusted.map((one) => one!.name))) {
     // A user who may read only Secrets still gets these.
@@ -53,17 +63,15 @@ async function saveStores(session: Session, cluster: string, stores: readonly Ra
       .catch(() => undefined);
     if (found === undefined)
       session.screen.tell(`ConfigMap ${name} with a store's CA cannot be read. Keep that certificate too`);
-    else
-      objects.push({
-        apiVersion: 'v1',
-        kind: 'ConfigMap',
-        metadata: { name },
-        data: found.data,
-        binaryData: found.binaryData,
-      });
+    else {
+      const { data, binaryData } = found;
+      objects.push(
+        withLabels({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data, binaryData }, cluster.spec),
+      );
+    }
   }
   const manifests = objects.map((one) => `${formatItem(one, 'yaml')}\n`).join('');
-  return stores.length === 0 ? [] : [buildSavedStores(cluster, manifests)];
+  return stores.length === 0 ? [] : [buildSavedStores(cluster.metadata.name, manifests)];
 }
 
 /** Exit status 1: the saved Secrets are not enough for a rebuild. */
@@ -86,8 +94,8 @@ export async function saveSecrets(session: Session, { words: [name = ''], flags 
   const found = await Promise.all(names.map(find));
   const saved = [
     ...found.filter((one) => one !== undefined).map(toSaved),
-    ...(await saveStores(session, name, listUsedStores(cluster, around))),
-  ];
+    ...(await saveStores(session, cluster, listUsedStores(cluster, around))),
+  ].map((secret) => withLabels(secret, cluster.spec));
   if (flags.output === 'json') screen.print([formatData({ apiVersion: 'v1', kind: 'List', items: saved }, 'json')]);
   else if (flags.output) screen.print(saved.map((one) => formatItem(one, 'yaml')));
   else if (saved.length > 0)

@@ -167,7 +167,15 @@ test("it saves what exists, and fails for a missing Secret and for a user's seed
 test('a cluster without a seed gets one in the file, which names the cluster so that no clone takes it', async () => {
   const here = await production('seedless');
   await kubectl(here, 'delete secret demo-ca-seed');
+  await kubectl(here, 'label secret far team=platform');
+  const inheritedMetadata = { labels: { team: 'shop' }, annotations: { 'example.com/copy-to': 'all' } };
+  await server.client.patch(kinds.cluster, here.ref('demo'), { spec: { inheritedMetadata } });
   const { items } = JSON.parse((await save(here, '-o', 'json')).stdout) as { items: Secret[] };
+  // A rule that demands the label accepts each of them, and the stores in them too.
+  const others = items.filter(({ metadata }) => metadata.labels?.['team'] !== 'shop');
+  expect(others).toMatchObject([{ metadata: { name: 'far', labels: { team: 'platform' } } }]);
+  expect(atob(items.at(-1)!.data!['stores.yaml']!).match(/team: shop/g)).toHaveLength(2);
+  expect(JSON.stringify(items)).not.toContain('copy-to');
   expect(items.filter(({ metadata }) => metadata.name.startsWith('demo-ca'))).toMatchObject([
     {
       metadata: { name: 'demo-ca-seed', annotations: { [CA_OF]: `${here.namespace}/demo` } },
