@@ -43,6 +43,7 @@ import type { InPlaceObserver } from './in-place/observe-members.ts';
 import { inPlaceObserver } from './in-place/observe-members.ts';
 import { isOfRestore } from './new-cluster/cluster-name.ts';
 import { isForFirstStart } from './new-cluster/first-start.ts';
+import { withLabelsCure } from './new-cluster/new-cluster-plan.ts';
 import { type RestoredMembers, restoredMembers } from './new-cluster/new-members.ts';
 import { observePutBack } from './put-back/observe-put-back.ts';
 import { isWriting } from './put-back/put-back-status.ts';
@@ -281,7 +282,7 @@ async function createCluster({ client, views }: Dependencies, cluster: Manifest)
   try {
     views.clusters.wrote(await client.create<RaftCluster>(raftCluster, cluster as unknown as RaftCluster));
   } catch (error) {
-    if (isInvalid(error)) return `Kubernetes refuses spec.target.newCluster: ${messageOf(error)}`;
+    if (isInvalid(error)) return `Kubernetes refuses spec.target.newCluster: ${withLabelsCure(messageOf(error))}`;
     if (!isAlreadyExists(error)) throw error;
     // Another operator or a user has created it. The watch will show it soon, and then the plan knows which.
     const there = await client.find<RaftCluster>(raftCluster, refOf(keyOf(cluster)));

@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftRestoreStatus } from '../../../src/api/restore.ts';
+import type { Ancestor } from '../../../src/operator/resources/inheritance.ts';
 import { OUTCOME, outcomeOf } from '../../../src/operator/resources/outcome.ts';
 import { listBulkVariables } from '../../../src/operator/resources/pods/bulk-variables.ts';
 import { withNamespaceGuard } from '../../../src/operator/resources/pods/guarded-container.ts';
@@ -101,6 +102,38 @@ describe('a moment of a cluster', () => {
       kind: 'createCluster',
       cluster: { spec: { bootstrap: { restore: { storeName: 's', key, checksum: checksumHex, until: 41 } } } },
     });
+  });
+
+  const ofStore = { labels: { team: 'platform', tier: '1' }, annotations: { 'example.com/copy-to': 'all' } };
+  const [labels, annotations] = [{ team: 'shop' }, { owner: 'shop' }];
+  test.each<[string, object | undefined, object | undefined, object | undefined]>([
+    ["its store's labels, and no annotation", undefined, ofStore, { labels: ofStore.labels }],
+    ['only its own labels', { labels }, ofStore, { labels }],
+    ['no labels, if it says so', { labels: {} }, ofStore, { labels: {} }],
+    [
+      "its store's labels beside its own annotations",
+      { annotations },
+      ofStore,
+      { labels: ofStore.labels, annotations },
+    ],
+    ['nothing of a store without labels', undefined, { annotations }, undefined],
+  ])('a new cluster inherits %s', (_, own, inheritedMetadata, wanted) => {
+    const job = jobOf('r-verify', owner, completeJob);
+    const verified = statusOf(look({ jobs: [job], pods: [endedPod(job, JSON.stringify(archiveResult))] }));
+    const [restore, store] = [restoreOf(fromSnapshot, verified), storeOf()];
+    Object.assign(restore.spec.target.newCluster!.spec, own && { inheritedMetadata: own });
+    Object.assign(store.spec, { inheritedMetadata });
+    const created = plan(look({ restore, store })).find((action) => action.kind === 'createCluster');
+    expect((created!.cluster as { spec?: Ancestor }).spec?.inheritedMetadata).toEqual(wanted);
+  });
+
+  test('a new cluster that a rule for labels refuses has a cure', () => {
+    const job = jobOf('r-verify', owner, completeJob);
+    const verified = statusOf(look({ jobs: [job], pods: [endedPod(job, JSON.stringify(archiveResult))] }));
+    const refused = 'admission webhook denied the request: the label team is required';
+    expect(complete(look({ restore: restoreOf(fromSnapshot, verified), refused }))?.message).toContain(
+      'add it to spec.inheritedMetadata of the store',
+    );
   });
 
   test.each([

@@ -3,7 +3,7 @@
 import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
-import { type RaftRestore, type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
+import { type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
 import type { AsWritten } from '../../../api/schema.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
@@ -12,6 +12,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
+import { type Ancestor, withMarksCure } from '../../resources/inheritance.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
 import {
   NO_CLAIM,
@@ -114,10 +115,10 @@ function createCluster(observed: NewClusterObserved, archive: Archive, now: Date
   const { restore, refused } = observed;
   const taken = planIfTaken(observed, now);
   if (taken) return taken;
-  const create = { kind: 'createCluster', cluster: restoredCluster(restore, archive) } as const;
+  const create = { kind: 'createCluster', cluster: restoredCluster(observed, archive) } as const;
   if (refused === undefined) return { actions: [create] };
   const { name } = newClusterOf(restore);
-  const message = `Kubernetes refuses RaftCluster "${name}", and the operator tries again: ${refused}`;
+  const message = `Kubernetes refuses RaftCluster "${name}", and the operator tries again: ${withLabelsCure(refused)}`;
   return { actions: [...planWait(observed, 'ClusterRefused', message, now).actions, create] };
 }
 
@@ -316,7 +317,7 @@ export function compare(
  * proof. The checksum makes sure that members fetch the very archive that was verified.
  */
 function restoredCluster(
-  restore: Live<RaftRestore>,
+  { restore, store }: NewClusterObserved,
   archive: NonNullable<RaftRestoreStatus['archive']>,
 ): ManifestOf<AsWritten<RaftCluster['spec']>> {
   const { name, spec } = newClusterOf(restore);
@@ -341,11 +342,25 @@ function restoredCluster(
       },
     },
     spec: {
-      ...restoredSpec(spec, archivedVersion(spec, archive)),
+      ...withStoreLabels(restoredSpec(spec, archivedVersion(spec, archive)), store?.spec),
       bootstrap: { restore: { ...stored, ...until } },
     },
   };
 }
+
+/**
+ * An admission rule may demand labels that the restore's author may not set, or that were lost with the first cluster. Annotations are
+ * never taken: one could make another controller copy the cluster's Secrets.
+ */
+function withStoreLabels(spec: NewClusterSpec, store: Ancestor): NewClusterSpec {
+  const labels = store?.inheritedMetadata?.labels;
+  if (labels === undefined || spec.inheritedMetadata?.labels !== undefined) return spec;
+  return { ...spec, inheritedMetadata: { ...spec.inheritedMetadata, labels } };
+}
+
+/** For a refusal of the new cluster by an admission rule. */
+export const withLabelsCure = (refusal: string): string =>
+  withMarksCure(refusal, 'spec.inheritedMetadata of the store, or of the new cluster if that has its own');
 
 const NEW_CLUSTER = 'spec.target.newCluster';
 

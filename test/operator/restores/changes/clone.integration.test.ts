@@ -43,6 +43,9 @@ test('a clone has the data of another namespace, is backed up in its own, and ch
   rmdirSync(staging.node.disk('s'));
   symlinkSync(disk, staging.node.disk('s'));
   await volumeStore(staging, 's');
+  const labels = { team: 'shop' };
+  const inheritedMetadata = { labels, annotations: { 'example.com/copy-to': 'all' } };
+  await server.client.patch(kinds.store, { namespace: staging.namespace, name: 's' }, { spec: { inheritedMetadata } });
   const type = (words: string) =>
     start(
       { server, namespace: staging.namespace },
@@ -52,6 +55,9 @@ test('a clone has the data of another namespace, is backed up in its own, and ch
 
   await type('last moment');
   expect(await everythingOf(staging, 'c-0')).toEqual(bad.data);
+  const clone = await staging.get(kinds.cluster, 'c');
+  expect(clone?.spec.inheritedMetadata).toEqual({ labels });
+  for (const made of [clone, await staging.get(pods, 'c-0')]) expect(made?.metadata.labels).toMatchObject(labels);
 
   const policy = {
     clusterName: 'c',
