@@ -1,6 +1,7 @@
 /** A member's options, from flags, variables or a configuration file: etcd's names, defaults and rules, and a few of ours. */
 
 import { nearest } from '../../base/did-you-mean.ts';
+import { MAX_REQUEST_BYTES } from '../../base/embedded-limits.ts';
 import { type KeepAside, keepAsideIn, type Lineage, lineageFrom } from '../../base/lineage.ts';
 import { features } from './etcd-flags.ts';
 import { parseWords, sourcesOf, type Values } from './flag-sources.ts';
@@ -281,9 +282,6 @@ function quota(flag: string, text: string): number {
   if (!Number.isSafeInteger(value)) throw wrong(flag, `${JSON.stringify(text)} is not a whole number of bytes`);
   return value === 0 ? defaultQuotaBytes : value;
 }
-
-/** etcd advises against more. Members send a request to each other in one piece, and heartbeats wait behind it. */
-const MAX_REQUEST_BYTES = 10 * 1024 ** 2;
 
 function requestBytes(text: string): number {
   const flag = 'max-request-bytes';

@@ -4,25 +4,30 @@ import { accesses, type Review } from '../../kube/reviews.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
 import { Failure, isForbidden, type Session } from './session.ts';
 
+export async function isDenied<T extends KubeObject>(
+  { client, namespace }: Session,
+  verb: string,
+  { group, plural: resource }: ResourceType<T>,
+): Promise<boolean> {
+  const spec: Review['spec'] = { resourceAttributes: { verb, group, resource, namespace } };
+  const review = { apiVersion: `${accesses.group}/v1`, kind: accesses.kind, metadata: { name: '' }, spec };
+  // A proxy may refuse the question itself. The command then finds out by trying.
+  return (await client.create(accesses, review).catch(() => undefined))?.status?.allowed === false;
+}
+
 /** Call it before a run is created. `willAsk`: the user has to answer the run's question, which is a patch. */
 export async function expectRights<T extends KubeObject>(
   session: Session,
-  { group, plural: resource }: ResourceType<T>,
+  type: ResourceType<T>,
   willAsk = false,
 ): Promise<void> {
-  const { client, namespace, flags } = session;
+  const { namespace, flags } = session;
   const verbs = ['create', ...(flags['no-wait'] ? [] : ['get', ...(willAsk ? ['patch'] : [])])];
-  const isDenied = async (verb: string) => {
-    const spec: Review['spec'] = { resourceAttributes: { verb, group, resource, namespace } };
-    const review = { apiVersion: `${accesses.group}/v1`, kind: accesses.kind, metadata: { name: '' }, spec };
-    // A proxy may refuse the question itself. The command then finds out by trying.
-    return (await client.create(accesses, review).catch(() => undefined))?.status?.allowed === false;
-  };
-  const denied = await Promise.all(verbs.map(isDenied));
+  const denied = await Promise.all(verbs.map((verb) => isDenied(session, verb, type)));
   const lacking = verbs.filter((_, at) => denied[at]);
   if (lacking.length > 0)
     throw new Failure(
-      `you may not ${lacking.join(' or ')} ${resource} in namespace ${namespace}, so nothing was created. docs/run/roles.md has a Role for this`,
+      `you may not ${lacking.join(' or ')} ${type.plural} in namespace ${namespace}, so nothing was created. docs/run/roles.md has a Role for this`,
     );
 }
 

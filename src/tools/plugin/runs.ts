@@ -38,13 +38,20 @@ export async function manifestOf<T extends Run>(
 ) {
   const name = session.flags.name ?? `${cluster}-${stamp(session.now)}`;
   const run = { apiVersion, kind: type.kind, metadata: { name, namespace: session.namespace }, spec } as T;
-  const { own, clusterName, storeName } = readAncestry(run);
+  const { own, clusterName, storeName = await findSnapshotsStore(session, run) } = readAncestry(run);
   const [target, stores] = await Promise.all([
     clusterName === undefined ? undefined : session.cluster(clusterName),
     storeName === undefined ? [] : session.visible(raftSnapshotStore),
   ]);
   const store = stores.find(({ metadata }) => metadata.name === storeName);
   return { ...run, metadata: { ...run.metadata, ...mergeInherited(own, target?.spec, store?.spec) } } as T;
+}
+
+/** The store of the snapshot from which a restore creates a cluster. Nothing else may be left to inherit from. */
+async function findSnapshotsStore(session: Session, run: Run): Promise<string | undefined> {
+  const name = run.kind === 'RaftRestore' && run.spec.target.newCluster ? run.spec.source.snapshotName : undefined;
+  if (name === undefined) return undefined;
+  return (await session.client.find(raftSnapshot, session.ref(name), { signal: session.signal }))?.spec.storeName;
 }
 
 export function printManifest({ screen, flags }: Session, manifest: KubeObject): void {

@@ -286,6 +286,35 @@ test("the manual's reader sees everything of a cluster, and can order nothing", 
   await expect(putBack('reader')).rejects.toThrow('you may not create or patch raftrestores');
 });
 
+test('the plugin leaves out what the author of a new cluster may not set, and says so', async () => {
+  const labels = { team: 'shop' };
+  const engine = { type: 'Etcd', quotaBytes: 2 ** 30, flags: { 'max-txn-ops': '512' } };
+  const spec = { storage: { size: '4Gi' }, inheritedMetadata: { labels } };
+  await create('owner', 'cluster', spec, { name: 'labelled' });
+  await create('owner', 'cluster', { ...spec, engine }, { name: 'tuned' });
+  await create('owner', 'store', { ...bucket('own'), inheritedMetadata: { labels: { tier: '1' } } }, { name: 'kept' });
+  await create('owner', 'snapshot', { clusterName: 'labelled', storeName: 'kept' }, { name: 'good' });
+  const order = async (user: string, cluster: string, flags = '') => {
+    const name = `${user}-${cluster}`;
+    const line = `restore ${cluster} snapshot good --into copy --no-wait --name ${name} --as ${user}${flags}`;
+    const { told, printed } = await start(here, restore, line).ended;
+    const run = (await findRestore(name)) ?? parse(printed);
+    return { told, labels: run.metadata.labels, spec: run.spec.target.newCluster.spec };
+  };
+  const narrow = await order('colleague', 'labelled');
+  expect([narrow.spec.inheritedMetadata, narrow.labels]).toEqual([undefined, { ...labels, tier: '1' }]);
+  expect(narrow.told).toMatch(/may not create RaftClusters.*inheritedMetadata.*labels of its store/);
+  const otherEngine = await order('colleague', 'tuned', ' --engine embedded');
+  expect([otherEngine.spec.engine.quotaBytes, otherEngine.spec.engine.flags]).toEqual([engine.quotaBytes, undefined]);
+  expect(otherEngine.told).toContain('engine.flags.max-txn-ops');
+  expect((await order('owner', 'tuned', ' --engine embedded')).spec).toMatchObject({
+    ...spec,
+    engine: { ...engine, type: 'Embedded' },
+  });
+  // A reader prints the manifest for another person.
+  expect((await order('reader', 'labelled', ' --dry-run')).spec).toMatchObject(spec);
+});
+
 test('without the right to accept a preview, the plugin creates nothing', async () => {
   await expect(putBack('hasty')).rejects.toThrow('you may not patch raftrestores');
   expect(await findRestore('hasty')).toBeUndefined();

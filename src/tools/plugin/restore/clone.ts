@@ -3,14 +3,19 @@ import { engineTypeOf, isExternal, productOf } from '../../../api/cluster.ts';
 import type { EngineType } from '../../../api/engine.ts';
 import type { Named } from '../../../operator/overview/shown.ts';
 import { anyCluster, Failure, isForbidden, type Session } from '../session.ts';
-import { copyInherited, copySpec } from './copy-spec.ts';
+import { copyInherited, copySpec, type PlannedCluster } from './copy-spec.ts';
+import { changeEngine } from './other-engine.ts';
 
 /** Undefined if the source is in the namespace of the command. */
 export const otherNamespace = ({ flags, namespace }: Session): string | undefined =>
   flags['from-namespace'] === namespace ? undefined : flags['from-namespace'];
 
 /** Like the source, if the user may read it, but without settings that can name objects of its namespace. */
-export async function planClone({ client, flags, signal }: Session, source: Named, engine: EngineType | undefined) {
+export async function planClone(
+  { client, flags, signal }: Session,
+  source: Named,
+  engine: EngineType | undefined,
+): Promise<PlannedCluster> {
   const { into = source.name, size } = flags;
   const cluster = await client
     .find(anyCluster, source, { signal })
@@ -31,11 +36,11 @@ export async function planClone({ client, flags, signal }: Session, source: Name
   }
   const copy = copySpec(cluster, into);
   const { podTemplate: { resources, ...pods } = {}, tls, ...same } = copy.spec;
-  const isOtherEngine = engine !== undefined && engine !== same.engine.type;
+  const changed = changeEngine(same.engine, engine);
   const spec = {
     ...same,
     storage: { ...same.storage, size: size ?? same.storage.size },
-    ...(isOtherEngine && { engine: { type: engine } }),
+    engine: changed.engine,
     ...(resources && { podTemplate: { resources } }),
     ...(tls && !tls.certManager && { tls }),
   };
@@ -43,7 +48,7 @@ export async function planClone({ client, flags, signal }: Session, source: Name
     ...copy.leftOut,
     ...Object.keys(pods).map((field) => `podTemplate.${field}`),
     ...(tls?.certManager ? ['tls'] : []),
-    ...(isOtherEngine ? ['the settings in engine'] : []),
+    ...changed.leftOut,
   ];
-  return { spec, leftOut };
+  return { spec, leftOut, isOtherEngine: changed.engine.type !== same.engine.type };
 }

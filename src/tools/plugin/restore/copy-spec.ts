@@ -21,6 +21,13 @@ interface Copy {
   readonly leftOut: readonly string[];
 }
 
+/** The cluster that a restore is to create. */
+export interface PlannedCluster extends Pick<Copy, 'leftOut'> {
+  readonly spec: object;
+  /** It has the settings of a cluster with another engine. */
+  readonly isOtherEngine?: boolean;
+}
+
 export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
   const {
     bootstrap: _,

@@ -40,9 +40,11 @@ import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts';
+import { fitToAuthor } from './author-rights.ts';
 import { otherNamespace, planClone } from './clone.ts';
-import { copyInherited, copySpec } from './copy-spec.ts';
+import { copyInherited, copySpec, type PlannedCluster } from './copy-spec.ts';
 import { lookUpMoment } from './moment-preview.ts';
+import { changeEngine } from './other-engine.ts';
 import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
 import { type DescribedSource, findSource } from './restore-source.ts';
@@ -92,8 +94,9 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
     'undo' in moment
       ? await undoOf(session, isNew ? undefined : cluster, moment.of)
       : await findSource(session, name, moment, isNew || hasNoData ? undefined : cluster);
-  const manifest = await manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
-  if (flags['dry-run']) return printManifest(session, manifest);
+  const wanted = await manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
+  const manifest = await fitToAuthor(session, wanted, copy?.isOtherEngine === true);
+  if (flags['dry-run']) return printDraft(session, manifest, copy?.leftOut);
   await expectRights(session, raftRestore, productOf(cluster) !== undefined);
   // The living cluster's times and revisions say nothing about another history.
   const isOwnHistory = (flags['cluster-id'] ?? from) === undefined && !hasNoData;
@@ -116,6 +119,20 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
   if (flags['no-wait']) return report(session, run);
   const ended = await followToEnd(session, run, facts, isRebuild);
   await tellEnd(session, ended, isNew ? undefined : cluster, isRebuild);
+  adviseManifest(session, order);
+}
+
+/** The settings of a lost cluster are in no backup. */
+function adviseManifest(session: Session, { name, cluster }: Order): void {
+  if (cluster || otherNamespace(session) !== undefined || (session.flags.into ?? name) !== name) return;
+  session.screen.tell(
+    `${name} has default settings. Apply your RaftCluster again: until then, its RaftClients have no access.`,
+  );
+}
+
+function printDraft(session: Session, manifest: RaftRestore, leftOut: readonly string[] = []): void {
+  if (leftOut.length > 0) session.screen.tell(`Left out: ${leftOut.join(', ')}`);
+  printManifest(session, manifest);
 }
 
 function expectReplaceable(cluster: AnyCluster, { size, engine }: PluginFlags): void {
@@ -296,7 +313,12 @@ function checkNewCluster({ into, size, engine }: PluginFlags): EngineType | unde
 }
 
 /** Like the old one, as far as that is known. */
-async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: MomentOrUndo) {
+async function planNewCluster(
+  session: Session,
+  name: string,
+  cluster: AnyCluster | undefined,
+  moment: MomentOrUndo,
+): Promise<PlannedCluster> {
   const { into = name, size } = session.flags;
   const engine = checkNewCluster(session.flags);
   const from = otherNamespace(session);
@@ -304,8 +326,12 @@ async function planNewCluster(session: Session, name: string, cluster: AnyCluste
   if (cluster && !isExternal(cluster)) {
     const { spec, leftOut } = copySpec(cluster, into);
     const storage = { ...spec.storage, size: size ?? spec.storage.size };
-    if (engine === undefined || engine === spec.engine.type) return { spec: { ...spec, storage }, leftOut };
-    return { spec: { ...spec, storage, engine: { type: engine } }, leftOut: [...leftOut, 'the settings in engine'] };
+    const changed = changeEngine(spec.engine, engine);
+    return {
+      spec: { ...spec, storage, engine: changed.engine },
+      leftOut: [...leftOut, ...changed.leftOut],
+      isOtherEngine: changed.engine.type !== spec.engine.type,
+    };
   }
   const snapshots = (await session.visible(raftSnapshot)).filter(({ metadata, spec }) =>
     'snapshot' in moment ? metadata.name === moment.snapshot : spec.clusterName === name,
@@ -345,7 +371,7 @@ async function undoOf(
     );
   if (remembered && !kept)
     throw new Failure(
-      `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,
+      `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a time before it instead, or else a snapshot. To see what the store has:`,
       pluginCommand('status', session.ref(metadata.name)),
     );
   return {

@@ -12,14 +12,17 @@ let server: Plane;
 let production: Place;
 let staging: Place;
 const resources = { requests: { memory: '1Gi' } };
+const users = { enabled: true };
+const flags = { 'max-txn-ops': '512', 'auto-compaction-retention': '1h' };
+const engine = { type: 'Etcd', quotaBytes: 2 ** 32, flags, etcd: { users } };
 
 beforeAll(async () => {
   server = await plane('plugin-clone');
   [production, staging] = await Promise.all([Place.in(server, 'clone-from'), Place.in(server, 'clone-into')]);
   const podTemplate = { resources, serviceAccountName: 'production' };
-  await production.put(kinds.cluster, 'demo', { storage: { size: '7Gi' }, engine: { type: 'Etcd' }, podTemplate });
+  await production.put(kinds.cluster, 'demo', { storage: { size: '7Gi' }, engine, podTemplate });
   await staging.put(kinds.cluster, 'demo', small);
-  await staging.put(kinds.store, 's', { volume: { claimName: 's' } });
+  for (const place of [production, staging]) await place.put(kinds.store, 's', { volume: { claimName: 's' } });
 });
 afterAll(() => server?.stop());
 
@@ -32,6 +35,20 @@ test('a new cluster is like the source, and not like the local cluster of its na
   expect(source.newest).toMatchObject({ namespace: production.namespace, clusterName: 'demo', storeName: 's' });
   expect(target.newCluster.spec).toMatchObject({ storage: { size: '7Gi' }, engine: { type: 'Etcd' } });
   expect(target.newCluster.spec.podTemplate).toEqual({ resources });
+});
+
+test.each([
+  ['another namespace', () => staging],
+  ['its own namespace', () => production],
+])('another engine keeps the quota, the users and the shared flags of a cluster in %s', async (_, place) => {
+  const words = 'newest backup --store s --into copy --engine embedded --dry-run';
+  const { printed, told } = await type(words, production.namespace, place());
+  const manifest = parse(printed);
+  const copy = manifest.spec.target.newCluster.spec.engine;
+  expect(copy).toMatchObject({ type: 'Embedded', quotaBytes: 2 ** 32, embedded: { users } });
+  expect(copy.flags).toEqual({ 'max-txn-ops': '512' });
+  expect(told).toContain('engine.flags.auto-compaction-retention');
+  await server.client.apply(kinds.restore, manifest, { dryRun: true });
 });
 
 test('a source that is not in this Kubernetes needs a size', async () => {
