@@ -177,7 +177,7 @@ export const reasons: Vocabulary['reasons'] = {
     CertManagerNotFound: '`spec.tls.mode` is `CertManager`, but cert-manager is not installed. Install it.',
     CertificatePending: 'cert-manager has not issued a certificate yet. `kubectl describe certificate` says why.',
     AuthorityInvalid:
-      'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it, and a new CA takes over.',
+      'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it: the CA then [comes back from its seed](../recover/same-ca.md#a-deleted-ca), or a new one takes over.',
     SeedNotFound:
       'A new cluster waits for the Secret in `spec.tls.managed.seedSecret`. Create it from the [saved CA](../recover/same-ca.md), or remove the field.',
     SeedInvalid:
@@ -249,7 +249,7 @@ export const reasons: Vocabulary['reasons'] = {
     FolderTaken: 'The folder has files of another program. Set `spec.volume.path` to a folder of its own.',
     NotWritable:
       "The pod's user may not write to the folder, or the volume is read-only. The message says what to change. You can still restore from it.",
-    Full: 'The store is full. Make it larger, or keep fewer snapshots. You can still restore from it.',
+    Full: 'The store is full. Make it larger, or keep fewer snapshots. A bucket with versions also needs [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle). You can still restore from it.',
   },
   'any object that names a store': {
     StoreNotFound: 'The RaftSnapshotStore does not exist in this namespace. Create it, or correct the name.',

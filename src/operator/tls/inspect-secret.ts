@@ -63,8 +63,8 @@ export function certificatesOf(pem: string): X509Certificate[] {
 }
 
 /** A hash of the CAs whose certificates members accept, in whatever order they are written. */
-export function hashTrust({ server, peer }: Readonly<Record<'server' | 'peer', Material>>): string {
-  const of = ({ ca }: Material) => certificatesOf(ca).map(({ fingerprint256 }) => fingerprint256);
+export function hashTrust({ server, peer }: Readonly<Record<'server' | 'peer', Pick<Material, 'ca'>>>): string {
+  const of = ({ ca }: Pick<Material, 'ca'>) => certificatesOf(ca).map(({ fingerprint256 }) => fingerprint256);
   return hashOf([of(server).toSorted(), of(peer).toSorted()]);
 }
 

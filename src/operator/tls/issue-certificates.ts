@@ -12,7 +12,7 @@ import { backupLabels, clusterMarks, objectLabels } from '../resources/labels.ts
 import { clusterNames } from '../resources/names.ts';
 import type { Credentials } from '../resources/tls-state.ts';
 import { adopt, mayManage } from '../runtime/adoption.ts';
-import { note } from '../runtime/event-words.ts';
+import { note, warning } from '../runtime/event-words.ts';
 import { readAgain } from '../runtime/latest.ts';
 import { NameTakenError } from '../runtime/writes.ts';
 import {
@@ -23,11 +23,13 @@ import {
   endOf,
   lifetimeOf,
   readAuthority,
+  SPREAD_MS,
   writeAuthority,
 } from './authority.ts';
 import { leafOf } from './certificate-names.ts';
 import type { ProofPolls } from './certificate-proofs.ts';
 import { textAt } from './inspect-secret.ts';
+import { planReturn } from './lost-authority.ts';
 import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certificates.ts';
 import { FIRST_START, findOtherNamespace, markFirstStart, planSeeding, type Seeding, takesSeed } from './seed-plan.ts';
 import type { Pair } from './x509.ts';
@@ -83,7 +85,9 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
     if (foreign) return { plan: { kind: 'fault', ...foreign }, secrets: {} };
     const found = await ownSecrets(cluster, signal);
     const statefulSet = views.statefulSets.get(keyBeside(cluster, clusterNames(name).statefulSet));
-    if (!takesSeed(cluster, found.authority, statefulSet)) return followPlans(cluster, found, now, signal);
+    const hasMemberSecrets = found.server !== undefined && found.peer !== undefined;
+    if (!takesSeed(cluster, found.authority, statefulSet, hasMemberSecrets))
+      return followPlans(cluster, found, now, signal);
     const seeding = await seed(cluster, found.authority, signal);
     if (seeding.kind === 'fault') return { plan: seeding, secrets: found };
     const seeded = seeding.kind === 'take' ? await ownSecrets(cluster, signal) : found;
@@ -112,9 +116,34 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
       // When a cluster is deleted, a cache may show that its CA is gone before it shows that the cluster is.
       const isLost = own.authority === undefined && cluster.status?.certificatesExpire !== undefined;
       if (isLost && !(await readAgain(deps.client, raftCluster, cluster, signal))) return { plan, secrets: own };
-      if (plan.kind === 'authority') await takeStep(cluster, plan.state, plan.step, own.authority, now);
-      else await writeLeaves(cluster, plan.writes, own, signal);
+      if (plan.kind === 'leaves') await writeLeaves(cluster, plan.writes, own, signal);
+      else if (isLost || hasOrphans(plan.step)) await replaceLost(cluster, plan.step, own, now, signal);
+      else await takeStep(cluster, plan.state, plan.step, own.authority, now);
     }
+  }
+
+  /** `create`: the step to take if the seed does not have the lost CAs. */
+  async function replaceLost(
+    cluster: Live<RaftCluster>,
+    create: AuthorityStep,
+    { server, peer }: OwnSecrets,
+    now: Date,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const [name, seedName] = [secretNames.authority(cluster.metadata.name), secretNames.seed(cluster.metadata.name)];
+    // A cache that is behind must not cost the cluster its CA.
+    const seed = await deps.client.find<Secret>(secrets, refOf(keyBeside(cluster, seedName)), { signal });
+    const found = planReturn({ cluster, seed, server, peer, now: now.getTime() });
+    if (found.kind === 'take') {
+      await writeSecret(deps, cluster, authoritySecret(cluster, found.state), undefined);
+      const message = `Secret "${name}" was missing, and has the same CA again, from Secret "${seedName}". To replace the CA, raise spec.tls.managed.caGeneration`;
+      deps.events.record(cluster, note('CertificateAuthority', 'KeepCA', message));
+      return;
+    }
+    await takeStep(cluster, undefined, create, undefined, now);
+    const when = hasOrphans(create) ? `in ${SPREAD_MS / 60_000} minutes` : 'now';
+    const message = `Secret "${name}" was missing, and ${found.why}. So a new CA takes over ${when}, and clients need the new ca.crt. Restart applications that read it only once`;
+    deps.events.record(cluster, warning('CertificateAuthorityLost', 'RotateCA', message));
   }
 
   async function seed(
@@ -177,7 +206,7 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
     const mark = step.kind === 'create' && !step.orphans ? markFirstStart(cluster) : undefined;
     await writeSecret(deps, cluster, authoritySecret(cluster, after(state, step, made, now.getTime()), mark), there);
     const text = {
-      create: `the operator creates a CA for this cluster${step.kind === 'create' && step.orphans ? ' beside the one whose key is lost' : ''}`,
+      create: `the operator creates a CA for this cluster${hasOrphans(step) ? ' beside the one whose key is lost' : ''}`,
       introduce: 'the operator creates a new CA, which is trusted beside the old one',
       activate: 'the new CA issues certificates from now on',
       retire: 'the old CA is no longer trusted',
@@ -208,6 +237,8 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
 
   return { issue, forget: (key) => void probes.delete(key) };
 }
+
+const hasOrphans = (step: AuthorityStep): boolean => step.kind === 'create' && step.orphans !== undefined;
 
 /** A new certificate and key if the plan asks for them, and otherwise those in `secret`. */
 export async function issueOrKeep(issue: LeafWrite['issue'], secret: Secret | undefined): Promise<Pair> {

@@ -79,7 +79,7 @@ export function planManaged(input: ManagedInput): ManagedPlan {
   const fault = (what: string): ManagedPlan => ({
     kind: 'fault',
     reason: 'AuthorityInvalid',
-    message: `Secret "${secretNames.authority(cluster.name)}": ${what}: correct it, or delete the Secret, and a new CA takes over step by step`,
+    message: `Secret "${secretNames.authority(cluster.name)}": ${what}: correct it, or delete the Secret. The CA then comes back from its seed, or a new one takes over step by step`,
   });
   let state: AuthorityState;
   try {

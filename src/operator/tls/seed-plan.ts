@@ -23,15 +23,18 @@ export const markFirstStart = ({ metadata }: Live<RaftCluster>, seed?: Secret): 
 
 /**
  * Whether a seed decides the CAs. It does until members are created, because a user may apply saved Secrets after the manifest, while the
- * cluster waits for its store.
+ * cluster waits for its store. `hasMemberSecrets`: the Secrets that members mount exist, so lost-authority.ts can check the operator's own
+ * seed against them.
  */
 export function takesSeed(
   cluster: Live<RaftCluster>,
   authority: Secret | undefined,
   statefulSet: StatefulSet | undefined,
+  hasMemberSecrets = false,
 ): boolean {
   if (statefulSet && controllerOf(statefulSet)?.uid === cluster.metadata.uid) return false;
-  if (authority === undefined) return true;
+  const hasRun = hasMemberSecrets && cluster.status?.formed === true;
+  if (authority === undefined) return !hasRun || cluster.spec.tls.managed.seedSecret !== undefined;
   return (
     !cluster.status?.formed && !!authority.metadata.annotations?.[FIRST_START]?.startsWith(markFirstStart(cluster))
   );

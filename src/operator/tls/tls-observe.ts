@@ -16,6 +16,7 @@ import { messageOf } from '../runtime/event-words.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import type { Cache } from '../runtime/runtime-types.ts';
 import { NameTakenError } from '../runtime/writes.ts';
+import type { AuthorityState } from './authority.ts';
 import { carryTrust } from './carry-trust.ts';
 import { certificateOf, certificates, findOfOldCa, renewalOf, whyNotIssued } from './cert-manager.ts';
 import { type Finding, inspect } from './inspect-secret.ts';
@@ -88,7 +89,6 @@ async function fromOwnAuthority(
     const isCopyKept = await keepCopy(deps, cluster, secrets, signal);
     const awaitsSeed = isOpenToSeed === true && awaitsData(cluster);
     const isCalm = waiting === undefined && writes.length === 0 && isCopyKept && !awaitsSeed;
-    const goesOn = state.next ? 'a new CA is trusted beside the old one' : 'the old CA is still trusted';
     return {
       found: {
         names,
@@ -96,7 +96,7 @@ async function fromOwnAuthority(
         expiresAt,
         renewMs: renewMsOf(cluster.spec.tls.managed),
         extraNames: { names: cluster.spec.tls.extraNames, cure: 'it is renewed when spec.paused is false' },
-        aside: waiting && `${goesOn}, and the next step waits ${waiting}`,
+        aside: waiting && `${describeReplacement(state)}, and the next step waits ${waiting}`,
       },
       // A timer cannot wait for longer than some weeks, and clocks get set.
       recheckMs: Math.min(awaitsSeed ? SEED_MS : CALM_MS, Math.max(1_000, dueAt - now.getTime())),
@@ -111,6 +111,13 @@ async function fromOwnAuthority(
       );
     throw error;
   }
+}
+
+function describeReplacement({ current, next }: AuthorityState): string {
+  if (!next) return 'the old CA is still trusted';
+  return current.client.key === undefined
+    ? "the old CA's key is lost, so clients need the new ca.crt now"
+    : 'a new CA is trusted beside the old one';
 }
 
 /** Those with the operator's labels, whoever fills them. */

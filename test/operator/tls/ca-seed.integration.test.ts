@@ -2,10 +2,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { pods, type Secret, secrets, statefulSets } from '../../../src/kube/kinds.ts';
+import { CA_GENERATION, CA_SINCE } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
 import { put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
-import { certificatesReady, freshClient, secretOf } from './served.ts';
+import { certificatesReady, freshClient, MINUTE, secretOf } from './served.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -60,11 +61,65 @@ test.concurrent('a client that has read its files once works with the cluster th
     expect((await secretOf(ground, 'c-ca')).metadata.ownerReferences).toMatchObject([{ uid, controller: true }]);
   }));
 
-test.concurrent('the copy follows a replacement of the CA, and does not bring back a CA that a user deletes', () =>
+/** Deletes the CA's Secret, and resolves to the one that takes its place. */
+async function deleteCa(ground: Ground) {
+  const { uid } = (await secretOf(ground, 'c-ca')).metadata;
+  await remove(ground, 'c-ca');
+  return (await ground.until(secrets, 'c-ca', (one) => one !== undefined && one.metadata.uid !== uid))!;
+}
+
+test.concurrent('a deleted CA comes back from the copy, also at each step of replacing a leaked one', () =>
+  server.on('returns', async (ground) => {
+    const expectReturn = async () => {
+      const { data, metadata } = await untilCopied(ground);
+      const back = await deleteCa(ground);
+      expect(back.data).toEqual(data);
+      for (const key of [CA_GENERATION, CA_SINCE])
+        expect(back.metadata.annotations?.[key]).toBe(metadata.annotations![key]);
+      return data!;
+    };
+    await start(ground);
+    const application = await freshClient(ground, { replicas: 1 });
+    const leaked = await expectReturn();
+
+    await certificatesReady(ground, { reason: 'Valid' });
+    await ground.until(kinds.cluster, 'c', (one) => one?.status?.certificatesChecked !== undefined);
+    await ground.stopOperator();
+    for (const name of ['c-ca', 'c-server-tls', 'c-peer-tls', 'c-client-tls']) await remove(ground, name);
+    await ground.startOperator();
+    await ground.until(secrets, 'c-server-tls', Boolean);
+    expect(await caOf(ground)).toEqual(leaked);
+    await put(application, 'a', '1').finally(() => application.close());
+
+    const reach = (step: string, has: (data: object) => boolean) => until(step, async () => has(await caOf(ground)));
+    const waitOutStep = () => {
+      ground.clock.aheadMs += 3 * MINUTE;
+      const metadata = { annotations: { looked: String(ground.clock.aheadMs) } };
+      return ground.client.patch(kinds.cluster, { namespace: ground.namespace, name: 'c' }, { metadata });
+    };
+    await change(ground, { tls: { managed: { caGeneration: 2, caOverlapDays: 0 } } });
+    await reach('the new CA', (data) => 'next-client-ca.crt' in data);
+    const next = (await expectReturn())['next-client-ca.crt']!;
+    await waitOutStep();
+    await reach('its first certificates', (data) => 'previous-client-ca.crt' in data);
+    await expectReturn();
+    await waitOutStep();
+    await reach('the end of the old CA', (data) => !('previous-client-ca.crt' in data));
+    expect((await expectReturn())['client-ca.crt']).toBe(next);
+    await certificatesReady(ground, { reason: 'Valid' });
+    expect((await secretOf(ground, 'c-server-tls')).data!['ca.crt']).toBe(next);
+    expect(await ground.events('c')).not.toContain('CertificateAuthorityLost');
+  }));
+
+test.concurrent('without its copy, a deleted CA is replaced with a warning, and the copy follows that', () =>
   server.on('follows', async (ground) => {
     const first = await start(ground);
-    await remove(ground, 'c-ca');
-    await certificatesReady(ground, { reason: 'ReplacingCA' });
+    await ground.stopOperator();
+    for (const name of ['c-ca', 'c-ca-seed']) await remove(ground, name);
+    await ground.startOperator();
+    const { status } = await certificatesReady(ground, { reason: 'ReplacingCA' });
+    expect(findCondition(status?.conditions, 'CertificatesReady')?.message).toContain('clients need the new ca.crt');
+    await until(async () => (await ground.events('c')).includes('CertificateAuthorityLost'));
     const { data } = await untilCopied(ground);
     expect(data).toHaveProperty(['next-client-ca.key']);
     expect(Object.values(data!)).not.toContain(first.data!['client-ca.key']);

@@ -46,6 +46,17 @@ test.each<[string, boolean, object | undefined, Secret | undefined, never?]>([
   expect(takesSeed(clusterOf('c', managed(), status), authority, statefulSet)).toBe(takes);
 });
 
+test.each<[string, boolean, object, object | undefined]>([
+  ['one that has run', false, managed(), formed],
+  ['one that names a seed', true, named, formed],
+  ['one that has not formed', true, managed(), undefined],
+])(
+  'without its CA and its StatefulSet, but with its certificates, %s takes a seed unchecked: %s',
+  (_, takes, spec, status) => {
+    expect(takesSeed(clusterOf('c', spec, status), undefined, undefined, true)).toBe(takes);
+  },
+);
+
 test.each<[string, object, Secret | undefined, object]>([
   ['none', managed(), undefined, { kind: 'none' }],
   ['a named one that is missing', named, undefined, { reason: 'SeedNotFound' }],
