@@ -3,10 +3,11 @@ import type { KeyDrop } from '../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
-import { endOfHold, isBeforeDrop, listReportedDrops } from '../resources/holds.ts';
+import { endOfHold, findAroundDrop, isBeforeDrop, listReportedDrops } from '../resources/holds.ts';
 import { ACCEPT_KEY_DROP, CLUSTER } from '../resources/labels.ts';
 import { pluginCommand } from './cluster-state.ts';
 import type { Step } from './finding.ts';
+import { formatCure } from './outage-cures.ts';
 import type { Named } from './shown.ts';
 
 /** Undefined if the policy reports no drop. `snapshots`: those of its cluster, with their copies. */
@@ -23,7 +24,7 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   const earlier = drops.slice(0, -1).map((one) => `${one.snapshotName} (${one.keysBefore} to ${one.keysAfter})`);
   const more = earlier.length === 0 ? '' : `. Held for earlier drops: ${earlier.join(', ')}`;
   const taken = snapshots.filter((one) => one.spec.storeName === policy.spec.storeName);
-  const ways = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken, !isOverridden);
+  const { ways, withoutList } = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken);
   const acceptCommand = formatAcceptance(policy, newest);
   const mistake = describeBadAcceptance(policy);
   return {
@@ -31,6 +32,7 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
     message: `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${fate}${more}${mistake ? `. ${mistake}` : ''}`,
     diffCommand: ways[0]!.command,
     acceptCommand,
+    withoutList,
     steps: [...ways, { words: 'To accept it:', command: acceptCommand }],
   };
 }
@@ -57,33 +59,53 @@ export const formatAcceptance = (
 export const describeReturn = (policy: RaftSnapshotPolicy, drop: KeyDrop): string =>
   `the cluster has about as many keys again as RaftSnapshot "${drop.snapshotName}". Its hold lasts until ${timestamp(endOfHold(drop))}. To end it now: ${formatAcceptance(policy, drop)}`;
 
-/** The oldest first. */
-const listLater = (time: string, snapshots: readonly RaftSnapshot[]) =>
-  snapshots
-    .flatMap(({ status }) => (status?.revision && (status.completionTime ?? '') >= time ? status : []))
-    .sort((a, b) => a.completionTime!.localeCompare(b.completionTime!));
+export const formatBeforeDeletion = (cluster: Named): string =>
+  pluginCommand('restore', cluster, 'before deletion of KEY --prefix PREFIX');
+
+export const ONE_BY_ONE = 'If a client deleted them one by one, name the first';
+
+/** For a user who has only kubectl, or lacks the rights for `changes`. */
+function describeWayWithoutList(cluster: Named): string {
+  const spec = `{source: {moment: {clusterName: ${cluster.name}, before: {deletionOf: KEY}}}, target: {keys: {clusterName: ${cluster.name}, prefix: PREFIX}}}`;
+  const cure = { command: formatBeforeDeletion(cluster), manifest: `RaftRestore with spec: ${spec}` };
+  return `Without that list, name a lost key. ${ONE_BY_ONE}. Then ${formatCure(cure)}`;
+}
 
 /** The commands that show the lost keys, and that bring them back. `snapshots`: those in the policy's store. */
-function listWaysBack(cluster: Named, drop: KeyDrop, snapshots: readonly RaftSnapshot[], isHeld: boolean): Step[] {
+function listWaysBack(
+  cluster: Named,
+  drop: KeyDrop,
+  snapshots: readonly RaftSnapshot[],
+): { readonly ways: Step[]; readonly withoutList?: string } {
   const look = (command: string) => ({ words: 'To see what is gone:', command });
   // Vault, Nomad and Consul have no revisions, but their snapshots count the entries of each kind.
   if (drop.revision === undefined)
-    return [
-      look(
-        `kubectl get raftsnapshots -n ${cluster.namespace} -l ${CLUSTER}=${cluster.name} -o custom-columns=NAME:.metadata.name,KINDS:.status.kinds`,
-      ),
-    ];
-  const before = snapshots.find((one) => isBeforeDrop(one, drop))?.status;
-  const [next] = listLater(drop.time, snapshots);
+    return {
+      ways: [
+        look(
+          `kubectl get raftsnapshots -n ${cluster.namespace} -l ${CLUSTER}=${cluster.name} -o custom-columns=NAME:.metadata.name,KINDS:.status.kinds`,
+        ),
+      ],
+    };
+  const { before, next } = findAroundDrop(drop, snapshots);
   const span = `--since ${drop.revision + 1}${next ? ` --until ${next.revision}` : ''}`;
-  const source = isHeld ? `snapshot ${drop.snapshotName}` : `revision ${drop.revision}`;
-  const putBack = before?.kubernetes
-    ? { words: 'To bring back the objects, after a preview:', command: pluginCommand('undelete', cluster, span) }
-    : {
-        words: 'To put back those that begin with /, after a preview:',
-        command: pluginCommand('restore', cluster, `${source} --prefix /`),
-      };
+  const list = pluginCommand('changes', cluster, `--what delete ${span}`);
   // Revisions of two histories cannot be compared. The preview counts the keys that the cluster lacks.
-  if (before && next && next.clusterId !== before.clusterId) return [putBack];
-  return [look(pluginCommand('changes', cluster, `--what delete ${span}`)), putBack];
+  const areTwoHistories = before && next && next.clusterId !== before.clusterId;
+  if ((before ?? next)?.kubernetes) {
+    const undelete = {
+      words: 'To bring back the objects, after a preview:',
+      command: pluginCommand('undelete', cluster, span),
+    };
+    return { ways: areTwoHistories ? [undelete] : [look(list), undelete] };
+  }
+  if (areTwoHistories) {
+    const command = pluginCommand('restore', cluster, `snapshot ${drop.snapshotName} --prefix /`);
+    return { ways: [{ words: 'To put back those that begin with /, after a preview:', command }] };
+  }
+  // The snapshot lacks the last values. Only the list of changes tells which revision has them.
+  return {
+    ways: [{ words: 'To see what is gone, and get the command that puts it back:', command: list }],
+    withoutList: describeWayWithoutList(cluster),
+  };
 }

@@ -351,6 +351,8 @@ export interface ClusterDetails extends ClusterRow {
     readonly message: string;
     readonly diffCommand: string;
     readonly acceptCommand: string;
+    /** The way back for a user who may not run `diffCommand`. */
+    readonly withoutList?: string | undefined;
     /** All commands, each with the words that introduce it. */
     readonly steps: readonly Step[];
   }[];

@@ -45,6 +45,14 @@ export const listReportedDrops = ({ status }: RaftSnapshotPolicy): readonly KeyD
       !byRestore && !status?.returnedKeyDrops?.some((one) => one.snapshotName === snapshotName),
   );
 
+/** The statuses of the snapshots on both sides of a drop, as far as they still exist. `snapshots`: those of one cluster in one store. */
+export function findAroundDrop(drop: KeyDrop, snapshots: readonly RaftSnapshot[]) {
+  const [next] = snapshots
+    .flatMap(({ status }) => (status?.revision && (status.completionTime ?? '') >= drop.time ? status : []))
+    .sort((a, b) => a.completionTime!.localeCompare(b.completionTime!));
+  return { before: snapshots.find((snapshot) => isBeforeDrop(snapshot, drop))?.status, next };
+}
+
 /** Whether this is the snapshot from before the drop, or one of its copies. */
 export const isBeforeDrop = (snapshot: RaftSnapshot, { snapshotName }: KeyDrop): boolean =>
   snapshot.metadata.deletionTimestamp === undefined &&

@@ -109,14 +109,15 @@ test('the commands that status prints list the lost keys and put them back, whic
     const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => {}));
     await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
     const PATH = forwardingTo(`http://127.0.0.1:${(relay.address() as AddressInfo).port}`);
-    const type = async (verb: string, ...more: string[]) => {
-      const words = new RegExp(`kubectl raftsman (${verb} .*)`).exec(shown)![1]!.split(' ');
+    const type = async (screen: string, verb: string, ...more: string[]) => {
+      const words = new RegExp(`kubectl raftsman (${verb} .*)`).exec(screen)![1]!.split(' ');
       const { code, stdout, stderr } = await launchWith(server.kubeconfig, [...words, ...more], { PATH }).ended;
       expect(code === 0 ? '' : stderr).toBe('');
-      return stdout;
+      return { stdout, stderr };
     };
-    expect((await type('changes')).match(/\/shop\/\d+/g)).toHaveLength(120);
-    await type('restore', '--yes');
+    const listed = await type(shown, 'changes');
+    expect(listed.stdout.match(/\/shop\/\d+/g)).toHaveLength(120);
+    await type(listed.stderr, 'restore', '--yes');
     relay.close();
     expect(Object.keys(await everythingOf(on, 'c-0'))).toEqual(Object.keys(data));
     // No snapshot has been taken since.

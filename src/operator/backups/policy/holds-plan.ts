@@ -77,7 +77,10 @@ function reportDrops(
   const before = policy.status?.conditions;
   const words = describeKeyDrops(policy, snapshots);
   if (words === undefined) return { conditions: before?.filter(({ type }) => type !== KEYS_DROPPED) };
-  const message = `${words.message}. ${words.steps.map((step) => `${step.words} ${step.command}`).join(' . ')}`;
+  const ways = words.steps.map((step) => `${step.words} ${step.command}`);
+  // Before the acceptance, since an event loses the end of a long message.
+  if (words.withoutList !== undefined) ways.splice(-1, 0, words.withoutList);
+  const message = `${words.message}. ${ways.join(' . ')}`;
   const reason = words.isOverridden ? HOLD_OVERRIDDEN : 'SnapshotHeld';
   const condition = { type: KEYS_DROPPED, status: 'True', reason, message } as const;
   return {

@@ -51,7 +51,7 @@ function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
           message: `spec.source.undoOf: ${notFound('RaftRestore', { ...restore.metadata, name: undoOf })}`,
         };
   const entry = keptAside.find(({ uid }) => uid === past.uid);
-  const instead = 'Restore a snapshot instead: kubectl get raftsnapshots';
+  const instead = 'Restore a moment before that restore instead, with spec.source.moment, or else a snapshot';
   if (undone?.metadata.annotations?.[CONFIRMED] !== undefined)
     return refuse(`${name} has the annotation ${CONFIRMED}, so the members do not keep the data of before. ${instead}`);
   if (entry === undefined) {

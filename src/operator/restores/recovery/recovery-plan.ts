@@ -154,7 +154,7 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
     const product = productOf(cluster);
     const instead = product
       ? `Start a new ${product}, and restore the newest snapshot into it: create a RaftRestore with spec.target.cluster`
-      : 'Restore its newest snapshot into a new cluster: create a RaftRestore with spec.target.newCluster';
+      : 'Restore its last moment into a new cluster: create a RaftRestore with spec.source.moment.last and spec.target.newCluster';
     return {
       reason: 'ClusterIsExternal',
       message: `${name} runs outside of this operator, which cannot recover it. ${instead}. Nothing was changed`,

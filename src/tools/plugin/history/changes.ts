@@ -8,6 +8,8 @@ import { parseBound } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags } from '../flags/plugin-flags.ts';
 import type { Session } from '../session.ts';
 import { chooseLayout } from './change-layouts.ts';
+import { findListedDrop } from './listed-drop.ts';
+import { adviseOnLoss } from './loss-advice.ts';
 import { explainUndated } from './member-history.ts';
 import { formatUndelete } from './object-words.ts';
 import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-history.ts';
@@ -15,8 +17,10 @@ import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-hi
 export async function changes(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<void> {
   const { screen, signal } = session;
   const wanted = parseWanted(flags, session.now);
-  const whole = await openWholeHistory(session, name, 'changes', wanted);
-  const { history, times, lastDated, close } = whole;
+  const asksForLoss = wanted.since !== undefined && !wanted.what.includes('put');
+  const drop = asksForLoss ? await findListedDrop(session, name, wanted.since) : undefined;
+  const whole = await openWholeHistory(session, name, 'changes', wanted, drop?.nextArchive);
+  const { history, times, lastDated, cluster, close } = whole;
   try {
     const { from, to, isShort } = spanOf(wanted, history, times);
     const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
@@ -32,14 +36,18 @@ export async function changes(session: Session, { words: [name = ''], flags }: P
       await explainBeginning(session, name, whole, isShort);
     if (flags.output) return;
     if (way === undefined)
-      return screen.tell(
+      screen.tell(
         from <= to
           ? `There is no such change from revision ${from} to ${to}.`
           : `There is no such change. The newest revision is ${history.newest}.`,
       );
-    if (way.revision !== undefined) explainUndated(session, whole, way.revision + 1);
-    if (way.doubt) screen.tell(way.doubt);
-    adviseWayBack(session, name, whole.cluster, way);
+    if (way?.revision !== undefined) explainUndated(session, whole, way.revision + 1);
+    if (way?.doubt) screen.tell(way.doubt);
+    const deletions = { prefix: wanted.prefix, from, to };
+    const isOfKeys = asksForLoss && cluster !== undefined && way?.object === undefined;
+    const isAdvised = isOfKeys && (await adviseOnLoss(session, { cluster, whole, deletions, drop }));
+    if (way && isOfKeys && !isAdvised) screen.tell('Each of these keys exists again, or had a lease.');
+    else if (way && !isOfKeys) adviseWayBack(session, name, cluster, way);
   } finally {
     await close();
   }

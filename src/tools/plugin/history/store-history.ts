@@ -7,7 +7,7 @@ import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { expectEngine } from '../../../archives/format/check.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
 import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
-import { type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
+import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
 import { openStore } from '../../../archives/stores/open-store.ts';
 import { type Environment, isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
@@ -30,7 +30,7 @@ export async function readStoreHistory(
   session: Session,
   cluster: string,
   storeName: string,
-  span: Span,
+  wanted: Span | { readonly key: string },
   verb: string,
   found?: AnyCluster,
 ): Promise<StoreHistory> {
@@ -43,7 +43,8 @@ export async function readStoreHistory(
     const options = { clusterId, running: describeRunning(found), keys: access.keys, signal };
     const step = `Reading store ${storeName}`;
     screen.progress(step, '');
-    const plan = await planSpan(store, `${namespace}/${cluster}/`, span, options);
+    const plan: MomentPlan | undefined =
+      'key' in wanted ? { objects: [wanted.key] } : await planSpan(store, `${namespace}/${cluster}/`, wanted, options);
     if (plan === undefined) throw new Failure(`store ${storeName} has no archive of ${namespace}/${cluster}`);
     const onProgress = (bytes: number, total: number) => screen.progress(step, '', Math.floor((100 * bytes) / total));
     const opened = await openHistory(store, plan, { ...options, onProgress });

@@ -23,14 +23,25 @@ export interface WholeHistory extends MemberHistory, Pick<StoreHistory, 'changes
   readonly store?: string;
   /** The store with the cluster's archived changes, whether it was read or not. */
   readonly changesStore: string | undefined;
+  /** The store that may have older revisions, if this machine cannot read it. */
+  readonly unreadStore?: string;
 }
 
-/** `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked. */
+export interface OneArchive {
+  readonly store: string;
+  readonly key: string;
+}
+
+/**
+ * `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked.
+ * `archive`: has older revisions than the members, for a cluster without archived changes.
+ */
 export async function openWholeHistory(
   session: Session,
   name: string,
   verb: string,
   span: Span,
+  archive?: OneArchive,
 ): Promise<WholeHistory> {
   const { flags, screen } = session;
   const storeFlag = (['store', 'cluster-id'] as const).find((flag) => flags[flag] !== undefined);
@@ -38,8 +49,8 @@ export async function openWholeHistory(
     throw new UsageError(`use --member or --${storeFlag}, not both`);
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
-  const readStore = async (store: string) =>
-    (await import('./store-history.ts')).readStoreHistory(session, name, store, span, verb, found);
+  const readStore = async (store: string, wanted: Span | OneArchive = span) =>
+    (await import('./store-history.ts')).readStoreHistory(session, name, store, wanted, verb, found);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
   if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
     const store = changesStore ?? (await storeFor(session, name));
@@ -58,23 +69,23 @@ export async function openWholeHistory(
     recent.history,
     recent.times,
   );
-  if (changesStore === undefined || !isShort) return alone;
+  const store = changesStore ?? archive?.store;
+  if (store === undefined || !isShort) return alone;
   let stored: StoreHistory;
   try {
-    stored = await readStore(changesStore);
+    stored = await readStore(store, changesStore === undefined ? archive : span);
   } catch (error) {
     if (!(error instanceof Failure)) return recent.close().then(() => Promise.reject(error));
     screen.tell(`Only the members' revisions are listed, because ${error.message}`, ...error.commands);
-    return alone;
+    return { ...alone, unreadStore: store };
   }
   const isOwn = stored.clusterId === cluster.status?.clusterId;
   if (isOwn && stored.history.oldest < recent.history.oldest && recent.history.oldest <= stored.history.newest)
-    return { ...joinHistories(stored, recent), cluster, store: changesStore, changesStore };
+    return { ...joinHistories(stored, recent), cluster, store, changesStore };
   // The two do not meet: there is a gap or a restore between them, or the list is to end before the members' history.
-  if (to <= recent.history.oldest)
-    return recent.close().then(() => ({ ...stored, cluster, store: changesStore, changesStore }));
+  if (to <= recent.history.oldest) return recent.close().then(() => ({ ...stored, cluster, store, changesStore }));
   await stored.close();
-  if (!isOwn || stored.history.newest < recent.history.oldest)
+  if (changesStore !== undefined && (!isOwn || stored.history.newest < recent.history.oldest))
     screen.tell(
       `The archived changes do not lead up to the members' oldest revision. To list them, add --store ${changesStore}.`,
     );

@@ -4,6 +4,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftRestoreSpec } from '../../../api/restore.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { DAMAGED_WORDS, OUTVOTED_WORDS } from '../../../archives/stores/judge-use.ts';
 import { findLastMoment } from '../../../operator/overview/changes-words.ts';
@@ -149,6 +150,13 @@ async function findNewestArchive(
   };
 }
 
+/** Empty unless archived changes go on after the snapshot. */
+function describeLaterMoments(session: Session, { status }: RaftSnapshot, changes: ChangesRow | undefined): string {
+  const last = changes && findLastMoment(changes);
+  if (!last || status?.revision === undefined || (changes.archivedRevision ?? 0) <= status.revision) return '';
+  return `. Store ${changes.store} also has later moments, until ${describeTime(session, Date.parse(last))}. To get newer values, name a time or "before deletion of KEY" instead`;
+}
+
 async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<DescribedSource> {
   refuseClusterId(session.flags, 'a named snapshot');
   const snapshot = await session.client.find(raftSnapshot, session.ref(name));
@@ -164,9 +172,10 @@ async function snapshotNamed(session: Session, name: string, clusterName: string
   const { spec, status = {} } = snapshot;
   const isOwn = spec.clusterName === clusterName;
   const held = heldWords(status);
+  const later = describeLaterMoments(session, snapshot, await findArchivedChanges(session, spec.clusterName));
   return {
     source: { snapshotName: name },
-    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}`,
+    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}${later}`,
     time:
       outcome === 'Succeeded'
         ? describeTime(session, takenAt(snapshot) || Date.parse(time))

@@ -297,7 +297,7 @@ describe('nothing is changed, and the message says the next step, if', () => {
       'the operator does not run the cluster',
       { cluster: { ...clusterOf('c'), spec: { external: {} } } as unknown as Live<AnyCluster> },
       'ClusterIsExternal',
-      'create a RaftRestore with spec.target.newCluster',
+      'create a RaftRestore with spec.source.moment.last and spec.target.newCluster',
     ],
     [
       'the cluster is a Vault',

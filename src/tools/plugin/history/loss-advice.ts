@@ -1,0 +1,115 @@
+/** How `changes` ends after a list of deletions: the commands that bring back the lost keys with their last values. */
+import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { formatBeforeDeletion, ONE_BY_ONE } from '../../../operator/overview/key-drop-words.ts';
+import { counted } from '../../../operator/resources/units.ts';
+import { quoteWord } from '../../archive/history/typed-command.ts';
+import type { KeySelection } from '../../put-back/selection.ts';
+import { formatHistoryFlags } from '../flags/plugin-flags.ts';
+import type { Session } from '../session.ts';
+import type { ListedDrop } from './listed-drop.ts';
+import { countSurvivors, type Deletions, findLoss, type Loss, type LostKey } from './lost-keys.ts';
+import { selectPutBacks, toTypable } from './put-back-selections.ts';
+import type { WholeHistory } from './whole-history.ts';
+
+/** More keys than these get no command of their own. */
+const FEW_KEYS = 5;
+
+export interface LossFacts {
+  readonly cluster: AnyCluster;
+  readonly whole: WholeHistory;
+  readonly deletions: Deletions;
+  /** Set if the list is that of a drop which a policy has recorded. */
+  readonly drop: ListedDrop | undefined;
+}
+
+/** Says nothing, and resolves to false, if no key is lost. */
+export async function adviseOnLoss(session: Session, facts: LossFacts): Promise<boolean> {
+  const { whole, deletions, drop } = facts;
+  const loss = await findLoss(whole.history, deletions, session.signal);
+  const unlisted = drop ? await countUnlisted(session, whole, drop) : 0;
+  // A queue loses a few of the snapshot's keys all the time.
+  const isDropUnlisted = drop !== undefined && unlisted * 10 > drop.keysBefore - drop.keysAfter;
+  // Then the list may have nothing but such everyday deletions.
+  const isOfDrop = !isDropUnlisted || loss?.current.some(({ created }) => created <= drop.revision);
+  if (loss && isOfDrop) await advisePutBack(session, facts, loss);
+  if (drop && unlisted > 0)
+    session.screen.tell(
+      `${counted(unlisted, 'key')} of RaftSnapshot ${drop.snapshotName} ${unlisted === 1 ? 'was' : 'were'} deleted before the list begins.`,
+    );
+  if (isDropUnlisted) adviseOnUnlisted(session, facts, drop);
+  return loss !== undefined || isDropUnlisted;
+}
+
+/** The keys of the snapshot whose deletion is compacted. */
+async function countUnlisted({ signal }: Session, { history }: WholeHistory, drop: ListedDrop): Promise<number> {
+  if (history.oldest <= drop.revision) return 0;
+  return Math.max(0, drop.keysBefore - (await countSurvivors(history, drop.revision, signal)));
+}
+
+async function advisePutBack(session: Session, { cluster, whole, deletions }: LossFacts, loss: Loss): Promise<void> {
+  const { screen, flags, signal } = session;
+  const { revision, current, older, lacking } = loss;
+  // Without archived changes, a restore looks only at the members, unless it is given the store.
+  const needsStore = whole.store !== undefined && (whole.changesStore === undefined || flags.store !== undefined);
+  const where = formatHistoryFlags(flags) || (needsStore ? ` --store ${whole.store}` : '');
+  const restore = (at: number, more: string) =>
+    pluginCommand('restore', session.ref(cluster.metadata.name), `revision ${at}${more}${where}`);
+  screen.tell(describeLoss(loss));
+  const keys = [...current, ...older].map(({ key }) => key);
+  const selections = await selectPutBacks(whole.history, revision, keys, signal);
+  if (selections === undefined)
+    screen.tell(
+      `These keys are too many for put-backs, or have no common prefix. ${isExternal(cluster) ? 'To get all data of that revision in a new cluster' : 'A restore of all data brings them back, and takes back every later write'}:`,
+      restore(revision, isExternal(cluster) ? ' --into restored --size 10Gi' : ''),
+    );
+  else
+    screen.tell(
+      `To put them back${selections.length > 1 ? ', in several steps' : ''}. Keys that exist stay as they are:`,
+      ...selections.map((selection) => restore(revision, formatSelection(selection))),
+    );
+  const putLast = ({ key, last }: LostKey) =>
+    restore(last, `${formatSelection({ names: [toTypable(key).text] })} --mode Overwrite`);
+  const isFew = (some: readonly LostKey[]) =>
+    some.length <= FEW_KEYS && some.every(({ key }) => toTypable(key).isWhole);
+  // Keys that came and went within the list may be those of a queue.
+  const lasting = lacking.filter(({ created }) => created < deletions.from);
+  const named = [[...older, ...lacking], [...older, ...lasting], older].find(isFew) ?? [];
+  // After a restore of all data, the members no longer have these revisions.
+  if (named.length > 0 && selections)
+    screen.tell('Then, for single keys that this revision lacks, or has older:', ...named.map(putLast));
+}
+
+function describeLoss({ revision, current, older, lacking }: Loss): string {
+  const all = current.length + older.length + lacking.length;
+  const lost = `${counted(all, 'key')} without a lease ${all === 1 ? 'is' : 'are'} still gone.`;
+  if (all === current.length)
+    return `${lost} Revision ${revision} has ${all === 1 ? 'its last value' : 'their last values'}.`;
+  return `${lost} Revision ${revision} has the last values of ${current.length}, older values of ${older.length}, and lacks ${lacking.length}. If clients deleted some of them on purpose, repeat this command with the --prefix of the others.`;
+}
+
+const formatSelection = ({ names, prefix = '' }: KeySelection): string =>
+  names?.map((name) => ` --key=${quoteWord(name)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
+
+/** A snapshot lacks the last values, so it comes only after all that may have them. A put-back leaves existing keys alone. */
+function adviseOnUnlisted(session: Session, { cluster, whole, deletions }: LossFacts, drop: ListedDrop): void {
+  const { screen } = session;
+  const named = session.ref(cluster.metadata.name);
+  const { unreadStore, changesStore } = whole;
+  if (unreadStore !== undefined) {
+    screen.tell(
+      `Store ${unreadStore} ${changesStore ? 'has' : 'may have'} their last values. Name one of the keys, and their prefix. ${ONE_BY_ONE}:`,
+      formatBeforeDeletion(named) + (changesStore ? '' : ` --store ${unreadStore}`),
+    );
+    if (changesStore) return;
+  }
+  if (!drop.isHeld) {
+    screen.tell('That snapshot was deleted. An older one may have the keys:', pluginCommand('snapshots', named));
+    return;
+  }
+  const prefix = deletions.prefix || '/';
+  screen.tell(
+    `${unreadStore === undefined ? 'Only' : 'If the store lacks that deletion, only'} that snapshot has them. It lacks all writes after revision ${drop.revision}: newer keys stay lost, and changed keys get older values. To put back those that begin with ${prefix}:`,
+    pluginCommand('restore', named, `snapshot ${drop.snapshotName}${formatSelection({ prefix })}`),
+  );
+}
