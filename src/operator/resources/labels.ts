@@ -12,6 +12,10 @@ export const RESTORE = 'raftsman.dev/restore';
 export const POLICY = 'raftsman.dev/policy';
 /** On copies of a policy's snapshots: that policy. */
 export const COPIED_BY = 'raftsman.dev/copied-by';
+/** The value of these two labels once the policy names another cluster. No object can have that name. */
+export const formerPolicyLabel = (policy: string): string => `former_${policy}`;
+/** The policy's name. Undefined for any other value. */
+export const readFormerPolicy = (label: string): string | undefined => /^former_(.+)/.exec(label)?.[1];
 /** On these copies: when the original snapshot was complete. */
 export const TAKEN_AT = 'raftsman.dev/taken-at';
 /** On the policies that a policy with a `clusterSelector` makes, and on their snapshots: the name of that policy. */

@@ -49,7 +49,8 @@ export function afterKeyTrial(
   lacking: Readonly<Record<string, string | null>>,
   { entries = ['k'] as string[] | null, store = storeOf('s', true, encrypted), isFirst = false } = {},
 ) {
-  const known = isFirst ? store : { ...store, status: { triedKeys: { version: 'before' }, ...store.status } };
+  const older = { ...store, metadata: { ...store.metadata, creationTimestamp: hoursAgo(1000) } };
+  const known = isFirst ? older : { ...store, status: { triedKeys: { version: 'before' }, ...store.status } };
   const archives = snapshots.map(({ status }) => status!.key!);
   const results = snapshots.map(({ metadata: { name } }) => (name in lacking ? lacking[name]! : true));
   const tried = { version: 'now', entries: entries ?? undefined, archives, results };
@@ -76,5 +77,6 @@ export function patched(snapshot: Live<RaftSnapshot>, patch: RunPatch): Live<Raf
   const spec = Object.fromEntries(
     Object.entries({ ...snapshot.spec, ...patch.spec }).filter(([, one]) => one !== null),
   );
-  return { ...snapshot, metadata: { ...snapshot.metadata, annotations }, spec: spec as RaftSnapshot['spec'] };
+  const labels = { ...snapshot.metadata.labels, ...patch.metadata.labels };
+  return { ...snapshot, metadata: { ...snapshot.metadata, annotations, labels }, spec: spec as RaftSnapshot['spec'] };
 }

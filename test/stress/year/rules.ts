@@ -62,6 +62,7 @@ const rules: Readonly<Record<string, Change>> = {
     from: '[...reasons, ...(alone.get(one) ?? [])]',
     to: 'alone.get(one) ?? []',
   },
+  'former-cluster': { file: 'operator/backups/policy/snapshot-policy.ts', from: 'setAside: setFormerAside,', to: '' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };
 

@@ -10,6 +10,7 @@ import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
 import { runJobs } from './jobs.ts';
 import { dataAccidents } from './lost-data.ts';
 import { checkStore, reconcilePolicy, show } from './operator.ts';
+import { changeCluster } from './other-cluster.ts';
 import { deleteDamaged, followAdvice } from './person.ts';
 import { rehearse } from './rehearsal.ts';
 import { renewKeys } from './renewed-keys.ts';
@@ -25,10 +26,11 @@ export class Year {
   readonly counts = { days: 0, calmDays: 0, accidents: 0 };
   /** With the times of their ends. */
   readonly #lasting = new Map<Accident, number>();
-  /** Rehearsals, renewals and replaced keys have their own draws, so that they change no other event of a seed. */
+  /** Rehearsals, renewals, replaced keys and changed clusters have their own draws, so that they change no other event of a seed. */
   readonly #rehearsals: Chance;
   readonly #renewals: Chance;
   readonly #keys: Chance;
+  readonly #clusters: Chance;
   readonly #rewinds: Rewinds | undefined;
   #policyDue = START;
 
@@ -37,6 +39,7 @@ export class Year {
     this.#rehearsals = new Chance(seed + 1);
     this.#renewals = new Chance(seed + 3);
     this.#keys = new Chance(seed + 4);
+    this.#clusters = new Chance(seed + 5);
     this.#rewinds = this.state.isRewound ? new Rewinds(this.state, seed) : undefined;
   }
 
@@ -102,6 +105,7 @@ export class Year {
     await this.#settle();
     await checkDay(state, isCalm);
     if (this.#rehearsals.below(20) === 0) await rehearse(state, this.#rehearsals);
+    if (this.#clusters.below(30) === 0) changeCluster(state, this.#clusters);
     if (this.#renewals.below(60) === 0) renewKeys(state, this.#renewals);
   }
 

@@ -25,10 +25,11 @@ export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] 
 
 /** The drops whose snapshots are held now, the oldest first. */
 export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] {
-  const { policy, clockInDoubt } = observed;
+  const { policy, clockInDoubt, formerDrops = [] } = observed;
   if (policy.spec.holdBelowPercent === 0) return [];
   const all = listWithCopies(observed);
-  const recorded = [...all.flatMap((one) => readHold(one) ?? []), ...(policy.status?.keyDrops ?? [])];
+  const inStatus = (policy.status?.keyDrops ?? []).filter((drop) => !formerDrops.includes(drop));
+  const recorded = [...all.flatMap((one) => readHold(one) ?? []), ...inStatus];
   const found = [...findNewDrops(observed, recorded, now), ...recorded];
   const acceptedUntil = Date.parse(policy.metadata.annotations?.[ACCEPT_KEY_DROP] ?? '') || 0;
   // If the archives after it do not restore, one snapshot precedes two drops. The later drop counts.

@@ -48,9 +48,10 @@ interface Outlook {
 
 export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
   kind: RunKind<P, R>,
-  observed: PolicyObserved<P, R>,
+  labelled: PolicyObserved<P, R>,
   now: Date,
 ): PolicyPlan {
+  const { observed, actions } = kind.setAside?.(labelled) ?? { observed: labelled, actions: [] };
   const { policy, runs } = observed;
   if (policy.metadata.deletionTimestamp !== undefined) return { actions: [] };
   const delayMs = delayMsOf(policy);
@@ -65,7 +66,13 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
   const look = (coming?: Schedule): PolicyView<P, R> => {
     const retired = retire(kind, { ...observed, full: coming !== undefined && observed.full }, coming, now);
     const expired = new Set(retired.actions?.flatMap((action) => (action.kind === 'delete' ? [action.name] : [])));
-    return { kind, observed, now, last, steps: [retired, ...(kind.steps?.(observed, expired, now) ?? [])] };
+    return {
+      kind,
+      observed,
+      now,
+      last,
+      steps: [{ actions }, retired, ...(kind.steps?.(observed, expired, now) ?? [])],
+    };
   };
   const schedule = readSchedule(policy);
   if (schedule instanceof ScheduleError) return completePlan(look(), no('InvalidSchedule', schedule.message));

@@ -1,6 +1,7 @@
 /** The input and the output of a policy's plan. */
 
 import type { Explanation } from '../../../api/conditions.ts';
+import type { KeyDrop } from '../../../api/key-drop.ts';
 import type { RunStatus, ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
@@ -30,6 +31,8 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
   standIns?(observed: PolicyObserved<P, R>): readonly Live<R>[];
   /** For runs that tell users why they are kept. */
   readonly shown?: ShownRetention<P, R>;
+  /** Takes the runs that are no longer the policy's out of all further planning. */
+  setAside?(observed: PolicyObserved<P, R>): { observed: PolicyObserved<P, R>; actions: readonly PolicyAction[] };
   /** A run that the schedule does not ask for. */
   extra?(observed: PolicyObserved<P, R>, now: Date, failures: Failures<R>): ExtraRun | undefined;
   /** The steps of the plan that only this kind of policy has. `expired`: names of the runs that the plan deletes. */
@@ -92,6 +95,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly restoredClusterId?: string | undefined;
   /** The restores that people asked for, which may have changed the number of keys. */
   readonly restoreTimes?: readonly RestoreTime[];
+  /** The drops in the policy's status that are of a cluster which it named before. */
+  readonly formerDrops?: readonly KeyDrop[] | undefined;
   /** Absent: the policy does not watch its cluster's quota. */
   readonly space?: SpaceObserved | undefined;
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
@@ -120,8 +125,8 @@ export interface ObservedCopies<R extends ScheduledRun> {
 }
 
 export interface RunPatch {
-  readonly metadata: { readonly annotations: Readonly<Record<string, string>> };
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly metadata: { readonly [Field in 'annotations' | 'labels']?: Readonly<Record<string, string>> };
+  readonly spec?: Readonly<Record<string, unknown>>;
 }
 
 type Why = 'expired' | 'replaced' | 'failed';
@@ -137,7 +142,7 @@ export type PolicyAction =
   /** A merge patch for a run or a copy. */
   | { readonly kind: 'patch'; readonly name: string; readonly uid: string; readonly patch: RunPatch }
   /** Writes on a run why it stays. */
-  | { readonly kind: 'keptFor'; readonly name: string; readonly uid: string; readonly keptFor: string }
+  | { readonly kind: 'keptFor'; readonly name: string; readonly uid: string; readonly keptFor: string | undefined }
   | { readonly kind: 'toldLate'; readonly scheduled: Date }
   | { readonly kind: 'status'; readonly status: ScheduledPolicyStatus }
   | { readonly kind: 'event'; readonly event: EventInput };

@@ -27,6 +27,7 @@ import { listOfOtherWriters } from '../store/other-writers.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
+import { setFormerAside } from './former-cluster.ts';
 import { listHeld, planHolds } from './holds-plan.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
 import { awaitsKey, listStandIns, planMakeUp } from './make-up.ts';
@@ -51,6 +52,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
     );
     return (run) => ({ ...keptOf(run, restorable.has(run)), isHeld: held.has(run.metadata.name) });
   },
+  setAside: setFormerAside,
   standIns: listStandIns,
   shown: {
     // Retention rules that this operator does not know may keep snapshots that the others would delete.

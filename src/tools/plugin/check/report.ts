@@ -13,6 +13,7 @@ import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
 import { checkHealth, checkNotes, doubtIfUnattended } from './present.ts';
 import { checkRebuild } from './rebuild.ts';
+import { checkRetention } from './retention.ts';
 import { checkSize } from './size.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
 import { checkCompaction, checkStores } from './upkeep.ts';
@@ -51,6 +52,7 @@ export const checkLines = [
   { id: 'size', part: FITNESS, label: 'memory, volume', check: ifOwn(checkSize) },
   { id: 'compaction', part: FITNESS, label: 'compaction', check: checkCompaction },
   { id: 'store', part: FITNESS, label: 'store', check: checkStores },
+  { id: 'retention', part: FITNESS, label: 'retention', check: checkRetention },
   { id: 'archives', part: FITNESS, label: 'other archives', check: checkLeftArchives },
   { id: 'clocks', part: FITNESS, label: 'clocks', check: checkClocks },
   { id: 'agreement', part: FITNESS, label: 'equal data', check: ifOwn(checkAgreement) },

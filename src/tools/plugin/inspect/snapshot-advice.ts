@@ -3,7 +3,7 @@ import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
-import { COPIED_BY, POLICY } from '../../../operator/resources/labels.ts';
+import { CLUSTER, COPIED_BY, POLICY, readFormerPolicy } from '../../../operator/resources/labels.ts';
 import { isSound, judgeArchive } from '../../../operator/resources/restorable.ts';
 import { counted } from '../../../operator/resources/units.ts';
 
@@ -55,11 +55,17 @@ function adviseOnOrphans(snapshots: readonly RaftSnapshot[], policies: readonly 
     const labels = [POLICY, COPIED_BY].filter((label) =>
       snapshots.some(({ metadata }) => metadata.labels?.[label] === former),
     );
+    const repointed = readFormerPolicy(former);
+    const cause = repointed
+      ? `Policy ${repointed} was changed from ${clusterName} to another cluster`
+      : `Policy ${former} no longer exists`;
+    // A policy may have had several clusters.
+    const ofCluster = repointed ? `,${CLUSTER}=${clusterName}` : '';
     return {
-      message: `Policy ${former} no longer exists, so no retention deletes its ${counted(own.length, 'snapshot')}. To let ${heir ? `policy ${heir}` : 'another policy'} keep and delete them by its rules:`,
+      message: `${cause}, so no retention deletes its ${counted(own.length, 'snapshot')}. To let ${heir ? `policy ${heir}` : 'another policy'} keep and delete them by its rules:`,
       commands: labels.map(
         (label) =>
-          `kubectl label raftsnapshots -n ${first.metadata.namespace} -l ${label}=${former} ${label}=${heir ?? 'POLICY'} --overwrite`,
+          `kubectl label raftsnapshots -n ${first.metadata.namespace} -l ${label}=${former}${ofCluster} ${label}=${heir ?? 'POLICY'} --overwrite`,
       ),
     };
   });

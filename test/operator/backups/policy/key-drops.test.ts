@@ -9,7 +9,8 @@ import type { PolicyAction } from '../../../../src/operator/backups/policy/polic
 import { listRestoreTimes } from '../../../../src/operator/backups/policy/restore-times.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { listReportedDrops } from '../../../../src/operator/resources/holds.ts';
-import { BASE, INTERIM } from '../../../../src/operator/resources/labels.ts';
+import { BASE, INTERIM, POLICY } from '../../../../src/operator/resources/labels.ts';
+import { adviseOnSnapshots } from '../../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { backup, hoursAgo, patched, refuted } from '../../resources/backups.ts';
 import { clusterOf, condition, policyOf, restoreOf } from '../../resources/objects.ts';
 
@@ -46,7 +47,19 @@ class Story {
   takeWith(status: object, metadata: object = {}): this {
     const name = `n${++this.hour}`;
     const facts = { revision: this.hour, sizeBytes: 1024 * 1024, ...status };
-    this.records.set(name, backup(name, -this.hour, { status: facts, metadata }));
+    this.records.set(
+      name,
+      backup(name, -this.hour, {
+        status: facts,
+        spec: { clusterName: this.policy.spec.clusterName },
+        metadata: { labels: { [POLICY]: 'p' }, ...metadata },
+      }),
+    );
+    return this.pass(0);
+  }
+
+  pointAt(clusterName: string): this {
+    this.policy = { ...this.policy, spec: { ...this.policy.spec, clusterName } };
     return this.pass(0);
   }
 
@@ -60,9 +73,11 @@ class Story {
     this.hour += hours;
     for (let round = 0; round < 10; round++) {
       const ofCluster = [...this.records.values()];
-      const { runs = [], made = [] } = Object.groupBy(ofCluster, ({ spec }) => (spec.copyOf ? 'made' : 'runs'));
+      const own = ofCluster.filter(({ metadata }) => !Object.values(metadata.labels ?? {}).includes('former_p'));
+      const { runs = [], made = [] } = Object.groupBy(own, ({ spec }) => (spec.copyOf ? 'made' : 'runs'));
       const copies = { made, obstacles: new Map(), readySince: new Map() };
-      const observed = { policy: this.policy, runs, ofCluster, copies, ...this.observed };
+      const ofItsCluster = ofCluster.filter(({ spec }) => spec.clusterName === this.policy.spec.clusterName);
+      const observed = { policy: this.policy, runs, ofCluster: ofItsCluster, copies, ...this.observed };
       const { actions } = planPolicy(snapshotRuns, observed, new Date(hoursAgo(-this.hour)));
       if (actions.length === 0) return this;
       for (const action of actions) this.#act(action);
@@ -110,7 +125,9 @@ test('the condition has both counts and the commands, and the policy is not degr
   expect(alarm?.message).toMatch(
     /"n1" has 500 keys, and the next had 3\..*raftsman changes c -n default --what delete --since 2 --until 2 /,
   );
-  expect(alarm?.message).toContain('kubectl raftsman restore c -n default snapshot n1 --prefix /');
+  expect(alarm?.message).not.toContain('snapshot n1');
+  expect(alarm?.message).toContain('kubectl raftsman restore c -n default before deletion of KEY --prefix PREFIX');
+  expect(alarm?.message).toContain('{moment: {clusterName: c, before: {deletionOf: KEY}}}');
   expect(alarm?.message).toContain(`raftsnapshotpolicy p -n default raftsman.dev/accept-key-drop=${hoursAgo(-2)}`);
   expect(policy.status?.conditions?.map(({ type }) => type).sort()).toEqual(['KeysDropped', 'Ready']);
   expect(records.get('n1')).toMatchObject({ spec: { held: true }, status: { keptFor: 'held' } });
@@ -135,6 +152,33 @@ test('after the notice has ended, the hold lasts 30 days, or until the drop is a
   expect(ended().pass(30 * 24 - 2).names).toBe('n1 n3');
   for (const { names, policy } of [ended().pass(30 * 24), ended().accept()])
     expect([names, policy.status?.returnedKeyDrops]).toEqual(['n3', undefined]);
+});
+
+test('a policy that names another cluster spares the first one’s snapshots and copies, and stops reporting their drop', () => {
+  const story = new Story({ retention: { last: 2 }, copies: [{ storeName: 'far', retention: { last: 2 } }] }).take(
+    500,
+    0,
+  );
+  story.pointAt('other').take(7, 7, 7);
+  expect([story.names, story.alarm]).toEqual(['n1 n1-far n2 n2-far n4 n4-far n5 n5-far', undefined]);
+  const first = [...story.records.values()].filter(({ spec }) => spec.clusterName === 'c');
+  const heir = policyOf({ copies: [{ storeName: 'far' }] }, undefined, { name: 'heir' });
+  expect(adviseOnSnapshots(first, [story.policy, heir])).toEqual([
+    {
+      message: expect.stringMatching(
+        /^Policy p was changed from c to another cluster, so no retention deletes its 2 snapshots/,
+      ),
+      commands: ['policy', 'copied-by'].map(
+        (label) =>
+          `kubectl label raftsnapshots -n default -l raftsman.dev/${label}=former_p,raftsman.dev/cluster=c raftsman.dev/${label}=heir --overwrite`,
+      ),
+    },
+  ]);
+});
+
+test('a policy whose mistyped cluster is corrected takes its snapshots back, with their hold', () => {
+  const story = new Story().take(500, 0).pointAt('typo').pointAt('c').take(0);
+  expect([story.names, story.reported]).toEqual(['n1 n3', 'n1']);
 });
 
 test('keys with a lease do not end the notice', () => {
