@@ -130,6 +130,6 @@ test.concurrent.each(engines)(
       await gets('rw r- -- --');
       await allow();
       await gets('-- -- -- --');
-      expect(await ground.client.find(secrets, api.ref)).toEqual(secret);
+      expect(textAt(await api.losesCertificate(), 'password')).toBe(textAt(secret, 'password'));
     }),
 );

@@ -3,10 +3,12 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
 import { networkPolicies, persistentVolumeClaims, pods, secrets } from '../../../../src/kube/kinds.ts';
+import { restore as restoreCommand } from '../../../../src/tools/plugin/restore/restore.ts';
 import { until } from '../../../setup/until.ts';
+import { start } from '../../../tools/plugin/typing.ts';
 import { valueAt } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
-import { newCluster, restore, roomy } from '../../restores/changes/archiving.ts';
+import { restore, roomy } from '../../restores/changes/archiving.ts';
 import { application, right, rightsOf, use } from './application.ts';
 
 let server: Plane;
@@ -123,7 +125,8 @@ test.concurrent('without TLS: a taken name, a new password, a clone, and an auto
 
     await volumeStore(ground, 's');
     await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 's' });
-    expect(await restore(ground, 'clone', { snapshotName: 'n' }, newCluster('clone', engine))).toMatchObject(succeeded);
+    // Without TLS, the operator reaches the copy only if that has users.enabled too.
+    await start({ server, namespace }, restoreCommand, 'restore c snapshot n --into clone --engine etcd').ended;
     await ground.condition(kinds.cluster, 'clone', 'UsersReady', { reason: 'Enabled' });
     expect(await rightsOf(ground, second, '/shop/1', 'clone-0')).toBe('--');
 

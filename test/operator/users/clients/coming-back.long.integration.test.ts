@@ -10,8 +10,10 @@ import { persistentVolumeClaims, pods, type Secret, secrets } from '../../../../
 import type { Live } from '../../../../src/kube/objects.ts';
 import { ownerlessLabels } from '../../../../src/operator/resources/labels.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
+import { restore as restoreCommand } from '../../../../src/tools/plugin/restore/restore.ts';
 import { beforeSeeds } from '../../../e2e/released.ts';
 import { until } from '../../../setup/until.ts';
+import { start } from '../../../tools/plugin/typing.ts';
 import { allKinds, bringBack, removeObjects, saveObjects } from '../../resources/bring-back.ts';
 import { put, valueAt } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
@@ -147,12 +149,16 @@ test.concurrent('a RaftClient in another namespace keeps its user and password w
       expect(await use(ground, before[1]!, (etcd) => valueAt(etcd, '/shop/kept'))).toBe('one');
     };
 
-    await client.delete(kinds.cluster, { namespace, name: 'c' });
-    for (const app of apps) await app.reaches('ClusterNotFound');
-    await ground.until(pods, 'c-0', (one) => !one);
-    await client.delete(persistentVolumeClaims, { namespace, name: 'data-c-0' });
-    await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !one);
-    node.eraseDisk('data-c-0');
+    const loseCluster = async () => {
+      await client.delete(kinds.cluster, { namespace, name: 'c' });
+      for (const app of apps) await app.reaches('ClusterNotFound');
+      await ground.until(pods, 'c-0', (one) => !one);
+      await client.delete(persistentVolumeClaims, { namespace, name: 'data-c-0' });
+      await ground.until(persistentVolumeClaims, 'data-c-0', (one) => !one);
+      node.eraseDisk('data-c-0');
+    };
+
+    await loseCluster();
     await ground.stopOperator();
     await ground.startOperator();
     await ground.create(kinds.cluster, 'c', spec);
@@ -169,6 +175,17 @@ test.concurrent('a RaftClient in another namespace keeps its user and password w
     await ground.startOperator();
     await bringBack(client, saved);
     await expectServed();
+
+    // The manual's command for a lost cluster creates one that allows no client.
+    await loseCluster();
+    const { told } = await start({ server, namespace }, restoreCommand, 'restore c last moment --size 1Gi').ended;
+    expect(told).toContain('Apply your RaftCluster again');
+    for (const app of apps) await app.losesCertificate();
+    await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { engine: spec.engine, allowedClients } });
+    const after = await read();
+    expect(after.map((one) => textAt(one, 'password'))).toEqual(before.map((one) => textAt(one, 'password')));
+    expect(await rightsWith(ground, [...before, ...after])).toEqual(['rw', 'rw', 'rw', 'rw']);
+    expect(await use(ground, before[1]!, (etcd) => valueAt(etcd, '/shop/kept'))).toBe('one');
   };
   await server.on('data', story, { operator: { namespace: `${shop},${shop.replace('shop', 'data')}` } });
 });

@@ -21,8 +21,12 @@ function textIn(secret: Secret | undefined, key: string): string | undefined {
   return data === undefined ? undefined : Buffer.from(data, 'base64').toString();
 }
 
-const userIn = (secret: Secret): string | undefined =>
-  textIn(secret, 'username') ?? commonNameOf(textIn(secret, 'tls.crt') ?? '');
+function userIn(secret: Secret): string | undefined {
+  const certificate = textIn(secret, 'tls.crt');
+  return textIn(secret, 'username') ?? (certificate === undefined ? undefined : commonNameOf(certificate));
+}
+
+const hasCertificate = (secret: Secret): boolean => ['tls.crt', 'tls.key'].some((key) => textIn(secret, key));
 
 type Rights = Readonly<RaftClient['spec']['access']>;
 
@@ -89,8 +93,8 @@ export function findWrongClient(world: World, users: Users): Failure | undefined
       const cause = findLockOut(world, client, users);
       if (cause !== undefined) return { kind: 'client-locked-out', cause, details };
       wanted.add(userIn(secret!)!);
-    } else if (isTrue(client.status?.conditions, 'Ready') || (secret && controllerOf(secret)))
-      return { kind: 'client-let-in', cause: 'a refused client is Ready, or has a Secret', details };
+    } else if (isTrue(client.status?.conditions, 'Ready') || (secret && controllerOf(secret) && hasCertificate(secret)))
+      return { kind: 'client-let-in', cause: 'a refused client is Ready, or has a certificate', details };
   }
   const left = users.names.find((name) => !wanted.has(name));
   return left === undefined ? undefined : { kind: 'client-let-in', cause: 'a user without a client', details: left };
@@ -110,7 +114,8 @@ export function checkRaftClients(world: World, orders: Orders): void {
   api.on(secrets, ({ type, object }) => {
     const owner = controllerOf(object);
     if (type === 'DELETED' || owner?.kind !== raftClient.kind) return;
-    const user = userIn(object) ?? '';
+    const user = userIn(object);
+    if (user === undefined) return;
     if ((owners.get(user) ?? owner.uid) !== owner.uid)
       story.fail('client-let-in', 'a new client has the user of a deleted one', owner.name);
     if (!owners.has(user) && openUsers()?.areOn === false && !hadUsers.has(world.cluster()?.metadata.uid))
@@ -131,21 +136,24 @@ export function checkRaftClients(world: World, orders: Orders): void {
 }
 
 /**
- * An application that reads its Secret once must go on working, whatever happens to the cluster. Only a change of its RaftClient or of its
- * admission may give it other credentials. Returns the function to call before a user deletes a Secret.
+ * An application that reads its Secret once must go on working, whatever happens to the cluster. Only a change of its RaftClient may give it
+ * other credentials, and a refusal takes only its certificate. Returns the function to call before a user deletes a Secret.
  */
 export function checkLastingCredentials({ api, story }: World): (client: string) => void {
   /** The UIDs of the RaftClients that may get others. */
   const excused = new Set<string | undefined>();
+  /** Those that may lose their certificate. */
+  const refused = new Set<string | undefined>();
   api.on(raftCluster, ({ object }) => {
     for (const client of api.all(raftClient))
-      if (!isAdmitted(client, object as RaftCluster)) excused.add(client.metadata.uid);
+      if (!isAdmitted(client, object as RaftCluster)) refused.add(client.metadata.uid);
   });
   api.on(secrets, ({ type, object, before }) => {
     const client = api.find(raftClient, object.metadata.name)?.metadata;
     if (!before || !client || controllerOf(before)?.uid !== client.uid || client.namespace !== TENANT) return;
     if (client.generation !== 1 || excused.has(client.uid)) return;
-    if (type === 'DELETED' || userIn(object) !== userIn(before))
+    const nameIn = (secret: Secret) => (refused.has(client.uid) ? textIn(secret, 'username') : userIn(secret));
+    if (type === 'DELETED' || nameIn(object) !== nameIn(before))
       story.fail('client-locked-out', 'its credentials change for no reason', client.name);
   });
   return (name) => excused.add(api.find(raftClient, name)?.metadata.uid);
