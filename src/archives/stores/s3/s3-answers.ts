@@ -30,6 +30,10 @@ const expired = of(
   'STORE_ACCESS_DENIED',
   'the credentials have expired: renew them in the Secret that spec.s3.credentialsSecret names, or use a key that does not expire',
 );
+const tokenWrong = of(
+  'STORE_ACCESS_DENIED',
+  'the session token is not valid: check the key that spec.s3.credentialsSecret.sessionTokenKey names, or leave it out for a key without one',
+);
 /** The credentials are valid but lack a right. */
 export const denied = of(
   'STORE_ACCESS_DENIED',
@@ -79,7 +83,7 @@ const disturbed = of(
 );
 export const full = of(
   'STORE_FULL',
-  '{server} has no room left for the bucket "{bucket}": delete something there, or raise its limit',
+  '{server} has no room left for the bucket "{bucket}": raise its limit or, if it keeps no versions, delete something there',
 );
 const tooLarge = of('STORE_FAILED', 'the archive is larger than {server} allows: raise its limit');
 const lost = of(
@@ -112,10 +116,7 @@ export const meanings: Readonly<Record<string, Meaning>> = {
   MissingAuthenticationToken: unsigned,
   MissingSecurityHeader: unsigned,
   ExpiredToken: expired,
-  InvalidToken: of(
-    'STORE_ACCESS_DENIED',
-    'the session token is not valid: check the key that spec.s3.credentialsSecret.sessionTokenKey names, or leave it out for a key without one',
-  ),
+  InvalidToken: tokenWrong,
   TokenRefreshRequired: expired,
   RequestTimeTooSkewed: clocks,
   RequestExpired: clocks,
@@ -205,6 +206,7 @@ export const meanings: Readonly<Record<string, Meaning>> = {
   InternalError: down,
 
   // MinIO.
+  InvalidTokenId: tokenWrong,
   XMinioStorageFull: full,
   XMinioAdminBucketQuotaExceeded: full,
   XMinioInsecureClientRequest: insecure,

@@ -5,6 +5,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
 import type { RunReason } from '../../resources/run-reasons.ts';
+import { withRoomCure } from '../../resources/stores/trial-words.ts';
 import { counted, entries } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -119,7 +120,7 @@ export function fail(
 ): SnapshotPlan {
   const { copyOf } = observed.snapshot.spec;
   const what = copyOf === undefined ? 'the snapshot' : `the copy of RaftSnapshot "${copyOf}"`;
-  const message = `${what} failed: ${why}. ${again}`;
+  const message = `${what} failed: ${withRoomCure(why, code, observed.store?.status?.trial)}. ${again}`;
   const event = warning('SnapshotFailed', 'TakeSnapshot', message);
   // There is no archive that a lock could protect.
   const unlocked = observed.snapshot.status?.lockedUntil === undefined ? {} : { lockedUntil: undefined };

@@ -2,11 +2,11 @@
 import { locationOf, placeOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { AuthoritiesSource } from '../../../archives/stores/authorities.ts';
 import type { Environment, Store } from '../../../archives/stores/store.ts';
-import { secretOf } from '../../../archives/stores/store-secret.ts';
+import { type StoreSecret, secretOf } from '../../../archives/stores/store-secret.ts';
 import { plainSpec } from '../../../archives/stores/store-spec.ts';
 import { tryStore } from '../../../archives/stores/store-trial.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
-import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds.ts';
+import { configMaps, persistentVolumeClaims, type Secret, secrets } from '../../../kube/kinds.ts';
 import { keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { CLUSTER } from '../../resources/labels.ts';
@@ -111,7 +111,20 @@ async function lookAtSecret(
   if (verdict.kind !== 'credentials') return verdict;
   const unlabelled = `Secret "${wanted.name}" lacks the label that allows a store to name keys of its own. Add it: ${labelLine(wanted.name, namespace)}`;
   const notes = [...(verdict.unlabelled ? [unlabelled] : []), ...notesOn(store)];
-  return lookAtBucket(deps, store, verdict.environment, notes, signal, last);
+  const finding = await lookAtBucket(deps, store, verdict.environment, notes, signal, last);
+  const isDenied = finding.kind === 'refused' && finding.code === 'STORE_ACCESS_DENIED';
+  const cure = isDenied && adviseOnUnnamedKey(store, wanted, secret);
+  return cure ? { ...finding, message: `${cure}. Without it: ${finding.message}` } : finding;
+}
+
+/** For a key of the Secret that has its usual name, but is used only if the store names it: a session token. */
+function adviseOnUnnamedKey({ spec }: RaftSnapshotStore, { name, variables, fields }: StoreSecret, { data }: Secret) {
+  const unnamed = Object.keys(variables).find((key) => variables[key] === undefined && data?.[key]);
+  const field = unnamed && fields?.[unnamed];
+  return (
+    field &&
+    `Secret "${name}" has the key ${unnamed}, which the store does not use: set spec.${placeOf(spec)}.credentialsSecret.${field} to ${unnamed}`
+  );
 }
 
 /** Opens the bucket with the credentials that the operator may use for it; undefined if there are none. */

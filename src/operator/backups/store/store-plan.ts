@@ -28,7 +28,7 @@ import {
   whyUnprotected,
   withSecretName,
 } from '../../resources/stores/store-readiness.ts';
-import { describeFault, describeVersions } from '../../resources/stores/trial-words.ts';
+import { describeFault, describeVersions, withRoomCure } from '../../resources/stores/trial-words.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Sightings } from './archive-marks.ts';
@@ -50,7 +50,14 @@ export interface TriedKeys extends KeyTrial {
   readonly version: string;
   /** The keys of the archives. */
   readonly archives: readonly string[];
+  /** When the Job was created. On the wall clock. */
+  readonly lookedAt?: number;
+  /** As in the store's status. */
+  readonly untilTime?: string | undefined;
 }
+
+/** The archives on which a Job is to try a version of the encryption keys. */
+export type KeyQuestion = Pick<TriedKeys, 'version' | 'archives'>;
 
 /** The result of a check. */
 export type StoreFinding =
@@ -301,7 +308,10 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
         }`,
       );
     case 'refused':
-      return no(reasons[finding.code] ?? 'CheckFailed', withSecretName(store, finding.message));
+      return no(
+        reasons[finding.code] ?? 'CheckFailed',
+        withRoomCure(withSecretName(store, finding.message), finding.code, trial),
+      );
   }
 }
 

@@ -14,3 +14,12 @@ export const describeVersions = ({ keepsVersions }: Partial<StoreTrial>): string
   keepsVersions
     ? 'it keeps deleted archives as versions, which cost money until a lifecycle rule expires them'
     : undefined;
+
+export const ROOM_WITH_VERSIONS =
+  'the bucket keeps deleted archives as versions, so deleting frees nothing: add a lifecycle rule that expires old versions, or raise its quota';
+
+/** Adds the cure for a full bucket with versions to the message of an error with this code. */
+export function withRoomCure(message: string, code: string | undefined, trial: StoreTrial | undefined): string {
+  if (code !== 'STORE_FULL' || !trial?.keepsVersions) return message;
+  return `${message.replace(/\.$/, '')}. But ${ROOM_WITH_VERSIONS}`;
+}

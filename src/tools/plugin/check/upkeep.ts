@@ -13,7 +13,7 @@ import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words
 import { CHECK } from '../../../operator/resources/labels.ts';
 import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
 import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
-import { describeFault, describeVersions } from '../../../operator/resources/stores/trial-words.ts';
+import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { holdsKubernetes } from './control-plane.ts';
 import {
@@ -155,7 +155,9 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
     findings.push({
       result: 'Problem',
       message: `it had no room for the last snapshot${changesBytes ? `. Archived changes take ${inUnits(changesBytes)}` : ''}`,
-      advice: `enlarge it, or lower the policy's retention${changesBytes ? ' and spec.changes.keepDays' : ''}`,
+      advice: store.status?.trial?.keepsVersions
+        ? ROOM_WITH_VERSIONS
+        : `enlarge it, or lower the policy's retention${changesBytes ? ' and spec.changes.keepDays' : ''}`,
     });
   }
   for (const policy of around.policies) {

@@ -239,6 +239,18 @@ describe('taking a snapshot', () => {
     expect(events(observed)).toEqual(['SnapshotCompleted']);
   });
 
+  test.each([
+    ['STORE_FULL', true, true],
+    ['STORE_FULL', undefined, false],
+    ['STORE_ACCESS_DENIED', true, false],
+  ])('after %s, with keepsVersions %s, it says that deleting frees nothing: %s', (code, keepsVersions, says) => {
+    const job = jobOf('n-save', owner, failedJob());
+    const pod = endedPod(job, JSON.stringify({ error: { code, message: 'no', permanent: false } }), 1);
+    const store = { ...storeOf(), status: { ...storeOf().status, trial: { id: '1', keepsVersions } } };
+    const { message = '' } = complete(look({ jobs: [job], pods: [pod], store })) ?? {};
+    expect(/deleting frees nothing.*lifecycle rule/.test(message)).toBe(says);
+  });
+
   test('failure is final and has the Job’s message', () => {
     const job = jobOf('n-save', owner, failedJob());
     const message = JSON.stringify({ error: { code: 'STORE_FULL', message: 'no room left', permanent: false } });

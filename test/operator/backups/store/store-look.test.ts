@@ -3,7 +3,7 @@ import { openStore } from '../../../../src/archives/stores/open-store.ts';
 import type { Environment, StoreSpec } from '../../../../src/archives/stores/store.ts';
 import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
 import { addTrial, lookAt } from '../../../../src/operator/backups/store/store-look.ts';
-import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
+import { closeStandIns, refuses, serve, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
 import { manualClock } from '../../../base/manual-clock.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
@@ -55,3 +55,28 @@ test.each([
   const found = await addTrial(deps, store, 'Any', new AbortController().signal, { finding, id: '1' });
   expect(found).toMatchObject({ trial: after ? { fault: after } : { lists: true } });
 });
+
+test.each([
+  ['InvalidTokenId', 'AWS_SESSION_TOKEN', undefined, true],
+  ['InvalidAccessKeyId', 'AWS_SESSION_TOKEN', undefined, true],
+  ['AccessDenied', 'AWS_SESSION_TOKEN', 'AWS_SESSION_TOKEN', false],
+  ['AccessDenied', 'note', undefined, false],
+])(
+  'after %s, with %s in the Secret and sessionTokenKey %s, the cure is to name the token: %s',
+  async (code, entry, sessionTokenKey, isCure) => {
+    const endpoint = await serve(refuses(403, code));
+    const deps = {
+      ...fakeDependencies({
+        client: { find: async () => ({ ...secret, data: { ...secret.data, [entry]: encoded } }) },
+      }),
+      openStore: async (spec: StoreSpec, environment: Environment) => openStore(spec, { environment }),
+    };
+    const credentialsSecret = { name: 'cred', sessionTokenKey };
+    const store = storeOf('s', null, { s3: { bucket: 'snaps', endpoint, forcePathStyle: true, credentialsSecret } });
+    const finding = await lookAt(deps, store, 'Any', new AbortController().signal);
+    const { message } = finding as { message: string };
+    expect(finding).toMatchObject({ kind: 'refused', code: 'STORE_ACCESS_DENIED' });
+    expect(message.includes('set spec.s3.credentialsSecret.sessionTokenKey to AWS_SESSION_TOKEN')).toBe(isCure);
+    if (isCure) expect(message).not.toContain('s3:ListBucket');
+  },
+);

@@ -148,3 +148,12 @@ test.each([
   const message = expect.stringContaining(`spec.podTemplate.resources.${part}.memory is 512m`);
   expect(conditionOf(ready, { ...store, spec })).toMatchObject({ status, message });
 });
+
+test.each([true, false])(
+  'a full bucket is told that deleting frees nothing, if it keeps versions: %s',
+  (keepsVersions) => {
+    const store = { ...storeOf('s', null), status: { observedGeneration: 1, trial: { id: '1', keepsVersions } } };
+    const { message = '' } = conditionOf({ kind: 'refused', code: 'STORE_FULL', message: 'no room' }, store) ?? {};
+    expect(/deleting frees nothing.*lifecycle rule/.test(message)).toBe(keepsVersions);
+  },
+);

@@ -774,6 +774,14 @@ test.each([
   expect(lines.map(({ message }) => message).join()).toContain(words);
 });
 
+test('for a full bucket with versions, the advice is not to keep fewer snapshots', () => {
+  const adviseOn = (trial: object) =>
+    JSON.stringify(linesOf({ runs: [near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store);
+  expect(adviseOn(works)).toContain('retention');
+  expect(adviseOn({ ...works, keepsVersions: true })).not.toContain('retention');
+  expect(adviseOn({ ...works, keepsVersions: true })).toMatch(/deleting frees nothing.*lifecycle rule/);
+});
+
 test('a difference between clocks is named', () => {
   expect(linesOf({ status: { operatorClockAheadSeconds: -120 } }).clocks).toMatchObject({
     result: 'Note',
