@@ -209,6 +209,9 @@ const triedKeys = Type.Object(
         maxItems: MAX_KEY_ENTRIES,
       }),
     ),
+    untilTime: Type.Optional(
+      time('The archives of RaftSnapshots that were complete at this time are not read again for this version.'),
+    ),
   },
   { description: 'The encryption keys that were last tried on the archives.' },
 );

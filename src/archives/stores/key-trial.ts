@@ -16,12 +16,13 @@ export interface KeyTrial {
 
 const AT_ONCE = 16;
 
-/** Throws if the store gives no answer. */
+/** Throws if the store gives no answer. `onResult` gets the results that there are until then. */
 export async function tryKeys(
   store: Pick<Store, 'get'>,
   archives: readonly string[],
   keys: Keys | undefined,
   options: StoreCallOptions,
+  onResult?: (archive: string, result: KeyResult) => void,
 ): Promise<KeyTrial> {
   const held = await keys?.held();
   const candidates = await listKeys({ place: '', held: async () => held });
@@ -35,7 +36,15 @@ export async function tryKeys(
     }
   };
   const results: KeyResult[] = [];
-  for (let at = 0; at < archives.length; at += AT_ONCE)
-    results.push(...(await Promise.all(archives.slice(at, at + AT_ONCE).map(tryOne))));
+  const tryAndTell = async (key: string): Promise<KeyResult> => {
+    const result = await tryOne(key);
+    onResult?.(key, result);
+    return result;
+  };
+  for (let at = 0; at < archives.length; at += AT_ONCE) {
+    const reads = archives.slice(at, at + AT_ONCE).map(tryAndTell);
+    await Promise.allSettled(reads);
+    results.push(...(await Promise.all(reads)));
+  }
   return { entries: held && [...held.keys()], results };
 }

@@ -118,6 +118,15 @@ export const packPresence = (all: readonly Presence[]): string => deflate(all.ma
 export const unpackPresence = (text: string): Presence[] =>
   inflate(text).map((at) => (isCount(at) && presences[at]) || 'Unknown');
 
+/** Marks some of the keys that `packKeys` has packed. */
+export const packChoice = (keys: readonly string[], isChosen: (key: string) => boolean): string =>
+  deflate(keys.map((key) => (isChosen(key) ? 1 : 0)));
+
+export function unpackChoice(keys: readonly string[], text: string): ReadonlySet<string> {
+  const marks = inflate(text);
+  return new Set(keys.filter((_, at) => marks[at] === 1));
+}
+
 /** Archives with the same result mostly follow one another, so thousands fit. */
 const KEY_TRIAL_ROOM = 1000;
 

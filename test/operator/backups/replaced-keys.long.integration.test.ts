@@ -164,6 +164,25 @@ test.concurrent.each(places)(
     }),
 );
 
+test.concurrent.each(places)('a %s that is created again without its encryption is not healthy', (place) =>
+  server.on(`again-${place}`, async (ground) => {
+    const ref = { namespace: ground.namespace, name: 's' };
+    await begin(ground, place);
+    const data = await takeSnapshot(ground, 'one');
+    await awaitHealth(ground, 'Healthy');
+    const { encryption, ...plain } = (await ground.get(kinds.store, 's'))!.spec;
+    await ground.client.delete(kinds.store, ref);
+    await ground.until(kinds.store, 's', (store) => store === undefined);
+    await ground.create(kinds.store, 's', plain);
+    await awaitHealth(ground, '1 archive lacks the encryption key 2026-12');
+    await ground.until(kinds.store, 's', (store) => store?.status?.triedKeys?.untilTime !== undefined);
+
+    await ground.client.patch(kinds.store, ref, { spec: { encryption } } as never);
+    await awaitHealth(ground, 'Healthy');
+    await expectRestore(ground, 'named', { snapshotName: 'one' }, data);
+  }),
+);
+
 test.concurrent('autoRestore fails and names the key, takes nothing older, and works after the manual’s cure', () =>
   server.on('auto', async (ground) => {
     const setEncryption = (encryption: object | null) =>

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "511"
+    raftsman.dev/extent: "512"
 spec:
   group: raftsman.dev
   names:
@@ -2346,6 +2346,10 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                    untilTime:
+                      description: The archives of RaftSnapshots that were complete at this time are not read again for this version.
+                      type: string
+                      format: date-time
                 archives:
                   description: The archives of this namespace in the store. Archives that other programs write or delete are noticed at
                     the next count.

@@ -5,12 +5,14 @@
 import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { tryKeys } from '../../../archives/stores/key-trial.ts';
+import { type KeyResult, tryKeys } from '../../../archives/stores/key-trial.ts';
 import { backoffMs } from '../../../base/backoff.ts';
-import { HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
+import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
+import { FOUND_BY } from '../../resources/labels.ts';
 import { judgeWithKey, usesWithKey } from '../../resources/restorable.ts';
+import { isUsable } from '../../resources/stores/store-readiness.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { writeStatus } from '../../runtime/writes.ts';
@@ -18,23 +20,26 @@ import { readKeys } from './encryption-keys.ts';
 import { planKeyMarks, planKeyStatus } from './key-marks.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { openBucket } from './store-look.ts';
-import type { TriedKeys } from './store-plan.ts';
+import type { KeyQuestion, TriedKeys } from './store-plan.ts';
+import { TriedArchives } from './tried-archives.ts';
 import { writeMarks } from './write-marks.ts';
 
 const CONCURRENCY = 4;
 const TIMEOUT_MS = 10 * MINUTE_MS;
-/** A change of the Secret starts a trial at once. These are only for archives that others replace, and for rights that return. */
-const EVERY_MS = { usual: 6 * HOUR_MS, unanswered: 20 * MINUTE_MS } as const;
 /** A kubelet may give a new pod the Secret's previous version for this long. */
 const STALE_SECRET_MS = 2 * MINUTE_MS;
 
 interface Followed {
   readonly version: string;
+  readonly isEncrypted: boolean;
   readonly hasSecret: boolean;
+  /** Pods that are created after this time get this version of the Secret. */
+  readonly freshAfter: number;
   /** Snapshots that begin after this time have a key of this version. */
   readonly trustedAfter: number;
-  /** The UIDs of the earlier snapshots for which a trial was started. */
-  asked: ReadonlySet<string>;
+  readonly archives: TriedArchives;
+  needsTrial?: boolean;
+  access?: string;
   byJob?: TriedKeys;
   /** A Job has ended without a result for this version, and another was asked for. */
   isRepeated?: boolean;
@@ -54,10 +59,7 @@ export class KeyChecks {
     this.#secrets = secrets;
     this.#polls = new Polls({
       clock: deps.clock,
-      everyMs: ({ value, failures }) => {
-        if (failures > 0) return backoffMs(5_000, 5 * MINUTE_MS, failures - 1);
-        return value && !value.results.includes(null) ? EVERY_MS.usual : EVERY_MS.unanswered;
-      },
+      everyMs: ({ failures }) => (failures > 0 ? backoffMs(5_000, 5 * MINUTE_MS, failures - 1) : undefined),
       timeoutMs: TIMEOUT_MS,
       concurrency: CONCURRENCY,
       wake,
@@ -65,60 +67,76 @@ export class KeyChecks {
   }
 
   /** Returns whether a trial is due now. `secretVersion`: that of the Secret with the keys, empty if it does not exist. */
-  follow(key: Key, { metadata, spec, status }: Live<RaftSnapshotStore>, secretVersion: string | undefined): boolean {
-    // A store that has lost `spec.encryption` may still have encrypted archives.
-    if (!spec.encryption && !status?.triedKeys) {
-      this.forget(key);
-      return false;
-    }
+  follow(key: Key, store: Live<RaftSnapshotStore>, secretVersion: string | undefined): boolean {
+    const { metadata, spec, status } = store;
     const version = hashOf([metadata.uid, spec.encryption && [spec.encryption.secretName, secretVersion]]);
     const before = this.#followed.get(key);
     const isChanged = (before ?? status?.triedKeys)?.version !== version;
-    const trustedAfter = this.#deps.clock.now() + (isChanged ? STALE_SECRET_MS : 0);
-    const hasSecret = spec.encryption !== undefined && secretVersion !== '';
-    const followed = before && !isChanged ? before : { version, hasSecret, trustedAfter, asked: new Set<string>() };
-    const doubted = this.#listSnapshots(key)
-      .filter((one) => isReadable(one) && !(Date.parse(one.status?.startTime ?? '') > followed.trustedAfter))
-      .map((one) => one.metadata.uid);
-    const hasNew = before !== undefined && doubted.some((uid) => !followed.asked.has(uid));
-    followed.asked = new Set(doubted);
+    const followed = before && !isChanged ? before : this.#begin(key, store, version, secretVersion, isChanged);
     this.#followed.set(key, followed);
-    if (hasNew && !isChanged) this.doubt(key);
-    return isChanged || hasNew;
+    const hasNew = followed.archives.follow(this.#listDoubted(key, followed.trustedAfter));
+    // A store without `spec.encryption` may still have encrypted archives.
+    followed.needsTrial =
+      spec.encryption !== undefined || status?.triedKeys !== undefined || !followed.archives.isEmpty;
+    if (hasNew) this.#polls.refresh(key);
+    return followed.needsTrial && (isChanged || hasNew);
+  }
+
+  /** Refused reads are repeated when they may succeed. `references`: the versions of all objects that the store names. */
+  followAccess(key: Key, store: Live<RaftSnapshotStore>, references: string): void {
+    const followed = this.#followed.get(key);
+    const access = `${store.metadata.generation} ${references} ${isUsable(store)}`;
+    if (!followed || followed.access === access) return;
+    followed.access = access;
+    followed.archives.forgetRefused();
   }
 
   /** Undefined if the store needs no trial. */
-  versionOf(key: Key): string | undefined {
-    return this.#followed.get(key)?.version;
+  questionOf(key: Key): KeyQuestion | undefined {
+    const followed = this.#followed.get(key);
+    return followed?.needsTrial ? { version: followed.version, archives: followed.archives.listUnread() } : undefined;
   }
 
-  /** For a bucket that the operator reads itself. `references`: the versions of all objects that the store names. */
-  poll(key: Key, store: Live<RaftSnapshotStore>, references: string): void {
-    const version = this.versionOf(key);
-    if (version === undefined) return;
-    const ask = (signal: AbortSignal) => this.#tryBucket(key, store, version, signal);
-    this.#polls.ask(key, [{ id: 'keys', of: `${version} ${store.metadata.generation}`, again: references, ask }]);
+  /** For a bucket that the operator reads itself. */
+  poll(key: Key, store: Live<RaftSnapshotStore>): void {
+    const followed = this.#followed.get(key);
+    if (!followed?.needsTrial) {
+      this.#polls.ask(key, []);
+      return;
+    }
+    const of = `${followed.version} ${store.metadata.generation}`;
+    const ask = (signal: AbortSignal) => this.#tryBucket(store, followed, signal);
+    this.#polls.ask(key, [{ id: 'keys', of, again: followed.access, ask }]);
   }
 
   /** For the other stores: call it with each result of a Job, and without one before that. */
   leaveToJob(key: Key, tried?: TriedKeys): void {
     this.#polls.ask(key, []);
     const followed = this.#followed.get(key);
-    // A Job sees an empty folder where the Secret does not exist.
-    if (followed && tried?.version === followed.version)
-      followed.byJob = followed.hasSecret ? tried : { ...tried, entries: undefined };
+    if (!followed || tried?.version !== followed.version || tried === followed.byJob) return;
+    followed.byJob = tried;
+    const mayBeStale = followed.isEncrypted && (tried.lookedAt ?? 0) < followed.freshAfter;
+    const results = new Map(tried.results.map((result, at) => [tried.archives[at] ?? '', result]));
+    followed.archives.record(results, !mayBeStale);
   }
 
   /** Whether another Job is due, because the last one has left no result. True once for each version. */
   needsAnotherJob(key: Key, { status }: RaftSnapshotStore): boolean {
     const followed = this.#followed.get(key);
-    if (!followed || followed.byJob || followed.isRepeated || status?.triedKeys?.version === followed.version)
+    if (
+      !followed?.needsTrial ||
+      followed.byJob ||
+      followed.isRepeated ||
+      status?.triedKeys?.version === followed.version
+    )
       return false;
     followed.isRepeated = true;
     return true;
   }
 
-  doubt(key: Key): void {
+  /** Has all archives read again, since a user asks for it. */
+  readAgain(key: Key): void {
+    this.#followed.get(key)?.archives.forgetAll();
     this.#polls.refresh(key);
   }
 
@@ -126,9 +144,15 @@ export class KeyChecks {
   async report(key: Key, now: Date): Promise<void> {
     const { client, views, events } = this.#deps;
     const [followed, store] = [this.#followed.get(key), views.stores.get(key)];
-    if (!followed || !store) return;
+    if (!followed?.needsTrial || !store) return;
     const last = this.#polls.answer(key, 'keys')?.value ?? followed.byJob;
-    const tried = last?.version === followed.version ? last : undefined;
+    const { version, hasSecret, archives } = followed;
+    // A Job sees an empty folder where the Secret does not exist.
+    const entries = hasSecret ? last?.entries : undefined;
+    const tried =
+      last?.version === version
+        ? { version, entries, untilTime: archives.readUntilTime(), ...archives.listResults() }
+        : undefined;
     if (tried) await writeMarks(this.#deps, planKeyMarks(store, this.#listSnapshots(key), tried, now));
     for (const action of planKeyStatus(store, this.#listSnapshots(key), tried, now))
       if (action.kind === 'status') await writeStatus(client, raftSnapshotStore, views.stores, store, action.status);
@@ -148,15 +172,41 @@ export class KeyChecks {
     return this.#deps.views.snapshots.byIndex('store', key);
   }
 
-  async #tryBucket(key: Key, store: Live<RaftSnapshotStore>, version: string, signal: AbortSignal) {
+  /** The archives that may have been written with other keys. */
+  #listDoubted(key: Key, trustedAfter: number): Live<RaftSnapshot>[] {
+    const isTrusted = ({ metadata, status }: RaftSnapshot) =>
+      metadata.annotations?.[FOUND_BY] === undefined && Date.parse(status?.startTime ?? '') >= trustedAfter;
+    return this.#listSnapshots(key).filter((snapshot) => isReadable(snapshot) && !isTrusted(snapshot));
+  }
+
+  #begin(
+    key: Key,
+    { metadata, spec, status }: Live<RaftSnapshotStore>,
+    version: string,
+    secretVersion: string | undefined,
+    isChanged: boolean,
+  ): Followed {
+    const isEncrypted = spec.encryption !== undefined;
+    const wasAlwaysPlain = !isEncrypted && metadata.generation === 1;
+    const freshAfter = this.#deps.clock.now() + (isChanged ? STALE_SECRET_MS : 0);
+    const trustedAfter = wasAlwaysPlain ? Date.parse(metadata.creationTimestamp) : freshAfter;
+    const untilTime = isChanged ? undefined : status?.triedKeys?.untilTime;
+    const archives = new TriedArchives(this.#listDoubted(key, trustedAfter), untilTime);
+    return { version, isEncrypted, hasSecret: isEncrypted && secretVersion !== '', freshAfter, trustedAfter, archives };
+  }
+
+  async #tryBucket(store: Live<RaftSnapshotStore>, { version, archives }: Followed, signal: AbortSignal) {
     const keys = await readKeys(this.#deps.client, store, signal);
     const opened = await openBucket(this.#deps, store, this.#secrets, signal);
     if (!opened) return undefined;
+    const answered = new Map<string, KeyResult>();
     try {
-      const archives = this.#listSnapshots(key).flatMap((one) => (isReadable(one) ? one.status!.key! : []));
-      const trial = await tryKeys(opened, archives, { place: '', held: async () => keys }, { signal });
-      return { ...trial, version, archives };
+      const unread = archives.listUnread();
+      const held = { place: '', held: async () => keys };
+      const trial = await tryKeys(opened, unread, held, { signal }, (key, result) => answered.set(key, result));
+      return { ...trial, version, archives: unread };
     } finally {
+      archives.record(answered);
       opened.close();
     }
   }

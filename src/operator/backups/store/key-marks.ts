@@ -12,6 +12,9 @@ import { same } from '../../runtime/manifests.ts';
 import type { Mark } from './archive-marks.ts';
 import type { StoreAction, TriedKeys } from './store-plan.ts';
 
+const isYounger = ({ metadata }: RaftSnapshotStore, { status }: RaftSnapshot): boolean =>
+  (metadata.creationTimestamp ?? '') > (status?.startTime ?? '');
+
 /** Empty while nothing changes. `snapshots`: those of this store. */
 export function planKeyMarks(
   store: RaftSnapshotStore,
@@ -27,7 +30,9 @@ export function planKeyMarks(
   const judge = (snapshot: RaftSnapshot, id: string) => {
     if (entries.includes(id)) return KEY_REASONS.replaced;
     // No earlier release has said that an entry must stay, so a user may have removed it on purpose.
-    const isFirst = !store.status?.triedKeys && resultOf(newest.get(snapshot.spec.clusterName)!) === true;
+    // A store that was created again has no `triedKeys` either, but it is younger than the archive.
+    const isUpgraded = !store.status?.triedKeys && !isYounger(store, snapshot);
+    const isFirst = isUpgraded && resultOf(newest.get(snapshot.spec.clusterName)!) === true;
     const wasEarlier = findCondition(snapshot.status?.conditions, DECRYPTS)?.reason === KEY_REASONS.removedEarlier;
     return isFirst || wasEarlier ? KEY_REASONS.removedEarlier : KEY_REASONS.removed;
   };
@@ -47,6 +52,11 @@ export function planKeyMarks(
   });
 }
 
+function describeTrial({ version, entries, untilTime }: TriedKeys, recorded: RaftSnapshotStoreStatus['triedKeys']) {
+  const times = [untilTime, recorded?.version === version ? recorded.untilTime : undefined];
+  return { version, entries: entries?.slice(0, MAX_KEY_ENTRIES), untilTime: times.filter(Boolean).sort().at(-1) };
+}
+
 /** Call it once the marks are written. `tried`: absent if there is no result for the present keys. */
 export function planKeyStatus(
   store: RaftSnapshotStore,
@@ -55,9 +65,7 @@ export function planKeyStatus(
   now: Date,
 ): StoreAction[] {
   const { triedKeys: recorded, ...rest } = store.status ?? {};
-  const present = tried && { version: tried.version, entries: tried.entries?.slice(0, MAX_KEY_ENTRIES) };
-  const isOver = tried && !store.spec.encryption && snapshots.every(({ status }) => !status?.lackingKeyId);
-  const triedKeys = isOver ? undefined : (present ?? recorded);
+  const triedKeys = tried ? describeTrial(tried, recorded) : recorded;
   const lack = describeLackingKeys({ ...store, status: { ...rest, triedKeys } }, snapshots, now.getTime());
   const before = findCondition(rest.conditions, DECRYPTS);
   const message = lack?.steps.reduce((text, step) => `${text}\n${step.words}\n  ${step.command}`, lack.message) ?? '';

@@ -7,7 +7,9 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import {
+  packChoice,
   packKeys,
+  unpackChoice,
   unpacked,
   unpackKeys,
   unpackKeyTrial,
@@ -24,7 +26,7 @@ import type { PodSettings } from '../../resources/pods/restricted.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';
 import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
-import type { StoreFinding, TriedKeys } from './store-plan.ts';
+import type { KeyQuestion, StoreFinding, TriedKeys } from './store-plan.ts';
 
 /** Time to pull the image, to find a node, and for the store to answer. */
 const DEADLINE_SECONDS = 600;
@@ -34,6 +36,7 @@ const KEEP_SECONDS = 3600;
 const NAME_PREFIX = 'store-check-';
 const ARCHIVES_FLAG = '--archives=';
 const KEYS_FLAG = '--try-keys=';
+const TRIED_FLAG = '--tried=';
 
 /** Raise it when the trial makes new requests, so that the results of earlier releases do not count. */
 const TRIAL_EDITION = 2;
@@ -62,14 +65,14 @@ export const isSettled = (trial: StoreTrial | undefined, id: string): boolean =>
 export const needsTrial = ({ spec, status }: RaftSnapshotStore, name: string): boolean =>
   spec.volume === undefined && !spec.readOnly && !isSettled(status?.trial, hashIn(name));
 
-/** `snapshots`: those of this store. `keysVersion`: set if the Job is to try the encryption keys. */
+/** `snapshots`: those of this store. `keyQuestion`: set if the Job is to try the encryption keys. */
 export function checkJob(
   store: Live<RaftSnapshotStore>,
   name: string,
   settings: PodSettings,
   snapshots: readonly RaftSnapshot[] = [],
   recent?: RecentQuestion,
-  keysVersion?: string,
+  keyQuestion?: KeyQuestion,
 ): JobManifest {
   const keys = listExpected(snapshots).map(({ key }) => key);
   const before = awaitedSince(store);
@@ -93,7 +96,7 @@ export function checkJob(
       ...(knowsAll ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
       ...(knowsAll && recent ? [`--recent-of=${recent.store}`, `--recent-since=${recent.since.toISOString()}`] : []),
       ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
-      ...(keysVersion === undefined ? [] : [KEYS_FLAG + keysVersion]),
+      ...(keyQuestion ? listKeyFlags(keyQuestion, unpackKeys(packed)) : []),
     ],
     store: store.spec,
     storeName: store.metadata.name,
@@ -105,6 +108,11 @@ export function checkJob(
     ttlSecondsAfterFinished: KEEP_SECONDS,
   };
   return { ...manifest, spec: { ...manifest.spec, ...limits } };
+}
+
+function listKeyFlags({ version, archives }: KeyQuestion, all: readonly string[]): string[] {
+  const unread = new Set(archives);
+  return [KEYS_FLAG + version, TRIED_FLAG + packChoice(all, (key) => !unread.has(key))];
 }
 
 /** The store that a Job checks. */
@@ -164,7 +172,16 @@ function readSightings(job: Live<Job>, packed = ''): Sightings | undefined {
 
 function readTriedKeys(job: Live<Job>, packed = ''): TriedKeys | undefined {
   const trial = unpackKeyTrial(packed);
-  return trial && { ...trial, version: readFlag(job, KEYS_FLAG), archives: unpackKeys(readFlag(job, ARCHIVES_FLAG)) };
+  if (!trial) return undefined;
+  const all = unpackKeys(readFlag(job, ARCHIVES_FLAG));
+  const skipped = unpackChoice(all, readFlag(job, TRIED_FLAG));
+  return {
+    version: readFlag(job, KEYS_FLAG),
+    entries: trial.entries,
+    archives: all.filter((key) => !skipped.has(key)),
+    results: trial.results.filter((_, at) => !skipped.has(all[at] ?? '')),
+    lookedAt: Date.parse(job.metadata.creationTimestamp),
+  };
 }
 
 const readFlag = (job: Live<Job>, flag: string): string =>

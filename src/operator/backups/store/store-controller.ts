@@ -93,7 +93,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   /** Stores that a snapshot has had trouble with since their last check. */
   const doubted = new Set<Key>();
   /** What has last asked for a check of each store out of turn. */
-  const requests = new Map<Key, string>();
+  const requests = new Map<Key, { readonly asked?: string; readonly failedAt?: string }>();
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const cached = views.stores.get(key);
@@ -118,11 +118,12 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     if (version === undefined) return {};
     // The Secret with the keys is the last reference.
     if (keys.follow(key, store, version.split(',').at(-1))) byJob.doubt(key);
+    keys.followAccess(key, store, version);
     if (!reference) {
       statusPolls.ask(key, []);
       return lookByJob(key, await recordAccessMode(store), context, { trust: version });
     }
-    if (reference.kind === 'Secret') keys.poll(key, store, version);
+    if (reference.kind === 'Secret') keys.poll(key, store);
     const { uid, generation } = store.metadata;
     statusPolls.ask(key, [
       { id: 'look', of: `${uid} ${generation}`, again: version, ask: (signal) => look(key, store, version, signal) },
@@ -187,10 +188,11 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const failures = views.restores
       .byIndex('store', key)
       .flatMap(({ status }) => (isTrue(status?.conditions, 'Failed') ? [status?.completionTime] : []));
-    const request = `${metadata.annotations?.[CHECK]} ${failures.sort().at(-1)}`;
-    if ((requests.get(key) ?? request) !== request) {
+    const request = { asked: metadata.annotations?.[CHECK], failedAt: failures.sort().at(-1) };
+    const before = requests.get(key) ?? request;
+    if (before.asked !== request.asked) keys.readAgain(key);
+    if (!same(before, request)) {
       doubt(key);
-      keys.doubt(key);
       contents.forget(key);
     }
     requests.set(key, request);
@@ -210,7 +212,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     found: JobInputs,
   ): Promise<ReconcileResult> {
     keys.leaveToJob(key);
-    const asked = { recent: rewinds.ask(key), keysVersion: keys.versionOf(key) };
+    const asked = { recent: rewinds.ask(key), keyQuestion: keys.questionOf(key) };
     const result = await byJob.reconcile(key, store, context, { ...found, ...asked });
     const now = views.stores.get(key);
     const sums = now && held.now(key, now);

@@ -18,7 +18,7 @@ import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
 import { notesOn } from './store-look.ts';
-import { jobPace, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
+import { jobPace, type KeyQuestion, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
 import type { Awaited } from './waiting-for-store.ts';
 
 /** How often to look while a Job runs: its pods have no watch here. */
@@ -56,7 +56,7 @@ export interface JobInputs {
   readonly trust?: string;
   /** Only for a Job that is created now. */
   readonly recent?: RecentQuestion | undefined;
-  readonly keysVersion?: string | undefined;
+  readonly keyQuestion?: KeyQuestion | undefined;
 }
 
 export class LooksByJob {
@@ -79,7 +79,7 @@ export class LooksByJob {
     key: Key,
     store: Live<RaftSnapshotStore>,
     context: ReconcileContext,
-    { volume, trust = '', recent, keysVersion }: JobInputs,
+    { volume, trust = '', recent, keyQuestion }: JobInputs,
   ): Promise<ReconcileResult> {
     const { client, views, clock, settings } = this.#deps;
     const of = checkName(store, trust);
@@ -107,7 +107,7 @@ export class LooksByJob {
       }
       this.#doubted.delete(key);
       try {
-        const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keysVersion);
+        const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keyQuestion);
         await createJob(this.#deps, store, wanted, context.signal);
       } catch (error) {
         if (!isApiRefusal(error)) throw error;

@@ -3,7 +3,13 @@ import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts'
 import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { tryKeys } from '../../../archives/stores/key-trial.ts';
 import { measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
-import { packContents, packKeyTrial, packPresence, unpackKeys } from '../../../archives/stores/packed-archives.ts';
+import {
+  packContents,
+  packKeyTrial,
+  packPresence,
+  unpackChoice,
+  unpackKeys,
+} from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
@@ -21,8 +27,7 @@ export const run: RunVerb = (job) =>
       () => undefined,
       (error: Error) => `spec.encryption: ${error.message}`,
     );
-    const keyTrial =
-      given['try-keys'] && packKeyTrial(await tryKeys(work.store, archives, work.keys, { signal: work.signal }));
+    const keyTrial = given['try-keys'] && (await tryUnread(work, archives, unpackChoice(archives, given.tried ?? '')));
     if (lacksKey !== undefined) {
       if (keyTrial) return { key: '', keyTrial, lacksKey };
       throw new StoreError('STORE_KEY_ABSENT', lacksKey);
@@ -42,6 +47,18 @@ export const run: RunVerb = (job) =>
     const trial = given.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), given.trial, work.signal));
     return trial ? { ...result, trial } : result;
   });
+
+/** The result has a place for each of `archives`, also for those that were tried before. */
+async function tryUnread(
+  { store, keys, signal }: Omit<ArchiveWork, 'key'>,
+  archives: readonly string[],
+  tried: ReadonlySet<string>,
+): Promise<string> {
+  const unread = archives.filter((key) => !tried.has(key));
+  const { entries, results } = await tryKeys(store, unread, keys, { signal });
+  const found = new Map(unread.map((key, at) => [key, results[at]]));
+  return packKeyTrial({ entries, results: archives.map((key) => found.get(key) ?? null) });
+}
 
 interface CheckWork extends Omit<ArchiveWork, 'key'> {
   readonly prefix: string;
