@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../base/time-units.ts';
 export interface KeepingRules {
   readonly keepDays: number;
   readonly lockDays?: number | undefined;
-  /** Objects that the store got before this time are neither merged nor deleted. In milliseconds. */
+  /** Objects that the store got before this time are not merged, and expire only in the pod's own folder. In milliseconds. */
   readonly keepsBefore?: number | undefined;
 }
 

@@ -97,6 +97,8 @@ export function planExpiry(
   // If the pod's clock runs ahead, the store's own dates still tell how old an object is.
   const lastWrite = findLastWrite(objects);
   const { heldFolders, ownFolder, fullForMs } = rules;
+  // The history that this pod continues is its own, also from before the store was created.
+  const ownRules = { ...rules, keepsBefore: undefined };
   // Beside another writer, nothing tells whose the earlier histories are.
   const isShared = findOverlapping(objects, ownFolder).length > 0;
   return [...Map.groupBy(objects, ({ folder }) => folder)]
@@ -108,7 +110,8 @@ export function planExpiry(
       const superseded = findSuperseded(all, bases);
       return [...new Set([...expired, ...since.filter(({ last }) => last <= superseded)])];
     })
-    .filter((one) => troubles.get(one.key) !== 'newer' && mayDelete(one, rules, now))
+    .filter((one) => troubles.get(one.key) !== 'newer')
+    .filter((one) => mayDelete(one, one.folder === ownFolder ? ownRules : rules, now))
     .sort((a, b) => a.safeUntil - b.safeUntil || a.last - b.last);
 }
 

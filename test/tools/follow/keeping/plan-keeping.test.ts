@@ -103,7 +103,20 @@ describe('expiry', () => {
     ['a snapshot that was copied late', [baseOf(15, day(1.5), { writtenAt: day(11) })], {}, '1-10'],
     ['not while a restore reads the folder', daily, { heldFolders: [folder] }, ''],
     ['not from before keepsBefore', daily, { keepsBefore: day(2.5) }, '21-30'],
+    [
+      'also from before it, if the pod continues them',
+      daily,
+      { keepsBefore: day(2.5), ownFolder: folder },
+      '1-10 11-20 21-30',
+    ],
   ])('%s', (_, bases, rules, expected) => expect(plan(days(12), bases, rules)).toBe(expected));
+
+  test('another history from before keepsBefore stays', () => {
+    const ownFolder = `${prefix}c2/`;
+    const objects = [...days(2), objectOf(1e9, 1e9, day(14), { folder: ownFolder })];
+    expect(plan(objects, [], { ownFolder }, day(14))).toBe('1-10 11-20');
+    expect(plan(objects, [], { ownFolder, keepsBefore: day(3) }, day(14))).toBe('');
+  });
 
   test('a lock that is longer than keepDays is waited for', () => {
     expect(plan(days(12, { random: 'ffff0000' }), daily, { lockDays: 10 })).toBe('1-10');
