@@ -75,3 +75,10 @@ export class CompactedError extends EngineError {
     this.revision = revision;
   }
 }
+
+/** A revision or an answer has more changes than fit into memory. Fragments would not help. */
+export class TooManyChangesError extends EngineError {
+  constructor() {
+    super('ENGINE_TOO_LARGE', 'the member sends more changes at once than fit into memory');
+  }
+}

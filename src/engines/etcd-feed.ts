@@ -13,6 +13,7 @@ import {
   CompactedError,
   type LogPosition,
   type Position,
+  TooManyChangesError,
   type UsersStamp,
   type WatchedChange,
   type WatchOptions,
@@ -103,15 +104,16 @@ export class EtcdFeed implements ChangeFeed {
   async *#read(call: WatchCall, after: number, clusterId: string): AsyncGenerator<readonly WatchedChange[]> {
     const revisions = new WholeRevisions(after);
     for (;;) {
-      const { header, compactRevision, events, fragment } = await call.next().catch((error: unknown) => {
+      const { header, compactRevision, events, fragment, isCut } = await call.next().catch((error: unknown) => {
         const isLarge = error instanceof EtcdError && error.code === 'ETCD_ANSWER_TOO_LARGE';
         throw isLarge ? new EngineError('ENGINE_TOO_LARGE', error.message, { cause: error }) : this.#translate(error);
       });
       if (header === undefined || hexId(header.clusterId) !== clusterId)
         throw new EngineError('ENGINE_REFUSED', `the endpoint leads to members of two clusters, one is ${clusterId}`);
       if (compactRevision > 0) throw new CompactedError(compactRevision);
-      const lists = revisions.add(events, fragment);
+      const lists = revisions.add(events, fragment || isCut);
       yield* lists.length > 0 ? lists : [[]];
+      if (isCut || revisions.isOverfull) throw new TooManyChangesError();
     }
   }
 

@@ -1,8 +1,10 @@
 /** Makes whole revisions out of the events of a watch. Pure. */
 import { RecordView } from '../archives/format/etcd/record-view.ts';
 import { EngineError } from '../base/engine-error.ts';
-import type { EncodedEvent } from '../etcd/watch-call.ts';
+import { type EncodedEvent, MAX_EVENTS } from '../etcd/watch-call.ts';
 import type { WatchedChange } from './change-feed.ts';
+
+const MAX_OPEN_BYTES = 128 * 2 ** 20;
 
 export class WholeRevisions {
   readonly #after: number;
@@ -11,11 +13,17 @@ export class WholeRevisions {
   #whole: number;
   /** The changes of the last revision of a fragment: the next fragment may have more. */
   #open: WatchedChange[] = [];
+  #openBytes = 0;
 
   /** Events up to the revision `after` are left out. */
   constructor(after: number) {
     this.#after = after;
     this.#whole = after;
+  }
+
+  /** Whether the revision that is not whole yet takes too much memory. */
+  get isOverfull(): boolean {
+    return this.#open.length > MAX_EVENTS || this.#openBytes > MAX_OPEN_BYTES;
   }
 
   /**
@@ -31,6 +39,7 @@ export class WholeRevisions {
       const list = lists.at(-1)!;
       for (const change of this.#open) list.push(change);
       [this.#whole, this.#open] = [revision, []];
+      this.#openBytes = 0;
     };
     for (const { isDeletion, record } of events) {
       const { modRevision: revision, lease } = this.#read(record);
@@ -39,6 +48,7 @@ export class WholeRevisions {
       if (revision <= this.#whole)
         throw new EngineError('ENGINE_REFUSED', `the member sends revision ${revision} after revision ${this.#whole}`);
       this.#open.push({ revision, sub: this.#open.length, isDeletion, record, lease });
+      this.#openBytes += record.length;
     }
     if (!isFragment) finish();
     return lists;

@@ -17,6 +17,8 @@ export interface EncodedEvent {
 
 export interface EncodedWatchResponse extends Omit<WatchResponse, 'events'> {
   readonly events: readonly EncodedEvent[];
+  /** The answer has more than `MAX_EVENTS`, and the others are left out. */
+  readonly isCut: boolean;
 }
 
 export interface WatchCall {
@@ -32,6 +34,9 @@ interface WatchCallOptions {
   readonly signal: AbortSignal | undefined;
 }
 
+/** With what is made of it, each event takes about 330 bytes of memory besides its record. */
+export const MAX_EVENTS = 750_000;
+
 const fields = { events: 11, type: 1, record: 2 } as const;
 
 /** Throws if the message is damaged. */
@@ -39,17 +44,19 @@ export function decodeWatchResponse(message: Uint8Array): EncodedWatchResponse {
   const reader = new BinaryReader(message);
   const events: EncodedEvent[] = [];
   const others: Uint8Array[] = [];
+  let isCut = false;
   while (reader.pos < reader.len) {
     const from = reader.pos;
     const [field, type] = reader.tag();
-    if (field === fields.events) {
+    if (field === fields.events && events.length < MAX_EVENTS) {
       events.push(decodeEvent(reader));
       continue;
     }
     reader.skip(type, field);
-    others.push(message.subarray(from, reader.pos));
+    if (field === fields.events) isCut = true;
+    else others.push(message.subarray(from, reader.pos));
   }
-  return { ...WatchResponse.decode(Buffer.concat(others)), events };
+  return { ...WatchResponse.decode(Buffer.concat(others)), events, isCut };
 }
 
 function decodeEvent(reader: BinaryReader): EncodedEvent {

@@ -21,6 +21,17 @@ function receive(revisions: WholeRevisions, events: ReturnType<typeof eventAt>[]
   return revisions.add(answer.events, answer.fragment);
 }
 
+test.each([
+  ['changes', 1, 150_001],
+  ['bytes', 2 ** 20, 26],
+])('a revision with too many %s is noticed before it is whole', (_, keyBytes, perFragment) => {
+  const kv = withDefaults(KeyValue, { key: Buffer.alloc(keyBytes), modRevision: 2 });
+  const fragment = Array(perFragment).fill({ isDeletion: true, record: Buffer.from(KeyValue.encode(kv).finish()) });
+  const revisions = new WholeRevisions(1);
+  const states = Array.from({ length: 5 }, () => [revisions.add(fragment, true).length, revisions.isOverfull]);
+  expect(states).toEqual([...Array(4).fill([0, false]), [0, true]]);
+});
+
 test('however answers are split, each list has whole revisions that follow one another', () => {
   const sizes = fc.array(fc.nat(4), { maxLength: 20 });
   fc.assert(

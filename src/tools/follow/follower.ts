@@ -5,7 +5,7 @@ import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';
-import type { ChangeFeed, Position } from '../../engines/change-feed.ts';
+import { type ChangeFeed, type Position, TooManyChangesError } from '../../engines/change-feed.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Endpoint } from '../../engines/engine.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
@@ -61,7 +61,7 @@ export class Follower {
   #callMs = callMs.min;
   #stallMs: number;
   #needsFragments = false;
-  /** An answer was too large even so: etcd's gRPC proxy sends no fragments. */
+  /** An answer was too large even so, since etcd's gRPC proxy sends no fragments, or it had too many changes. */
   #mustSkip = false;
 
   constructor(options: FollowerOptions) {
@@ -155,7 +155,8 @@ export class Follower {
       else if (error instanceof EngineError && error.reason === 'timeout')
         this.#callMs = Math.min(callMs.max, 2 * this.#callMs);
       if (error instanceof EngineError && error.code === 'ENGINE_TOO_LARGE' && !this.#mustSkip) {
-        [this.#mustSkip, this.#needsFragments] = [this.#needsFragments, !this.#needsFragments];
+        this.#mustSkip = this.#needsFragments || error instanceof TooManyChangesError;
+        this.#needsFragments = !this.#mustSkip;
         return undefined;
       }
       // In Raftsman's own clusters, the operator takes care of the rights.
@@ -187,7 +188,7 @@ export class Follower {
     const isFromNow = this.#mustSkip;
     this.#mustSkip = false;
     if (isFromNow && first.revision > ledger.revision) {
-      this.#noteGap(ledger.revision, first.revision + 1, 'the endpoint sends them in an answer that is too large');
+      this.#noteGap(ledger.revision, first.revision + 1, 'they are too large to be read at once');
       ledger.skipTo(first.revision);
     } else if (first.revision - ledger.revision > feed.maxBehind) {
       this.#noteGap(ledger.revision, first.revision, 'a snapshot costs the members less than catching up');

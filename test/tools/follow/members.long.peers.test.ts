@@ -56,6 +56,30 @@ describe.each(engines)('%s', (engine) => {
     await place.expectWhole(client);
   });
 
+  test('a deletion of more keys than its memory holds leaves a gap, and asks for a snapshot', async () => {
+    const { client, ...member } = await startMember(engine);
+    const putKeys = (from: number) =>
+      client.txn({ success: Array.from({ length: 125 }, (_, n) => putOp({ key: Buffer.from(`${from + n}`) })) });
+    for (let at = 0; at < 760_000; at += 2_000)
+      await Promise.all(Array.from({ length: 16 }, (_, n) => putKeys(at + 125 * n)));
+    const place = await placeFor(member);
+    const follower = await place.follow();
+    await follower.archives(await put(client, 'started'));
+    const before = await put(client, 'before');
+    await follower.archives(before);
+    const { revision } = (await client.deleteRange(all)).header!;
+    await follower.says(
+      'the deletion',
+      (report) => (report.archivedRevision ?? 0) >= revision || report.gapCount === 1,
+    );
+    const last = await put(client, 'after');
+    await follower.archives(last);
+    expect((await place.runs()).map(([, end]) => end)).toEqual([before, last]);
+    await follower.says('the need', ({ needsSnapshotAfter }) => needsSnapshotAfter === revision);
+    // etcd takes quadratic time to split an answer.
+    expect(follower.output()).not.toContain('"inFragments":true');
+  });
+
   test('a compaction while it catches up leaves a gap, and no revision in part', async () => {
     const { client, ...member } = await startMember(engine);
     const place = await placeFor(member);
