@@ -34,13 +34,15 @@ export async function readSpaceMetrics(
     : {};
 }
 
-/** A few large puts after a start say little about the next thousands. */
-const MIN_PUTS = 100;
-
-export async function readAveragePut(endpoint: Endpoint, signal: AbortSignal): Promise<number | undefined> {
+/** A few large puts say little about the next thousands, so they are spread over `minPuts`. */
+export async function readAveragePut(
+  endpoint: Endpoint,
+  minPuts: number,
+  signal: AbortSignal,
+): Promise<number | undefined> {
   const read = await readMetrics(endpoint, signal, waitMs);
   const [bytes, puts] = [read?.('etcd_debugging_mvcc_total_put_size_in_bytes'), read?.('etcd_mvcc_put_total')];
-  return bytes && puts && bytes / Math.max(puts, MIN_PUTS);
+  return bytes && puts && bytes / Math.max(puts, minPuts);
 }
 
 async function readMetrics(endpoint: Endpoint, signal: AbortSignal | undefined, timeoutMs: number) {

@@ -212,11 +212,11 @@ export interface EngineProfile {
     readonly copiesOnDisk: number;
     /** The member crashes on a full disk, and raises no alarm before. */
     readonly endsOnFullDisk?: true;
-    /** What the log's entries take. Absent if the member limits its log by bytes. */
+    /** How many entries the log has in memory, and what they take. Absent if the member limits its log by bytes. */
     sizeLog?(
       spec: Pick<RaftClusterSpec, 'engine' | 'log'>,
       valueBytes: number,
-    ): { readonly memoryBytes: number; readonly diskBytes: number };
+    ): { readonly entries: number; readonly memoryBytes: number; readonly diskBytes: number };
   };
   /** The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision. */
   restoredRevision(archive: number): number;

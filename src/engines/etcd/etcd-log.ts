@@ -26,10 +26,12 @@ export function chooseLog(spec: Spec): Spec['log'] {
 }
 
 /** etcd 3.5 holds all entries since its last snapshot. Later versions drop them sooner, but read them at each start. */
-export function sizeLog(spec: Spec, valueBytes: number): { memoryBytes: number; diskBytes: number } {
+export function sizeLog(spec: Spec, valueBytes: number): { entries: number; memoryBytes: number; diskBytes: number } {
   const { snapshotThreshold, trailingLogs } = chooseLog(spec);
+  const entries = snapshotThreshold + (trailingLogs || ETCD_TRAILING_ENTRIES);
   return {
-    memoryBytes: HEAP_FACTOR * (snapshotThreshold + (trailingLogs || ETCD_TRAILING_ENTRIES)) * valueBytes,
+    entries,
+    memoryBytes: HEAP_FACTOR * entries * valueBytes,
     diskBytes: snapshotThreshold * valueBytes,
   };
 }

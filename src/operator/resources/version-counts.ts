@@ -1,6 +1,7 @@
 /** Asks one member of each cluster how many keys and older versions it holds, and how large its puts are. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
+import { profileOf } from '../../engines/register.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { Polls } from '../runtime/polls.ts';
@@ -44,11 +45,12 @@ export class VersionCounts {
     }
     const pod = pods.find(podReady);
     const endpoint = pod && certificates.endpoint(cluster, pod);
-    const again = `${endpoint !== undefined} ${hasLimit} ${Math.round(Math.log(sizeBytes) / Math.log(SIZE_STEP))}`;
+    const logEntries = profileOf(cluster.spec.engine.type).needs.sizeLog?.(cluster.spec, 0).entries ?? 0;
+    const again = `${endpoint !== undefined} ${hasLimit} ${logEntries} ${Math.round(Math.log(sizeBytes) / Math.log(SIZE_STEP))}`;
     const ask = async (signal: AbortSignal) =>
       endpoint && {
         versions: hasLimit ? await engine.countVersions?.(endpoint, { signal, timeoutMs: TIMEOUT_MS }) : 0,
-        valueBytes: await engine.readValueBytes?.(endpoint, signal),
+        valueBytes: await engine.readValueBytes?.(endpoint, logEntries, signal),
       };
     this.#polls.ask(key, [{ id: 'count', of: clusterId, again, ask }]);
     return this.#polls.answer(key, 'count')?.value;

@@ -19,7 +19,7 @@ test('an etcd that rewrites one large key stays within the memory and disk of th
       const { header } = await client.put({ key: Buffer.from('k'), value: Buffer.alloc(200_000, n) });
       if (n % 20 === 0) await client.compact(header!.revision, true);
     }
-    const valueBytes = await pods.engine.readValueBytes(endpoint, new AbortController().signal);
+    const valueBytes = await pods.engine.readValueBytes(endpoint, 1000, new AbortController().signal);
     expect(valueBytes).toBe(200_001);
     const { memory, disk } = sizeMember(clusterOf('e', { engine }).spec, { valueBytes });
     const peak = 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pods.pid('e-0')}/status`, 'utf8'))![1]);

@@ -1,6 +1,10 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
+import { readAveragePut } from '../../../src/engines/etcd-quota.ts';
 import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { findUndersized } from '../../../src/operator/resources/undersized.ts';
 import { VersionCounts } from '../../../src/operator/resources/version-counts.ts';
@@ -118,4 +122,28 @@ test('members count only under a limit, and again when their data have grown', a
   expect([await countAt(1e9, {}), await countAt(1e6), calls]).toEqual([0, 0, 0]);
   expect([await countAt(1e9), await countAt(1e9 + 1), await countAt(1.1e9)]).toEqual([1, 1, 2]);
   counts.close();
+});
+
+test.each([
+  [8, 8e6, undefined],
+  [8_000, 8e9, 'MemoryLow'],
+])('an etcd with a limit of 1Gi has had %i puts of %i bytes in all: %s', async (puts, bytes, reason) => {
+  const metrics = `etcd_debugging_mvcc_total_put_size_in_bytes ${bytes}\netcd_mvcc_put_total ${puts}\n`;
+  const server = createServer((_, response) => response.end(metrics));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const spec = { engine: { type: 'Etcd' }, storage: { size: '20Gi' }, podTemplate: limitTo('1Gi') };
+  const cluster = clusterOf('c', spec, { sizeBytes: 12e6 });
+  const engine = { countVersions: async () => 8, readValueBytes: readAveragePut };
+  const answered = Promise.withResolvers<unknown>();
+  const deps = fakeDependencies({ engine, certificates: { endpoint: () => ({ url }) } });
+  const counts = new VersionCounts(deps, answered.resolve);
+  const ask = () => counts.ask(cluster, [memberPod('c', 0)]);
+  ask();
+  await answered.promise;
+  const load = ask();
+  counts.close();
+  server.close();
+  expect(load?.valueBytes).toBeGreaterThan(0);
+  expect(findUndersized({ cluster, settings, load, disks: [] })?.reason).toBe(reason);
 });
