@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { DAY_MS } from '../../../src/base/time-units.ts';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import { copyOf } from '../../../src/operator/resources/ca-seed.ts';
 import { readAuthority } from '../../../src/operator/tls/authority.ts';
@@ -7,8 +8,8 @@ import { authoritySecret } from '../../../src/operator/tls/issue-certificates.ts
 import { type LossFacts, planReturn } from '../../../src/operator/tls/lost-authority.ts';
 import { clusterOf, now } from '../resources/objects.ts';
 import { life, type Secrets } from './life.ts';
-import { DAY, MINUTE } from './served.ts';
 
+const MINUTE = 60_000;
 const managed = (more = {}) => ({ tls: { mode: 'Managed', managed: more } });
 const cluster = clusterOf('c', managed());
 const start = now.getTime();
@@ -57,8 +58,8 @@ test.each<[string, Partial<LossFacts>, string]>([
   ["the seed is a user's", { seed: { ...seed, metadata: { name: 'c-ca-seed' } } }, 'own copy'],
   ['the user names it as the seed', { cluster: clusterOf('c', managed({ seedSecret: 'c-ca-seed' })) }, 'own copy'],
   ['the seed has a wrong key', { seed: withData(seed, { 'peer-ca.key': seed.data!['client-ca.key'] }) }, 'not belong'],
-  ['it is not valid yet', { now: start - DAY }, 'not valid now'],
-  ['it has expired', { now: start + 4000 * DAY }, 'not valid now'],
+  ['it is not valid yet', { now: start - DAY_MS }, 'not valid now'],
+  ['it has expired', { now: start + 4000 * DAY_MS }, 'not valid now'],
   ['peers trust another CA', { peer: other.peer }, 'other CAs'],
   ["the members' Secrets are gone, and the status records its CAs", { ...gone, cluster: recording(first) }, 'take'],
   ['they are gone, and the status records other CAs', { ...gone, cluster: recording(other) }, 'other CAs'],
