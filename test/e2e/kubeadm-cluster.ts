@@ -70,7 +70,12 @@ export class KubeadmCluster {
   /** What the user keeps outside of the cluster. */
   readonly #safe = newFolder();
 
-  static async start(site: Site, numbers: readonly MachineNumber[], imageArchive: string): Promise<KubeadmCluster> {
+  static async start(
+    site: Site,
+    numbers: readonly MachineNumber[],
+    imageArchive: string,
+    beforeOperator?: (machine: KubeadmMachine) => Promise<void>,
+  ): Promise<KubeadmCluster> {
     const { programs } = await takeSupplies(site.progress);
     const { kubeconfig } = site;
     const kubectl = new Kubectl({ kubectl: await programs.path('kubectl'), kubeconfig, namespace: 'default' });
@@ -78,10 +83,11 @@ export class KubeadmCluster {
     await buildStandalone([`linux-${ownArchitecture}`], join(cluster.#safe, 'root'));
     await startKubeadm(site, cluster.machines);
     for (const machine of cluster.machines) await machine.loadImage(imageArchive);
-    await install({ helm: await programs.path('helm'), kubeconfig, kubectl, image }, patienceMs);
-    await cluster.#backUp();
     const [first, ...others] = cluster.machines;
     await cluster.#bringRaftsman(first!);
+    await beforeOperator?.(first!);
+    await install({ helm: await programs.path('helm'), kubeconfig, kubectl, image }, patienceMs);
+    await cluster.#backUp();
     await cluster.#keepFiles();
     for (const machine of others) await cluster.#bringRaftsman(machine);
     return cluster;

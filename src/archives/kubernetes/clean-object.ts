@@ -7,13 +7,11 @@ import type { DecodedObject } from './stored-object.ts';
 const givenMetadata = [
   'uid',
   'resourceVersion',
-  'generation',
   'selfLink',
   'creationTimestamp',
   'deletionTimestamp',
   'deletionGracePeriodSeconds',
   'ownerReferences',
-  'managedFields',
 ];
 /** The garbage collector adds these to an object that is being deleted. */
 const deletionFinalizers = ['foregroundDeletion', 'orphan'];
@@ -27,7 +25,6 @@ const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
     for (const port of listAt(spec, 'ports')) drop(port, 'nodePort');
   },
   'batch/v1 Job'({ metadata, spec }) {
-    drop(fieldAt(metadata, 'annotations'), 'batch.kubernetes.io/job-tracking');
     if (fieldAt(spec, 'manualSelector') === true) return;
     drop(spec, 'selector');
     for (const owner of [metadata, fieldAt(spec, 'template', 'metadata')])
@@ -37,60 +34,68 @@ const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
     // Admission computes the first three, and refuses a pod that has other values.
     drop(spec, 'priority', 'preemptionPolicy', 'overhead', 'nodeName', 'ephemeralContainers');
   },
-  'v1 PersistentVolumeClaim'({ metadata }) {
-    // `volumeName` stays: without it, the claim would get a new and empty volume.
-    drop(
-      fieldAt(metadata, 'annotations'),
-      'pv.kubernetes.io/bind-completed',
-      'pv.kubernetes.io/bound-by-controller',
-      'volume.kubernetes.io/selected-node',
-    );
-  },
-  'v1 PersistentVolume'({ metadata, spec }) {
-    // The volume stays reserved for a claim of that name.
-    drop(fieldAt(spec, 'claimRef'), 'uid', 'resourceVersion');
-    drop(fieldAt(metadata, 'annotations'), 'pv.kubernetes.io/bound-by-controller');
-  },
-  'v1 Secret'({ metadata, type, data }) {
-    if (type !== 'kubernetes.io/service-account-token') return;
+  // The volume stays reserved for a claim of that name. A claim keeps `volumeName`: without it, it would get a new and empty volume.
+  'v1 PersistentVolume': ({ spec }) => drop(fieldAt(spec, 'claimRef'), 'uid', 'resourceVersion'),
+  'v1 Secret'({ type, data }) {
     // The token names the uids of its account and its Secret. Kubernetes fills in a new one.
-    drop(fieldAt(metadata, 'annotations'), 'kubernetes.io/service-account.uid');
-    drop(data, 'token', 'ca.crt', 'namespace');
+    if (type === 'kubernetes.io/service-account-token') drop(data, 'token', 'ca.crt', 'namespace');
   },
   'v1 Node': ({ spec }) => drop(spec, 'podCIDR', 'podCIDRs'),
-  'apps/v1 Deployment': ({ metadata }) => drop(fieldAt(metadata, 'annotations'), 'deployment.kubernetes.io/revision'),
-  'apps/v1 DaemonSet': ({ metadata }) =>
-    drop(fieldAt(metadata, 'annotations'), 'deprecated.daemonset.template.generation'),
 };
+
+/** The annotations that the control plane keeps, by `apiVersion` and `kind`. */
+const givenAnnotations: Readonly<Record<string, readonly string[]>> = {
+  'batch/v1 Job': ['batch.kubernetes.io/job-tracking'],
+  'v1 PersistentVolumeClaim': [
+    'pv.kubernetes.io/bind-completed',
+    'pv.kubernetes.io/bound-by-controller',
+    'volume.kubernetes.io/selected-node',
+  ],
+  'v1 PersistentVolume': ['pv.kubernetes.io/bound-by-controller'],
+  'v1 Secret': ['kubernetes.io/service-account.uid'],
+  'apps/v1 Deployment': ['deployment.kubernetes.io/revision'],
+  'apps/v1 DaemonSet': ['deprecated.daemonset.template.generation'],
+};
+
+/** Without what Kubernetes and kubectl keep up to date beside each change. It shares the other fields with the given object. */
+export function withoutUpkeep({ status: _, ...object }: KubernetesObject): KubernetesObject {
+  const { managedFields: _fields, generation: _generation, annotations: all = {}, ...metadata } = object.metadata;
+  const given = [
+    'kubectl.kubernetes.io/last-applied-configuration',
+    ...(givenAnnotations[`${object.apiVersion} ${object.kind}`] ?? []),
+  ];
+  const own = Object.entries(all).filter(([name]) => !given.includes(name));
+  return { ...object, metadata: { ...metadata, ...(own.length > 0 && { annotations: Object.fromEntries(own) }) } };
+}
 
 /** Throws if the manifest would lack a part of the object, or if no API server would take it. */
 export function cleanObject(decoded: DecodedObject): KubernetesObject {
-  const obstacle = findObstacle(decoded);
+  const obstacle = findCleaningObstacle(decoded);
   const { apiVersion, kind, metadata: stored } = decoded.object;
   if (obstacle !== undefined) {
     const name = [kind, stored.name].filter(Boolean).join(' ');
     throw new ArchiveError('ARCHIVE_OBJECT_NOT_CLEANABLE', `${name} cannot become a manifest: ${obstacle}`);
   }
-  const { status: _, ...object } = structuredClone(decoded.object) as JsonObject;
+  const object = structuredClone(withoutUpkeep(decoded.object)) as JsonObject;
   const metadata = object.metadata as JsonObject;
   drop(metadata, ...givenMetadata);
-  drop(metadata.annotations, 'kubectl.kubernetes.io/last-applied-configuration');
   metadata.finalizers = (stored.finalizers ?? []).filter((one) => !deletionFinalizers.includes(one));
   cleaners[`${apiVersion} ${kind}`]?.(object);
-  for (const name of ['labels', 'annotations', 'finalizers'])
-    if (Object.keys(metadata[name] ?? {}).length === 0) drop(metadata, name);
+  for (const name of ['labels', 'finalizers']) if (Object.keys(metadata[name] ?? {}).length === 0) drop(metadata, name);
   return object as KubernetesObject;
 }
 
-function findObstacle({
-  object: { apiVersion, kind, metadata },
-  isKindKnown,
-  unknownFields,
-}: DecodedObject): string | undefined {
+/** The unknown fields that a manifest would need. */
+export const listLostFields = ({ unknownFields }: DecodedObject): string[] =>
+  unknownFields.filter((path) => !/^\.(status|metadata\.managedFields)[.#]/.test(path));
+
+export function findCleaningObstacle(decoded: DecodedObject): string | undefined {
+  const { object, isKindKnown } = decoded;
+  const { apiVersion, kind, metadata } = object;
   const known = `This release knows the kinds of Kubernetes ${coveredVersions.oldest} to ${coveredVersions.newest}`;
   const instead = 'Use a newer release, or undelete the object, which keeps all its bytes';
   if (!isKindKnown) return `only the metadata of this kind of ${apiVersion} can be read. ${known}. ${instead}`;
-  const lost = unknownFields.filter((path) => !/^\.(status|metadata\.managedFields)[.#]/.test(path));
+  const lost = listLostFields(decoded);
   if (lost.length > 0) return `it has unknown fields (${lost.join(', ')}), which would be lost. ${known}. ${instead}`;
   if (isUnserved(apiVersion, kind))
     return `it is stored as ${apiVersion}, which Kubernetes has stopped serving. Get it without --clean, and convert it by hand`;

@@ -118,6 +118,8 @@ function namesOf(resource: string, { kind, customKinds }: KindHints): KindNames 
 export const kindOfKey = ({ resource }: Pick<ObjectKey, 'resource'>, hints: KindHints = {}): string =>
   namesOf(resource, hints).kind;
 
+export const pluralOfKey = ({ resource }: Pick<ObjectKey, 'resource'>): string => namesOf(resource, {}).plural;
+
 /** As with kubectl, a word without a group means the built-in kind, if there is one: `service` is not Knative's. */
 const builtInWords = new Set([...builtInResources.values()].flatMap(listWords));
 

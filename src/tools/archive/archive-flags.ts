@@ -130,7 +130,9 @@ function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
   const product = isOpenBao ? 'Vault' : products.find((one) => one.toLowerCase() === typed);
   const engine = product ?? values.engine;
   // The commands of these products find their servers by a variable.
-  if (!endpoints && !product) throw new UsageError('save needs --endpoints, such as --endpoints http://127.0.0.1:2379');
+  if (!endpoints && !values.local && !product)
+    throw new UsageError('save needs --endpoints, such as --endpoints http://127.0.0.1:2379, or --local');
+  if (values.local && product) throw new UsageError(`--local finds an etcd: leave it out for ${product}`);
   if (isStale && product === 'Vault')
     throw new UsageError(
       '--stale is only for Nomad and Consul: Vault and OpenBao send no snapshot without an active server. Copy the data folder of a stopped server instead',

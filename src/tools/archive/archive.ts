@@ -21,7 +21,7 @@ import { describeError } from './describe-error.ts';
 import { UsageError } from './flag-table.ts';
 import { KubeadmError } from './kubeadm/kubeadm-error.ts';
 import { openNamedKeys } from './named-keys.ts';
-import type { TypedPlace } from './source-flags.ts';
+import type { MembersNamed, TypedPlace } from './source-flags.ts';
 import { nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
 import { endWithReader, outliveTerminal, type Terminal, terminal } from './terminal.ts';
 
@@ -52,7 +52,7 @@ export async function runArchive(
   try {
     await load(command);
     onLoaded();
-    await perform(command, io, stop.signal);
+    await perform(await withLocalEtcd(command, io), io, stop.signal);
     return 0;
   } catch (error) {
     // Only the data tell whether some words fit together.
@@ -73,6 +73,22 @@ export async function runArchive(
 function refuseUsage({ message }: UsageError, io: Terminal): number {
   io.stderr(`raftsman archive: ${escapeControls(message)} (raftsman archive --help lists the flags)\n`);
   return 2;
+}
+
+/** Fills in the members that `--local` and `--into local` stand for, and tells them. */
+async function withLocalEtcd(command: ArchiveCommand, io: Terminal): Promise<ArchiveCommand> {
+  const parts = { ...command } as { isLocal?: boolean; source?: MembersNamed; into?: MembersNamed };
+  if (![parts, parts.source, parts.into].some((members) => members?.isLocal)) return command;
+  const { distribution, endpoints, tlsFolder } = await (await import('./local-etcd.ts')).findLocalEtcd();
+  const folder = tlsFolder === undefined ? '' : `, with the certificates in ${tlsFolder}`;
+  noteTo(io)(`using the etcd of ${distribution} at ${endpoints}${folder}`);
+  const fill = <Members extends Partial<MembersNamed>>(members: Members): Members =>
+    members.isLocal ? { ...members, endpoints, tlsFolder: members.tlsFolder ?? tlsFolder } : members;
+  return fill({
+    ...parts,
+    ...(parts.source && { source: fill(parts.source) }),
+    ...(parts.into && { into: fill(parts.into) }),
+  }) as ArchiveCommand;
 }
 
 /** Loads what this command needs beyond reading a file. That is most of the program. */

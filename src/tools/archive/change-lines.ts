@@ -16,6 +16,14 @@ export interface ListedChange {
   readonly lease: string | undefined;
   /** In milliseconds. */
   readonly time: ChangeTime | undefined;
+  readonly diff?: ChangeDiff | undefined;
+}
+
+export interface ChangeDiff {
+  /** Each begins with `+`, `-` or a blank, or is the head of a hunk. They are harmless for a terminal. */
+  readonly lines: readonly string[];
+  /** The program that has made the change, if that is certain. */
+  readonly author: string | undefined;
 }
 
 /** The object of Kubernetes that a key stands for. */
@@ -26,9 +34,9 @@ export interface ChangedObject extends ObjectKey {
   readonly etcdPrefix: string | undefined;
 }
 
-/** The change was made by then, and probably after `after`. */
+/** The change was made by then, if that is known, and probably after `after`. */
 export interface ChangeTime {
-  readonly by: number;
+  readonly by: number | undefined;
   readonly after: number | undefined;
   /** The last time at which it had certainly not been made. Tables show only this one, since people restore to what they show. */
   readonly absentAt?: number | undefined;
@@ -84,10 +92,27 @@ export class ChangeTable implements ChangeLayout {
   }
 }
 
+/** For `--diff`. `name`: of the key or its object. Undefined: the user has named the only one. */
+export function diffLayout(name: (key: Buffer) => string | undefined): ChangeLayout {
+  const line = ({ time, revision, what, key, version, diff }: ListedChange) => {
+    const verb = what === 'delete' ? 'deleted' : version === 1 ? 'created' : 'changed';
+    const head = [
+      time?.absentAt === undefined ? undefined : `after ${timestamp(new Date(time.absentAt))}`,
+      `revision ${revision}`,
+      name(key),
+      diff?.author === undefined ? verb : `${verb} by ${keyText(Buffer.from(diff.author))}`,
+    ];
+    const lines =
+      diff?.lines.length || verb !== 'changed' ? (diff?.lines ?? []) : [' (no line that can be shown differs)'];
+    return `${[head.filter(Boolean).join('  '), ...lines].join('\n')}\n`;
+  };
+  return { head: '', line, between: '\n' };
+}
+
 /** Rounded down. `>` marks a time that is not near: the change may have been made much later. */
 export function timeText(time: ChangeTime | undefined): string {
   if (time?.absentAt === undefined) return '-';
-  return `${time.by - time.absentAt > NEAR_MS ? '>' : ''}${timestamp(new Date(time.absentAt))}`;
+  return `${(time.by ?? Number.POSITIVE_INFINITY) - time.absentAt > NEAR_MS ? '>' : ''}${timestamp(new Date(time.absentAt))}`;
 }
 
 /** In quotes, with escapes, if it is no text or would not be seen whole in a table. */
@@ -132,15 +157,16 @@ export function jsonLayout({ oldest, newest }: { readonly oldest: number; readon
   return { head, line, between: ',', end, empty: head + end };
 }
 
-export function changeData({ time, key, bytes, what, ...change }: ListedChange): object {
+export function changeData({ time, key, bytes, what, diff, ...change }: ListedChange): object {
   const text = key.toString();
   return {
     ...(time?.absentAt === undefined ? {} : { madeAfter: timestamp(new Date(time.absentAt)) }),
-    ...(time === undefined ? {} : { madeBy: timestamp(new Date(Math.ceil(time.by / 1000) * 1000)) }),
+    ...(time?.by === undefined ? {} : { madeBy: timestamp(new Date(Math.ceil(time.by / 1000) * 1000)) }),
     what,
     // Bytes that are no text, in Base64.
     ...(isText(key, text) ? { key: text } : { keyBytes: key.toString('base64') }),
     ...change,
     ...(what === 'put' ? { bytes } : {}),
+    ...(diff && { ...(diff.author !== undefined && { author: diff.author }), diff: diff.lines }),
   };
 }

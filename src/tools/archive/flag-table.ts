@@ -11,6 +11,7 @@ export class UsageError extends Error {
 
 const flags = {
   endpoints: { type: 'string' },
+  local: { type: 'boolean' },
   cluster: { type: 'string' },
   'cluster-id': { type: 'string' },
   engine: { type: 'string' },
@@ -36,6 +37,8 @@ const flags = {
   since: { type: 'string' },
   until: { type: 'string' },
   what: { type: 'string' },
+  diff: { type: 'boolean' },
+  'with-status': { type: 'boolean' },
   at: { type: 'string' },
   in: { type: 'string', multiple: true },
   'etcd-prefix': { type: 'string' },
@@ -57,7 +60,7 @@ const flags = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-const ofMembers = ['endpoints', 'cluster', 'engine', 'tls-dir', 'user'] as const;
+const ofMembers = ['endpoints', 'local', 'cluster', 'engine', 'tls-dir', 'user'] as const;
 const ofSelection = [...ofMembers, 'cluster-id', 'prefix', 'in', 'etcd-prefix'] as const;
 
 /** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
@@ -66,7 +69,7 @@ const own = {
   inspect: [],
   verify: [],
   list: ['cluster', 'cluster-id', 'namespace', 'last', 'output'],
-  log: [...ofMembers, 'cluster-id', 'prefix', 'since', 'until', 'what', 'output'],
+  log: [...ofSelection, 'encryption-config', 'since', 'until', 'what', 'diff', 'with-status', 'output'],
   get: [...ofSelection, 'encryption-config', 'at', 'clean', 'output'],
   diff: [...ofSelection, 'encryption-config', 'since', 'until', 'output'],
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],

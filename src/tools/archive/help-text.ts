@@ -8,7 +8,7 @@ export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...
        raftsman archive verify  FILE
        raftsman archive convert SOURCE FILE
        raftsman archive list    --store store.yaml [--namespace NAME] [--cluster NAME] [--last N] [-o json]
-       raftsman archive log     FILE [--prefix KEY] [--since WHEN] [--until WHEN] [--what put,delete] [-o json]
+       raftsman archive log     FILE [WHAT] [--since WHEN] [--until WHEN] [--what put,delete] [--diff] [-o json]
        raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean]
        raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
        raftsman archive usage   FILE [--prefix KEY] [--at WHEN] [-o json]
@@ -19,7 +19,7 @@ export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...
 
 To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff, usage and put-back also read
 --store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
---endpoints URL[,URL...] (a running cluster). export and restore-kubeadm read --store and --cluster too.
+--endpoints URL[,URL...] or --local (a running cluster). export and restore-kubeadm read --store and --cluster too.
 
 WHAT is KEY..., or --prefix KEY. For objects of Kubernetes, it is KIND[,KIND] or KIND/NAME..., or --in NAMESPACE, or both.
 WHEN is a revision, a time such as 2026-12-21T18:00:00Z or "14:03 Europe/Berlin", or 30m, 2h or 1d for a time ago. get, diff
@@ -34,7 +34,8 @@ export and restore-kubeadm take last: the newest moment, without writes that a r
   log       list the changes in an archive since the last compaction, the newest last: when keys were put and deleted. With
             --cluster, these are the newest archive of that cluster and the archived changes behind it, and --since goes further
             back. With --endpoints, it is a snapshot that a running cluster sends.
-            Each change was made by the TIME beside it. With < it may have been made much earlier
+            Each change was made after the TIME beside it. With > it may have been made much later.
+            --diff shows the changed lines, and for one object the kubectl patch that undoes the last change
   get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets
   diff      list what was added, changed and deleted between two moments. -o yaml shows it line by line, and hides Secrets
   usage     show what fills the database: bytes, keys and writes by prefix, or by kind and namespace. No value is shown
@@ -59,6 +60,8 @@ inspect, verify, log, get, diff, usage, put-back, export and restore-kubeadm als
 inspect and verify also accept an object of archived changes.
 
   --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
+  --local                    instead of --endpoints: the etcd of this node, of kubeadm, k3s or RKE2. It needs root. For put-back, it
+                             also stands for --into local and --at before-deletion
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
   --cluster-id ID            one of several histories under the name in --cluster, such as that of a lost cluster that was
                              created again. A command that needs it lists the IDs
@@ -101,10 +104,10 @@ inspect and verify also accept an object of archived changes.
                              (default: last)
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
-  --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects.
+  --encryption-config FILE   log, get, diff: the API server's EncryptionConfiguration, to read encrypted objects.
                              restore-kubeadm: the file that you saved (default: the file that kube-apiserver names)
   --clean                    get: leave out what a cluster has added to an object, for kubectl create or replace
-  --into URL[,URL...]        put-back: the members to write to
+  --into URL[,URL...]        put-back: the members to write to, or local
   --into-tls-dir FOLDER, --into-user NAME[:PASSWORD]   put-back: for those members (default: --tls-dir and --user)
   --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.
                              Exact also deletes keys that were created since
@@ -117,6 +120,8 @@ inspect and verify also accept an object of archived changes.
   --again                    restore-kubeadm: restore once more what the same command has restored before
   -y, --yes                  put-back: write. delete-changes: delete. restore-kubeadm: restore
   --what KIND[,KIND]         log: put or delete (default: both)
+  --diff                     log: show each change line by line. Secrets stay hidden
+  --with-status              log: the same, also for status, managedFields and the other fields that Kubernetes keeps
 
 exit status: 0 the archive is good, or the command succeeded; 1 it failed; 2 wrong usage
 `;

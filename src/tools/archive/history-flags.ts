@@ -15,9 +15,10 @@ export interface HistoryCommand {
   readonly keys: string | undefined;
 }
 
-export interface LogCommand extends HistoryCommand {
+export interface LogCommand extends SelectingCommand {
   readonly verb: 'log';
-  readonly prefix: string;
+  /** Set by `--diff`. */
+  readonly diff: { readonly withStatus: boolean } | undefined;
   readonly since: Bound | undefined;
   readonly until: Bound | undefined;
   readonly what: readonly string[];
@@ -118,14 +119,19 @@ export function parseWholeMoment(
 }
 
 export function parseLog(values: FlagValues, words: readonly string[], now: number): LogCommand {
-  const { keys, prefix = '', what = 'put,delete', output } = values;
+  const { what = 'put,delete', output } = values;
   const kinds = what.split(',');
   if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
     throw new UsageError(`--what is "${what}": use put, delete or put,delete`);
-  const source = parseSource('log', values, words);
+  const selecting = parseSelecting('log', values, words);
   const bounds = { since: parseBound('since', values, now), until: parseBound('until', values, now) };
-  return { verb: 'log', source, keys, prefix, ...bounds, what: kinds, json: parseOutput(output, ['json']) === 'json' };
+  const json = parseOutput(output, ['json']) === 'json';
+  return { verb: 'log', ...selecting, ...bounds, what: kinds, diff: parseDiffFlags(values), json };
 }
+
+/** `--with-status` makes sense only for a diff, so it implies one. */
+export const parseDiffFlags = (values: Pick<FlagValues, 'diff' | 'with-status'>): LogCommand['diff'] =>
+  values.diff || values['with-status'] ? { withStatus: values['with-status'] === true } : undefined;
 
 export function parseGet(values: FlagValues, words: readonly string[], now: number): GetCommand {
   const { clean: isClean = false } = values;
@@ -144,9 +150,11 @@ export function parseDiff(values: FlagValues, words: readonly string[], now: num
 
 export function parsePutBack(values: FlagValues, words: readonly string[], now: number): PutBackCommand {
   const selecting = parseSelecting('put-back', values, words);
-  const { into: endpoints, undo, yes: isConfirmed = false } = values;
+  const { local, into: endpoints = local && 'local', undo, yes: isConfirmed = false } = values;
   if (!endpoints)
-    throw new UsageError('put-back needs --into, the members to write to, such as --into https://127.0.0.1:2379');
+    throw new UsageError(
+      'put-back needs --into, the members to write to, such as --into https://127.0.0.1:2379 or --into local',
+    );
   const { selection } = selecting;
   if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && values.until === undefined)
     throw new UsageError('put-back needs to know what to put back: name a KEY, --prefix, KIND/NAME or --in NAMESPACE');
@@ -158,21 +166,33 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
   const { tlsFolder, user, engine } = parseMembers(values);
   const into = {
     endpoints,
+    ...(endpoints === 'local' && { isLocal: true }),
     // With members as the source, --engine is theirs.
     engine: selecting.source.kind === 'members' ? undefined : engine,
     tlsFolder: values['into-tls-dir'] ?? tlsFolder,
     user: values['into-user'] ?? user,
   };
   const until = parseBound('until', values, now);
-  const moments = { at: parseWhen('at', values, now), until };
+  // The newest revision of the running members lacks what they have lost.
+  const usual = local && until === undefined ? 'before-deletion' : undefined;
+  const moments = { at: parseWhen('at', values, now) ?? usual, until };
   return { verb: 'put-back', ...selecting, ...moments, into, mode, undo: undo ? Number(undo) : undefined, isConfirmed };
 }
 
 /** The first word is a file, unless flags name the source. */
 function parseSelecting(verb: string, values: FlagValues, typed: readonly string[]): SelectingCommand {
-  const { keys, prefix, 'etcd-prefix': etcdPrefix, 'encryption-config': encryptionConfig } = values;
-  const files = (values.endpoints ?? values.store) === undefined ? typed.slice(0, 1) : [];
-  const words = typed.slice(files.length);
+  const { keys, prefix, until, 'encryption-config': encryptionConfig } = values;
+  const files = (values.endpoints ?? values.store ?? values.local) === undefined ? typed.slice(0, 1) : [];
+  const isOfObjects = verb === 'put-back' && until !== undefined && prefix === undefined;
+  const selection = { ...parseSelection(values, typed.slice(files.length)), isOfObjects };
+  return { source: parseSource(verb, values, files), keys, selection, encryptionConfig };
+}
+
+export function parseSelection(
+  values: Pick<FlagValues, 'prefix' | 'in' | 'etcd-prefix'>,
+  words: readonly string[],
+): TypedSelection {
+  const { prefix, 'etcd-prefix': etcdPrefix } = values;
   const namespaces = (values.in ?? []).flatMap((one) => one.split(','));
   // An unset variable of a shell must not select everything.
   if (namespaces.includes('')) throw new UsageError('--in is empty: name a namespace');
@@ -180,14 +200,7 @@ function parseSelecting(verb: string, values: FlagValues, typed: readonly string
   if (prefix !== undefined && words.length > 0) throw new UsageError(`use either --prefix or "${words[0]}", not both`);
   if (prefix !== undefined && (namespaces.length > 0 || etcdPrefix !== undefined))
     throw new UsageError('--prefix selects keys, and --in and --etcd-prefix select objects of Kubernetes: use one way');
-  const selection = {
-    words,
-    prefix,
-    namespaces,
-    etcdPrefix,
-    isOfObjects: verb === 'put-back' && values.until !== undefined && prefix === undefined,
-  };
-  return { source: parseSource(verb, values, files), keys, selection, encryptionConfig };
+  return { words, prefix, namespaces, etcdPrefix };
 }
 
 type MomentFlag = 'at' | 'since' | 'until';

@@ -23,6 +23,8 @@ export type TypedPlace =
 /** Members of a cluster, and how to reach them. */
 export interface MembersNamed {
   readonly endpoints: string;
+  /** The etcd of this node. Its address and folder are filled in before the command runs. */
+  readonly isLocal?: boolean;
   /** Undefined: detected by the members' answer. */
   readonly engine: string | undefined;
   /** Where the certificates for the endpoints are. */
@@ -59,12 +61,10 @@ export function parsePlace(verb: string, values: FlagValues, rest: readonly stri
   return { kind: 'store', key, ...parseStoreFile(store, values) };
 }
 
-export const parseMembers = ({ endpoints = '', engine, user, 'tls-dir': tlsFolder }: FlagValues): MembersNamed => ({
-  endpoints,
-  engine,
-  tlsFolder,
-  user,
-});
+export function parseMembers({ endpoints, local, engine, user, 'tls-dir': tlsFolder }: FlagValues): MembersNamed {
+  if (local && endpoints !== undefined) throw new UsageError('use --local or --endpoints, not both');
+  return { endpoints: endpoints ?? '', ...(local && { isLocal: true }), engine, tlsFolder, user };
+}
 
 /** As `spec.source.moment.clusterId` of a RaftRestore takes it. */
 export function parseClusterId(text: string | undefined): string | undefined {
@@ -74,18 +74,21 @@ export function parseClusterId(text: string | undefined): string | undefined {
 
 /** `files`: the words that may name a file. */
 export function parseSource(verb: string, values: FlagValues, files: readonly string[]): HistorySource {
-  const { endpoints, cluster, store, key } = values;
+  const { cluster, store, key } = values;
+  const members = values.local ? '--local' : values.endpoints === undefined ? undefined : '--endpoints';
   const clusterId = parseClusterId(values['cluster-id']);
-  if (clusterId !== undefined && (cluster === undefined || endpoints !== undefined))
+  if (clusterId !== undefined && (cluster === undefined || members !== undefined))
     throw new UsageError('--cluster-id names a history in a store: use it with --store and --cluster');
-  if (endpoints !== undefined) {
+  if (members !== undefined) {
     if (store !== undefined || files.length > 0)
-      throw new UsageError(`${verb} reads --endpoints or an archive, not both`);
+      throw new UsageError(`${verb} reads ${members} or an archive, not both`);
     return { kind: 'members', ...parseMembers(values) };
   }
   if (cluster === undefined) {
     if (store === undefined && files.length === 0 && key === undefined)
-      throw new UsageError(`${verb} needs a FILE, or --store and --key, or --store and --cluster, or --endpoints`);
+      throw new UsageError(
+        `${verb} needs a FILE, or --store and --key, or --store and --cluster, or --endpoints, or --local`,
+      );
     if (store !== undefined && key === undefined) throw new UsageError('--store needs --key or --cluster');
     return parsePlace(verb, values, files);
   }

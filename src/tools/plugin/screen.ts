@@ -104,6 +104,12 @@ export class Screen {
     process.stderr.write([...lines, ...commands.map((line) => `  ${this.formatCommand(line)}`), ''].join('\n'));
   }
 
+  /** The same for a command that is meant for another Kubernetes than that of `--context`. */
+  tellForElsewhere(text: string, command: string): void {
+    this.tell(text);
+    process.stderr.write(`  ${plain(command)}\n`);
+  }
+
   /** A terminal gets one line that changes. A log gets a line for each step, and for each message that differs in more than numbers. Without `percent`, the bar only shows that time passes. */
   progress(step: string, message: string, percent?: number): void {
     const { isTTY, columns } = process.stderr;

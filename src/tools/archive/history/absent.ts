@@ -1,7 +1,8 @@
-/** Says why `get` has found nothing, and where to look instead. */
+/** Says why `get` or `log` has found nothing, and where to look instead. */
 import { findObject } from '../../../archives/kubernetes/find-object.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
+import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import type { HistoryAtMoment } from './open-source.ts';
 import { narrowTo, type Selected } from './selection.ts';
 import { formatText } from './shown-value.ts';
@@ -24,6 +25,18 @@ export async function expectNamed(
   // Throws with the nearest names, if the history has no such object at all.
   await findObject(past.decrypted, name, { namespace: namespaces[0], etcdPrefix, signal });
   throw new Error(`${absent}, but at another one. Use --at`);
+}
+
+/** Throws, with the nearest names, if the history has no such object at all. An empty list would say that it has not changed. */
+export async function expectKnownObjects(
+  history: ChangeHistory,
+  selected: Selected,
+  signal: AbortSignal,
+): Promise<void> {
+  if (selected.of === 'keys' || selected.names.length !== 1) return;
+  const { namespaces = [], etcdPrefix } = selected.selector;
+  const namespace = namespaces.length === 1 ? namespaces[0] : undefined;
+  await findObject(history, selected.names[0]!, { namespace, etcdPrefix, signal });
 }
 
 export async function describeEmpty(

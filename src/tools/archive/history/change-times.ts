@@ -37,6 +37,18 @@ export function makeTimeLookup(
   };
 }
 
+/** The same for a Kubernetes that is dated by its Lease: a change is later than the last renewal below its revision. */
+export function makeRenewalLookup(times: RevisionTimes, renewals: RevisionTimes): (revision: number) => ChangeTime {
+  let reached = 0;
+  let renewed = 0;
+  return (revision) => {
+    while (reached < times.length && times[reached]!.revision < revision) reached++;
+    while (renewed < renewals.length && renewals[renewed]!.revision < revision) renewed++;
+    const after = renewals[renewed - 1]?.time;
+    return { by: times[reached]?.time, after, absentAt: after };
+  };
+}
+
 /** A time at which the cluster had no later revision than this sample. A sample shows the last answer of a member, which has an age. */
 function findCurrentTime(times: RevisionTimes, at: number): number {
   const [previous, sample, next] = [times[at - 1], times[at]!, times[at + 1]!];

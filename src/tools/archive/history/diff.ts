@@ -1,8 +1,7 @@
 /** `raftsman archive diff`: the keys, or the objects of Kubernetes, that were added, changed and deleted between two moments. */
-import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
+import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
 import { type ListedKey, mapKeysAt } from '../../../archives/state/records-at.ts';
-import { escapeBytes, escapeControls } from '../change-lines.ts';
 import { UsageError } from '../flag-table.ts';
 import type { DiffCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
@@ -17,11 +16,11 @@ import {
   formatObjectCells,
   formatObjectName,
   formatState,
-  hideSecret,
   nameObject,
   type ObjectName,
   toTextField,
 } from './shown-value.ts';
+import { type ComparedValue, formatValueLines } from './value-lines.ts';
 
 export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
@@ -111,19 +110,13 @@ const toChangeData = ({ what, key, object, before, after }: Row) => ({
   newRevision: after?.modRevision,
 });
 
-interface Value {
-  readonly stored: StoredObject;
-  /** Only of a value that is no object. */
-  readonly plain: Buffer | undefined;
-}
-
 async function printLines(looking: Looking, from: View, to: View, differences: readonly Difference[]): Promise<void> {
   const read = (view: View, side: 'before' | 'after') =>
     mapValues(
       view,
       differences.map((one) => one[side]),
       looking,
-      (stored, _key, value): Value => ({ stored, plain: stored.kind === 'other' ? value : undefined }),
+      (stored, _key, value): ComparedValue => ({ stored, plain: stored.kind === 'other' ? value : undefined }),
     );
   const [earlier, later] = [await read(from, 'before'), await read(to, 'after')];
   for (const { what, key } of differences) {
@@ -134,7 +127,10 @@ async function printLines(looking: Looking, from: View, to: View, differences: r
       selected.of === 'keys' ? formatKey(key) : formatObjectName(nameObject(selected.kubernetes, key, stored));
     const lack = describeLack(stored) ?? (before && describeLack(before.stored));
     if (lack !== undefined) looking.note(`${name} ${lack}`);
-    const lines = diffLines(formatLines(before), formatLines(after, before));
+    const lines = diffLines(
+      formatValueLines(before, withoutManagedFields),
+      formatValueLines(after, withoutManagedFields, before),
+    );
     const head = [
       `--- ${name}${what === 'added' ? ' did not exist' : ''} at revision ${from.past.revision}`,
       `+++ ${name}${what === 'deleted' ? ' did not exist' : ''} at revision ${to.past.revision}`,
@@ -147,15 +143,10 @@ async function printLines(looking: Looking, from: View, to: View, differences: r
   }
 }
 
-function formatLines(value: Value | undefined, earlier?: Value): string[] {
-  if (value === undefined) return [];
-  const { stored, plain } = value;
-  if (plain !== undefined) return plain.length === 0 ? [] : escapeBytes(plain).replace(/\n$/, '').split('\n');
-  if (stored.kind !== 'object') return [`(${formatState(stored)})`];
-  const hidden = hideSecret(stored.object, earlier?.stored.kind === 'object' ? earlier.stored.object : undefined);
-  // kubectl diff leaves these out too: they repeat each change.
-  const { managedFields: _fields, ...metadata } = hidden.metadata;
-  return escapeControls(formatYaml({ ...hidden, metadata }))
-    .trimEnd()
-    .split('\n');
+/** kubectl diff leaves these out too: they repeat each change. */
+function withoutManagedFields({
+  metadata: { managedFields: _, ...metadata },
+  ...object
+}: KubernetesObject): KubernetesObject {
+  return { ...object, metadata };
 }

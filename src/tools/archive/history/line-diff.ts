@@ -34,6 +34,30 @@ export function diffLines(from: readonly string[], to: readonly string[]): strin
   });
 }
 
+/** For YAML: the changed lines, below the lines that they are nested in. An item of a list also shows its name. */
+export function outlineChanges(from: readonly string[], to: readonly string[]): string[] {
+  const texts = alignLines(from, to).map(({ text }) => text);
+  // The item of a list begins in the column of the list's name.
+  const depths = texts.map((text) => /^. *(-(?= ))?/.exec(text)![0].length);
+  const parents: (number | undefined)[] = [];
+  const shown = new Set<number>();
+  for (const [at, text] of texts.entries()) {
+    let parent = at === 0 ? undefined : at - 1;
+    while (parent !== undefined && depths[parent]! >= depths[at]!) parent = parents[parent];
+    parents.push(parent);
+    if (text.startsWith(' ')) continue;
+    for (let line: number | undefined = at; line !== undefined && !shown.has(line); line = parents[line])
+      shown.add(line);
+  }
+  const namesShownItem = (at: number, parent = parents[at]) =>
+    parent !== undefined &&
+    shown.has(parent) &&
+    /^. *- /.test(texts[parent]!) &&
+    depths[at] === depths[parent]! + 1 &&
+    /^ +name: /.test(texts[at]!);
+  return texts.filter((_, at) => shown.has(at) || namesShownItem(at));
+}
+
 function alignLines(from: readonly string[], to: readonly string[]): Line[] {
   const lines: Line[] = [];
   let [a, b] = [0, 0];

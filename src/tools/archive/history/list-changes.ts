@@ -10,17 +10,24 @@ import {
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../../archives/moments/key-deletions.ts';
 import { type DigestedRecord, inTurns } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory, OnChange } from '../../../archives/state/state-history.ts';
-import { type RevisionTimes, reachedAt } from '../../../base/revision-times.ts';
+import { reachedAt } from '../../../base/revision-times.ts';
 import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from '../change-lines.ts';
 import type { Bound, LogCommand } from '../history-flags.ts';
-import { makeTimeLookup } from './change-times.ts';
+import type { ChangeDiffs } from './change-diffs.ts';
+import { makeRenewalLookup, makeTimeLookup } from './change-times.ts';
+import type { Dating } from './lease-times.ts';
 import { type KeysToUndo, RevisionKeys } from './revision-keys.ts';
+import type { Selected } from './selection.ts';
 
-export type WantedChanges = Pick<LogCommand, 'prefix' | 'since' | 'until' | 'what'>;
+export interface WantedChanges extends Pick<LogCommand, 'since' | 'until' | 'what'> {
+  readonly prefix: string;
+}
 
-export interface Listing {
+export interface Listing extends Dating {
   readonly history: ChangeHistory;
-  readonly times: RevisionTimes;
+  readonly selected: Selected;
+  /** For `--diff`. */
+  readonly diffs?: ChangeDiffs | undefined;
   /** Later revisions are listed without a time. */
   readonly lastDated?: number | undefined;
   /** `longestKey`: in bytes, of the changes that are listed. `findObject` tells which object of Kubernetes a key is. */
@@ -48,11 +55,12 @@ export interface WayBack {
 const blockLength = 64 * 1024;
 
 /** Resolves to undefined if there is no such change. */
-export async function listChanges(
-  wanted: WantedChanges,
-  { history, times, lastDated, chooseLayout, write, signal }: Listing,
-): Promise<WayBack | undefined> {
-  const listed = makeFilter(wanted, spanOf(wanted, history, times));
+export async function listChanges(wanted: WantedChanges, listing: Listing): Promise<WayBack | undefined> {
+  const { history, times, renewals, lastDated, diffs, write, signal } = listing;
+  const span = spanOf(wanted, history, listing);
+  const isSelected = listing.selected.isWanted;
+  const isInSpan = (revision: number) => span.from <= revision && revision <= span.to;
+  const isOfKind = (isDeletion: boolean) => wanted.what.includes(isDeletion ? 'delete' : 'put');
   const read = (onChange: OnChange) => inTurns(history.changes(onChange), signal);
   // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the columns depend on all.
   const deleted = new Map<string, number | undefined>();
@@ -60,48 +68,45 @@ export async function listChanges(
   let lastKey = '';
   const landmarks = new Set<string>();
   await read((buffer, record, revision, isDeletion) => {
-    const name = buffer.toString('latin1', record.keyAt, record.keyEnd);
-    if (isLandmarkKey(name)) landmarks.add(name);
-    if (!listed(buffer, record, revision, isDeletion)) return;
-    lastKey = name;
-    longestKey = Math.max(longestKey, record.keyEnd - record.keyAt);
-    if (isDeletion) deleted.set(lastKey, undefined);
+    const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
+    if (isLandmarkKey(key)) landmarks.add(key);
+    if (!isInSpan(revision) || !isSelected(key)) return;
+    diffs?.plan(key, isDeletion ? undefined : record.version);
+    if (!isOfKind(isDeletion)) return;
+    lastKey = key;
+    longestKey = Math.max(longestKey, key.length);
+    if (isDeletion && !diffs) deleted.set(key, undefined);
   });
 
   const findObject = makeObjectLookup(findEtcdPrefixes(landmarks));
-  const layout = chooseLayout(longestKey, findObject);
-  let block = '';
-  const timeOf = makeTimeLookup(times, lastDated);
+  const output = new ListWriter(listing.chooseLayout(longestKey, findObject), write);
+  const timeOf = renewals ? makeRenewalLookup(times, renewals) : makeTimeLookup(times, lastDated);
   const together = new RevisionKeys();
-  let last: ListedChange | undefined;
-  const key = Buffer.from(lastKey, 'latin1');
-  const deletions = new KeyDeletions(key, history.oldest);
+  let deletions = new KeyDeletions(Buffer.from(lastKey, 'latin1'), history.oldest);
   await read((buffer, record, revision, isDeletion, readValue) => {
     deletions.note(buffer, record, revision, isDeletion, readValue);
-    const isListed = listed(buffer, record, revision, isDeletion);
-    const name = deleted.size === 0 ? '' : buffer.toString('latin1', record.keyAt, record.keyEnd);
-    const before = deleted.get(name);
-    if (deleted.has(name)) deleted.set(name, isDeletion ? undefined : record.version);
-    if (!isListed) return;
-    const change: ListedChange = {
-      revision,
-      what: isDeletion ? 'delete' : 'put',
-      key: buffer.subarray(record.keyAt, record.keyEnd),
-      version: isDeletion ? before : record.version,
-      bytes: record.valueEnd - record.valueAt,
-      lease: BigInt(record.lease) === 0n ? undefined : BigInt.asUintN(64, BigInt(record.lease)).toString(16),
-      time: timeOf(revision),
-    };
-    block += (last === undefined ? layout.head : (layout.between ?? '')) + layout.line(change);
-    last = change;
+    const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
+    if (revision > span.to || !isSelected(key)) return;
+    const version = isDeletion ? undefined : record.version;
+    const earlier = diffs?.advance(key, version, isInSpan(revision), readValue);
+    const deletedVersion = earlier?.version ?? deleted.get(key);
+    if (deleted.has(key)) deleted.set(key, version);
+    if (!isInSpan(revision) || !isOfKind(isDeletion)) return;
+    const diff = diffs?.compare(key, earlier);
+    if (diffs && !diff) return;
+    const change = describeRecord(buffer, record, revision, version ?? deletedVersion, isDeletion);
+    output.add({ ...change, time: timeOf(revision), diff });
     together.note(change);
-    if (block.length < blockLength) return;
-    write(block);
-    block = '';
+    lastKey = key;
   });
-  block += (last === undefined ? layout.empty : layout.end) ?? '';
-  if (block !== '') write(block);
+  const last = output.end();
   if (last === undefined) return undefined;
+  const key = Buffer.from(lastKey, 'latin1');
+  // The last change in the span may be one that is only counted.
+  if (diffs?.quiet) {
+    deletions = new KeyDeletions(key, history.oldest);
+    await read(deletions.note);
+  }
   const { revision, version } = last;
   const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
   const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
@@ -111,6 +116,50 @@ export async function listChanges(
     keys: together.select(wanted.prefix),
     object: findObject(key),
   };
+}
+
+const describeRecord = (
+  buffer: Buffer,
+  record: DigestedRecord,
+  revision: number,
+  version: number | undefined,
+  isDeletion: boolean,
+): ListedChange => ({
+  revision,
+  what: isDeletion ? 'delete' : 'put',
+  key: buffer.subarray(record.keyAt, record.keyEnd),
+  version,
+  bytes: record.valueEnd - record.valueAt,
+  lease: BigInt(record.lease) === 0n ? undefined : BigInt.asUintN(64, BigInt(record.lease)).toString(16),
+  time: undefined,
+});
+
+class ListWriter {
+  readonly #layout: ChangeLayout;
+  readonly #write: (text: string) => void;
+  #block = '';
+  #last: ListedChange | undefined;
+
+  constructor(layout: ChangeLayout, write: (text: string) => void) {
+    this.#layout = layout;
+    this.#write = write;
+  }
+
+  add(change: ListedChange): void {
+    const { head, between = '' } = this.#layout;
+    this.#block += (this.#last === undefined ? head : between) + this.#layout.line(change);
+    this.#last = change;
+    if (this.#block.length < blockLength) return;
+    this.#write(this.#block);
+    this.#block = '';
+  }
+
+  /** Returns the last change. Its key is no longer valid. */
+  end(): ListedChange | undefined {
+    const rest = this.#block + ((this.#last === undefined ? this.#layout.empty : this.#layout.end) ?? '');
+    if (rest !== '') this.#write(rest);
+    return this.#last;
+  }
 }
 
 function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => ChangedObject | undefined {
@@ -152,11 +201,15 @@ interface Span {
 }
 
 /** A time that lies between two known ones takes the changes between these as well. */
-export function spanOf({ since, until }: WantedChanges, { oldest, newest }: ChangeHistory, times: RevisionTimes): Span {
+export function spanOf(
+  { since, until }: WantedChanges,
+  { oldest, newest }: ChangeHistory,
+  { times, renewals = times }: Dating,
+): Span {
   const first = (bound: Bound) =>
     'revision' in bound ? bound.revision : (reachedAt(times, bound.time)?.revision ?? 0) + 1;
   const last = (bound: Bound) =>
-    'revision' in bound ? bound.revision : (times.find(({ time }) => time >= bound.time)?.revision ?? newest);
+    'revision' in bound ? bound.revision : (renewals.find(({ time }) => time >= bound.time)?.revision ?? newest);
   const wanted = since === undefined ? undefined : first(since);
   return {
     // Of the changes until the last compaction, only some are left.
@@ -164,17 +217,4 @@ export function spanOf({ since, until }: WantedChanges, { oldest, newest }: Chan
     to: until === undefined ? newest : last(until),
     isShort: oldest > 1 && wanted !== undefined && wanted <= oldest,
   };
-}
-
-type IsListed = (buffer: Buffer, record: DigestedRecord, revision: number, isDeletion: boolean) => boolean;
-
-function makeFilter({ prefix, what }: WantedChanges, { from, to }: Span): IsListed {
-  const beginning = Buffer.from(prefix);
-  const [puts, deletions] = [what.includes('put'), what.includes('delete')];
-  return (buffer, { keyAt, keyEnd }, revision, isDeletion) =>
-    revision >= from &&
-    revision <= to &&
-    (isDeletion ? deletions : puts) &&
-    keyEnd - keyAt >= beginning.length &&
-    buffer.compare(beginning, 0, beginning.length, keyAt, keyAt + beginning.length) === 0;
 }

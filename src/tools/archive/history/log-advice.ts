@@ -3,7 +3,40 @@ import { qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../../put-back/name-list.ts';
 import type { LogCommand } from '../history-flags.ts';
 import type { WayBack } from './list-changes.ts';
-import { formatCommand, toFlags, toSourceWords } from './typed-command.ts';
+import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-command.ts';
+import { formatUndoPatch, type ObjectChange } from './undo-patch.ts';
+
+/** The last lines of the list. `change`: the last one, if the user has named its object alone, and has seen its lines. */
+export function adviseUndo(
+  command: LogCommand,
+  key: string | undefined,
+  way: WayBack,
+  change: ObjectChange | undefined,
+): string[] {
+  const undo = planUndo(way, change, toSourceWords(command, key), command.encryptionConfig);
+  if (undo) return [undo.words, `  ${undo.command}`];
+  const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
+  return [...(way.doubt ? [way.doubt] : []), way.words, ...commands];
+}
+
+/** Undefined unless an object was changed. `source`: the words with which `archive get` reads that history. `where`: in which Kubernetes. */
+export function planUndo(
+  way: WayBack,
+  change: ObjectChange | undefined,
+  source: readonly string[],
+  encryptionConfig: string | undefined,
+  where = '',
+): { readonly words: string; readonly command: string } | undefined {
+  const patch = way.object && change && way.what === 'changed' ? formatUndoPatch(way.object, change) : undefined;
+  if (patch === undefined) return undefined;
+  if ('command' in patch) return { words: `To undo this change${where}:`, command: patch.command };
+  const flags = toFlags({ at: way.revision, 'encryption-config': encryptionConfig });
+  const get = formatCommand(['raftsman', 'archive', 'get', ...source, ...toSelectorWords(way), ...flags, '--clean']);
+  return {
+    words: `${patch.obstacle}. This replaces the whole object${where}, so it also takes back all later changes:`,
+    command: `${get} | kubectl replace -f -`,
+  };
+}
 
 /** `key`: the archive that was read, if it is in a store. */
 export function adviseCommands(command: LogCommand, key: string | undefined, way: WayBack, revision: number): string[] {
@@ -11,14 +44,15 @@ export function adviseCommands(command: LogCommand, key: string | undefined, way
   const { what, object } = way;
   const words = [...toSourceWords(command, key), ...toSelectorWords(way), ...toFlags({ at: revision })];
   const format = (verb: string, ...more: string[]) => formatCommand(['raftsman', 'archive', verb, ...words, ...more]);
-  const into = toFlags({ into: source.kind === 'members' ? source.endpoints : 'URL' });
+  const into = toFlags({ into: source.kind === 'members' ? formatMembers(source) : 'URL' });
   const mode = toFlags({ mode: object ? undefined : way.keys?.mode });
+  const opening = toFlags({ 'encryption-config': command.encryptionConfig });
   const steps = {
-    'look at it': what !== 'created' && format('get', '-o', 'yaml'),
+    'look at it': what !== 'created' && format('get', ...opening, '-o', 'yaml'),
     'put only that back':
       object === undefined || what === 'deleted'
         ? format('put-back', ...into, ...mode)
-        : what === 'changed' && `${format('get', '--clean')} | kubectl replace -f -`,
+        : what === 'changed' && `${format('get', ...opening, '--clean')} | kubectl replace -f -`,
     'take all data back': formatWholeWay(command, key, revision),
   };
   return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));

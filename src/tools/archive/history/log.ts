@@ -1,24 +1,59 @@
 /** `raftsman archive log`: lists the changes in an archive, or in a running cluster, since the last compaction. */
-import { ChangeTable, jsonLayout } from '../change-lines.ts';
+import { stat } from 'node:fs/promises';
+import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
+import { type ChangedObject, ChangeTable, diffLayout, jsonLayout } from '../change-lines.ts';
+import { UsageError } from '../flag-table.ts';
 import type { LogCommand } from '../history-flags.ts';
+import { noteTo } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
+import { expectKnownObjects } from './absent.ts';
+import { ChangeDiffs, describeQuiet } from './change-diffs.ts';
+import { dateByLease } from './lease-times.ts';
 import { listChanges, spanOf } from './list-changes.ts';
-import { adviseCommands } from './log-advice.ts';
+import { adviseUndo } from './log-advice.ts';
 import { withSource } from './open-source.ts';
+import { HistorySelection, isOneName } from './selection.ts';
+import { formatKey, formatObjectName } from './shown-value.ts';
 
-export const log = (command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
-  withSource(command, io, signal, async (source) => {
-    const { history, times, key } = await source.newest(command);
-    const { from, to, isShort } = spanOf(command, history, times);
-    if (isShort)
-      io.stderr(
-        `raftsman archive: changes until revision ${history.oldest} are compacted: an older archive may have them\n`,
-      );
-    const chooseLayout = (longestKey: number) =>
-      command.json ? jsonLayout(history) : new ChangeTable(longestKey, history.newest, true);
-    const way = await listChanges(command, { history, times, chooseLayout, write: io.stdout, signal });
-    if (command.json) return;
+export async function log(command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> {
+  const { encryptionConfig, selection, json, diff } = command;
+  const [word] = selection.words;
+  // Beside another source, a file's name would be taken for a key, and the list would be empty.
+  if (command.source.kind === 'members' && word && (await stat(word).catch(() => undefined))?.isFile())
+    throw new UsageError(`log reads ${command.source.isLocal ? '--local' : '--endpoints'} or an archive, not both`);
+  const decryption = encryptionConfig === undefined ? undefined : await readEncryptionConfig(encryptionConfig);
+  const note = noteTo(io);
+  return withSource({ ...command, decryption }, io, signal, async (source) => {
+    const { decrypted: history, times, key } = await source.newest(command);
+    const selected = await new HistorySelection(selection, signal).in(history);
+    const dating = await dateByLease(history, times, note, signal);
+    const wanted = { ...command, prefix: selection.prefix ?? '' };
+    const { from, to, isShort } = spanOf(wanted, history, dating);
+    if (isShort) note(`changes until revision ${history.oldest} are compacted: an older archive may have them`);
+    const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
+    const chooseLayout = (longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined) => {
+      if (json) return jsonLayout(history);
+      if (!diffs) return new ChangeTable(longestKey, history.newest, true);
+      return diffLayout((changed) => {
+        const object = findObject(changed);
+        if (isOneName(selected, object)) return undefined;
+        return object ? formatObjectName({ namespace: undefined, ...object }) : formatKey(changed.toString('latin1'));
+      });
+    };
+    const way = await listChanges(wanted, {
+      ...dating,
+      history,
+      selected,
+      diffs,
+      chooseLayout,
+      write: io.stdout,
+      signal,
+    });
+    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, signal);
+    if (diffs?.quiet) note(describeQuiet(diffs.quiet));
+    if (json) return;
     if (way === undefined) return io.stdout(`no such change from revision ${from} to ${to}\n`);
-    const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
-    io.stdout(`${[...(way.doubt ? [way.doubt] : []), way.words, ...commands].join('\n')}\n`);
+    const change = selected.of === 'objects' && selected.names.length === 1 ? diffs?.last : undefined;
+    io.stdout(`${adviseUndo(command, key, way, change).join('\n')}\n`);
   });
+}

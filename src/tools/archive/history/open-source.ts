@@ -29,6 +29,7 @@ import { openNamedKeys } from '../named-keys.ts';
 import type { HistorySource } from '../source-flags.ts';
 import { noteTo, openStoreAt, refuseFolder } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
+import { dateByLease } from './lease-times.ts';
 
 /** Members give neither file nor summary. */
 interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
@@ -172,7 +173,9 @@ export class OpenedSource {
   }
 
   async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<HistoryAtMoment> {
-    const { decrypted: history, times } = opened;
+    const { decrypted: history } = opened;
+    const { times } =
+      moment.kind === 'time' ? await dateByLease(history, opened.times, noteTo(this.#io), this.#signal) : opened;
     if (moment.kind === 'time' && resolveTime(times, moment.time).revision === undefined)
       throw momentMissing(
         `it is not known which revision was reached at ${new Date(moment.time).toISOString()}. The source has ${describeSpan(history, times)}. Name a revision, or before-deletion: raftsman archive log lists the changes`,

@@ -32,7 +32,7 @@ export function printTable(io: Terminal, head: readonly string[], rows: readonly
 }
 
 /** JSON escapes only the first 32 control characters. */
-const escapeInJson = (json: string): string =>
+export const escapeInJson = (json: string): string =>
   json.replace(/[^\P{C}\n]/gu, (one) =>
     one
       .split('')

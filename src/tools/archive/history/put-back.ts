@@ -13,7 +13,7 @@ import type { PutBackCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
 import { type Looking, type View, withLooking } from './looking.ts';
 import type { Selected } from './selection.ts';
-import { formatCommand, toFlags, toSourceWords, withoutPassword } from './typed-command.ts';
+import { formatCommand, formatMembers, toFlags, toSourceWords, withoutPassword } from './typed-command.ts';
 
 export const putBack = (command: PutBackCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
@@ -100,8 +100,12 @@ function adviseKeyUndo(command: PutBackCommand, { past }: View, { base }: Planne
   const { selection, mode, into } = command;
   const words = [
     ...['raftsman', 'archive', 'put-back', ...toSourceWords(command, past.key), ...selection.words],
-    ...toFlags({ prefix: selection.prefix, at: past.revision, mode, into: into.endpoints }),
-    ...toFlags({ 'into-tls-dir': into.tlsFolder, 'into-user': withoutPassword(into), undo: base }),
+    ...toFlags({ prefix: selection.prefix, at: past.revision, mode, into: formatMembers(into) }),
+    ...toFlags({
+      'into-tls-dir': into.isLocal ? undefined : into.tlsFolder,
+      'into-user': withoutPassword(into),
+      undo: base,
+    }),
   ];
   return [`To undo it, until the members compact revision ${base}:`, `  ${formatCommand(words)} --yes`];
 }

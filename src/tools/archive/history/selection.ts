@@ -92,6 +92,15 @@ async function select(typed: TypedSelection, history: ChangeHistory, signal: Abo
   return kubernetes === undefined || isKey ? selectKeys(typed) : selectObjects(typed, kubernetes);
 }
 
+/** Whether the user has named this key or object alone, and so fully that a list need not repeat it. */
+export function isOneName(
+  selected: Selected,
+  object: { readonly namespace?: string | undefined } | undefined,
+): boolean {
+  if (selected.names.length !== 1) return false;
+  return selected.of === 'keys' || object?.namespace === undefined || selected.selector.namespaces?.length === 1;
+}
+
 /** The test for one of the names. */
 export function narrowTo(selected: Selected, name: string): IsWanted {
   if (selected.of === 'keys') return selectKeys({ words: [name] }).isWanted;

@@ -19,6 +19,9 @@ export const toFlags = (values: Readonly<Record<string, string | number | undefi
     return String(value).startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, String(value)];
   });
 
+/** For `--into`. */
+export const formatMembers = ({ isLocal, endpoints }: MembersNamed): string => (isLocal ? 'local' : endpoints);
+
 /** A password is not repeated. */
 export const withoutPassword = ({ user }: MembersNamed): string | undefined => user?.split(':')[0];
 
@@ -28,6 +31,7 @@ export function toSourceWords({ source, keys }: HistoryCommand, key: string | un
     case 'file':
       return [source.path, ...toFlags({ keys })];
     case 'members':
+      if (source.isLocal) return ['--local', ...toFlags({ user: withoutPassword(source) })];
       return toFlags({ endpoints: source.endpoints, 'tls-dir': source.tlsFolder, user: withoutPassword(source) });
     default: {
       const isByName = key === undefined && source.kind === 'cluster';

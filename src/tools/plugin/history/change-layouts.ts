@@ -4,11 +4,13 @@ import {
   type ChangeLayout,
   ChangeTable,
   changeData,
+  diffLayout,
   jsonLayout,
   keyText,
   type ListedChange,
   timeText,
 } from '../../archive/change-lines.ts';
+import { isOneName, type Selected } from '../../archive/history/selection.ts';
 import { formatData } from '../data-formats.ts';
 import type { PluginFlags } from '../flags/plugin-flags.ts';
 import { formatObject } from './object-words.ts';
@@ -25,9 +27,16 @@ export function chooseLayout(
   longestKey: number,
   room: number,
   findObject: (key: Buffer) => ChangedObject | undefined = () => undefined,
+  /** Set for `--diff`. */
+  selected?: Selected,
 ): ChangeLayout {
   if (output === 'json') return jsonLayout(history);
   if (output === 'yaml') return yamlLayout(history);
+  if (selected)
+    return diffLayout((key) => {
+      const object = findObject(key);
+      return isOneName(selected, object) ? undefined : object && !wide ? formatObject(object) : keyText(key);
+    });
   const table = new ChangeTable(longestKey, history.newest, wide === true);
   const layout = table.width <= room ? table : narrowLayout(history, wide === true);
   if (wide) return layout;

@@ -1,8 +1,17 @@
-/** `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. It prints no values. */
+/** `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. Only `--diff` prints values. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
+import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
+import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../../operator/overview/context-flag.ts';
+import { expectKnownObjects } from '../../archive/history/absent.ts';
+import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../../archive/history/list-changes.ts';
+import { planUndo } from '../../archive/history/log-advice.ts';
+import { HistorySelection } from '../../archive/history/selection.ts';
+import { toFlags } from '../../archive/history/typed-command.ts';
+import type { ObjectChange } from '../../archive/history/undo-patch.ts';
+import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
 import { UsageError } from '../flags/flag.ts';
 import { parseBound } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags } from '../flags/plugin-flags.ts';
@@ -11,46 +20,109 @@ import { chooseLayout } from './change-layouts.ts';
 import { findListedDrop } from './listed-drop.ts';
 import { adviseOnLoss } from './loss-advice.ts';
 import { explainUndated } from './member-history.ts';
-import { formatUndelete } from './object-words.ts';
+import { formatObject, formatUndelete } from './object-words.ts';
 import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-history.ts';
 
-export async function changes(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<void> {
+export async function changes(session: Session, { words: [name = '', ...words], flags }: PluginCommand): Promise<void> {
   const { screen, signal } = session;
   const wanted = parseWanted(flags, session.now);
-  const asksForLoss = wanted.since !== undefined && !wanted.what.includes('put');
+  const selection = parseSelection({ ...flags, in: flags.in === undefined ? undefined : [flags.in] }, words);
+  const file = flags['encryption-config'];
+  const decryption = file === undefined ? undefined : await readEncryptionConfig(file);
+  const diff = parseDiffFlags(flags);
+  const asksForLoss = wanted.since !== undefined && !wanted.what.includes('put') && words.length === 0;
   const drop = asksForLoss ? await findListedDrop(session, name, wanted.since) : undefined;
   const whole = await openWholeHistory(session, name, 'changes', wanted, drop?.nextArchive);
-  const { history, times, lastDated, cluster, close } = whole;
+  const { cluster, close } = whole;
   try {
-    const { from, to, isShort } = spanOf(wanted, history, times);
+    const history = decryptHistory(whole.history, decryption);
+    const selected = await new HistorySelection(selection, signal).in(history);
+    const diffs = diff && new ChangeDiffs({ ...diff, decryption, note: (text) => screen.tell(`Note: ${text}.`) });
     const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
     const way = await listChanges(wanted, {
+      ...whole,
       history,
-      times,
-      lastDated,
-      chooseLayout: (longestKey, findObject) => chooseLayout(flags, history, longestKey, room, findObject),
+      selected,
+      diffs,
+      chooseLayout: (longestKey, findObject) =>
+        chooseLayout(flags, history, longestKey, room, findObject, diffs && selected),
       write: (text) => screen.write(text),
       signal,
     });
-    if (isShort || (way === undefined && wanted.since === undefined && history.oldest > 1))
-      await explainBeginning(session, name, whole, isShort);
+    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, signal);
+    if (diffs?.quiet) screen.tell(describeQuiet(diffs.quiet));
+    const { from, to } = await explainList(session, name, wanted, whole, way);
     if (flags.output) return;
-    if (way === undefined)
-      screen.tell(
-        from <= to
-          ? `There is no such change from revision ${from} to ${to}.`
-          : `There is no such change. The newest revision is ${history.newest}.`,
-      );
-    if (way?.revision !== undefined) explainUndated(session, whole, way.revision + 1);
-    if (way?.doubt) screen.tell(way.doubt);
-    const deletions = { prefix: wanted.prefix, from, to };
-    const isOfKeys = asksForLoss && cluster !== undefined && way?.object === undefined;
-    const isAdvised = isOfKeys && (await adviseOnLoss(session, { cluster, whole, deletions, drop }));
-    if (way && isOfKeys && !isAdvised) screen.tell('Each of these keys exists again, or had a lease.');
-    else if (way && !isOfKeys) adviseWayBack(session, name, cluster, way);
+    if (asksForLoss && cluster && selected.of === 'keys' && way?.object === undefined) {
+      const isLost = await adviseOnLoss(session, {
+        cluster,
+        whole,
+        deletions: { prefix: wanted.prefix, from, to },
+        drop,
+      });
+      if (way && !isLost) screen.tell('Each of these keys exists again, or had a lease.');
+    } else if (way) {
+      const isOneObject = selected.of === 'objects' && selected.names.length === 1;
+      if (!adviseObjectUndo(session, name, whole, way, isOneObject ? diffs?.last : undefined))
+        adviseWayBack(session, name, cluster, way);
+    }
   } finally {
     await close();
   }
+}
+
+/** Says what the list lacks, and returns its revisions. */
+async function explainList(
+  session: Session,
+  name: string,
+  wanted: WantedChanges,
+  whole: WholeHistory,
+  way: WayBack | undefined,
+) {
+  const { screen, flags } = session;
+  const { history } = whole;
+  const { from, to, isShort } = spanOf(wanted, history, whole);
+  if (isShort || (way === undefined && wanted.since === undefined && history.oldest > 1))
+    await explainBeginning(session, name, whole, isShort);
+  if (flags.output) return { from, to };
+  if (way === undefined)
+    screen.tell(
+      from <= to
+        ? `There is no such change from revision ${from} to ${to}.`
+        : `There is no such change. The newest revision is ${history.newest}.`,
+    );
+  if (way?.revision !== undefined) explainUndated(session, whole, way.revision + 1);
+  if (way?.doubt) screen.tell(way.doubt);
+  return { from, to };
+}
+
+/** Returns whether it has printed the command that undoes the change of an object. Without `change`, it says how to get that. */
+function adviseObjectUndo(
+  { screen, namespace, flags }: Session,
+  name: string,
+  { cluster, changesStore }: WholeHistory,
+  way: WayBack,
+  change: ObjectChange | undefined,
+): boolean {
+  if (way.object === undefined || way.what !== 'changed') return false;
+  const endpoints = cluster && isExternal(cluster) ? cluster.spec.external.endpoints.join(',') : 'URL';
+  const source = toFlags(
+    (flags.store ?? changesStore) === undefined
+      ? { endpoints, 'tls-dir': endpoints.startsWith('http:') ? undefined : 'FOLDER' }
+      : { store: 'STORE.yaml', cluster: `${namespace}/${name}`, 'cluster-id': flags['cluster-id'] },
+  );
+  const where = `, in the Kubernetes whose data ${name} holds`;
+  const undo = planUndo(way, change, source, flags['encryption-config'], where);
+  if (undo) screen.tellForElsewhere(undo.words, undo.command);
+  else if (change === undefined && !flags['with-status']) {
+    const since = `--since ${(way.revision ?? 0) + 1}`;
+    const command = pluginCommand('changes', { namespace, name }, `${formatObject(way.object)} ${since} --diff`);
+    screen.tell(
+      'To see what has changed in the last of these objects, and how to undo that:',
+      command + formatHistoryFlags(flags),
+    );
+  }
+  return undo !== undefined;
 }
 
 /** Says why the list does not go further back. `isAsked`: the user wanted it to. */

@@ -67,7 +67,7 @@ export async function openWholeHistory(
   const { isShort, to } = spanOf(
     { since: span.since, until: span.until, prefix: '', what: [] },
     recent.history,
-    recent.times,
+    recent,
   );
   const store = changesStore ?? archive?.store;
   if (store === undefined || !isShort) return alone;
