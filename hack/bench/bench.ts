@@ -22,6 +22,7 @@ import type { Kind } from './members.ts';
 import { benchMemory } from './memory.ts';
 import { benchMoment } from './moment.ts';
 import { benchNetwork } from './network.ts';
+import { benchObjectHistory } from './object-history.ts';
 import { benchPause } from './pause.ts';
 import { benchPutKeys } from './put-keys.ts';
 import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
@@ -43,7 +44,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [join] [pause] [convert] [archive] [vault] [undo] [life] [idle] [crowd]
-                [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
+                [get] [history] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
                 [moment] [moment-released] [serving] [stalls]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
@@ -82,6 +83,7 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   undo      how long clients cannot write while a cluster gets earlier data, and while that is undone: 1, 50 and 512 MB,
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
   get       archive get of one object in 1 GB, beside archive verify; the memory of archive export
+  history   archive log --diff of one object in a million archived changes, beside the list of all
   keys      100,000 keys are put back while a client writes
   follow    while changes are archived: how long a write is at risk, and puts/s beside those without
   follow-idle  memory and processor time of the pod that archives the changes of a hundred clusters at rest; once
@@ -180,6 +182,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   'cloud-jobs': (rounds) => benchCloudJobs(Math.min(rounds, 3)),
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
+  history: (rounds, engines) => benchObjectHistory(rounds, engines, startMembers),
   keys: benchPutKeys,
   follow: benchFollow,
   'follow-idle': benchFollowAtRest,

@@ -292,6 +292,11 @@ export const undo = eachEngine((engine) =>
 
 export const changesLog = eachEngine((engine) => aim(`${engine}, archive log of 100,000 changes, s`, 2));
 
+export const objectHistory = eachEngine((engine) => ({
+  time: aim(`${engine}, archive log --diff of one object in a million changes, to the list of all`, 1.5),
+  memory: aim(`${engine}, memory of that diff, MiB`, 300),
+}));
+
 export const archiveGet = eachEngine((engine) => ({
   time: aim(`${engine}, archive get of one object, to archive verify`, 1.2),
   memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),
