@@ -208,6 +208,8 @@ export function wantsRoom(
   obstacle: PolicyVerdict | undefined,
 ): boolean {
   if (spec.deletionPolicy !== 'Delete' || !store) return false;
+  // A deleted archive still counts for the quota of such a bucket.
+  if (store.status?.trial?.keepsVersions) return false;
   // With any other obstacle, no new snapshot comes that would replace an old one.
   return obstacle === undefined ? lacksRoom(made) : obstacle.reason === 'StoreNotReady' && isFull(store);
 }

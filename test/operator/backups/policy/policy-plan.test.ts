@@ -373,6 +373,10 @@ describe('retention', () => {
     expect(wants({}, undefined)).toBe(false);
     expect(wants({}, clusterOf('c', { replicas: 0 }, formedStatus))).toBe(false);
     expect(wants({}, undefined, storeOf(), failed)).toBe(false);
+    const withVersions = (store: typeof full) =>
+      ({ ...store, status: { ...store.status, trial: { id: 'x', keepsVersions: true } } }) as typeof full;
+    expect(wants({}, cluster, withVersions(full))).toBe(false);
+    expect(wants({}, cluster, withVersions(storeOf()), failed)).toBe(false);
   });
 
   test('takes a store as full when the last snapshot found no room, whatever other snapshots report', () => {
