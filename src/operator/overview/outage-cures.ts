@@ -4,6 +4,7 @@ import { CONFIRMED, REPLACE } from '../resources/labels.ts';
 import { formatDiskDeletion } from '../resources/names.ts';
 import { formatSteps, releaseNode } from '../resources/pods/dead-node.ts';
 import { lastLineageOf } from '../resources/replacement/kept-aside.ts';
+import { wantsUsers } from '../resources/users-state.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Step } from './finding.ts';
 
@@ -30,7 +31,13 @@ export const lastMoment = (cluster: AnyCluster, storeName?: string): Cure => ({
 /** For a cluster whose member may still have its data, and so must not get others. */
 export function lastMomentElsewhere(cluster: RaftCluster, storeName?: string): Cure {
   const { engine, storage } = cluster.spec;
-  const spec = `{replicas: 1, engine: {type: ${engine.type}}, storage: {size: ${storage.size}}}`;
+  const enabled = wantsUsers(cluster);
+  const settings = [
+    `type: ${engine.type}`,
+    ...(engine.quotaBytes === undefined ? [] : [`quotaBytes: ${engine.quotaBytes}`]),
+    ...(enabled === undefined ? [] : [`${engine.type.toLowerCase()}: {users: {enabled: ${enabled}}}`]),
+  ];
+  const spec = `{replicas: 1, engine: {${settings.join(', ')}}, storage: {size: ${storage.size}}}`;
   return {
     command: pluginCommand('restore', namedAs(cluster), 'last moment --into restored'),
     manifest: `RaftRestore with spec: {${formatLast(cluster, storeName)}, target: {newCluster: {name: restored, spec: ${spec}}}}`,
