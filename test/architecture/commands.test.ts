@@ -21,6 +21,7 @@ const unchecked: Readonly<Record<string, string>> = {
   etcd: 'test/tools/archive/history/behind-kms.long.integration.test.ts types its command',
   'kube-apiserver': 'the same',
   echo: 'the shell’s own',
+  false: 'the shell’s own',
   nomad: 'test/e2e/products.long.test.ts types its commands',
   consul: 'test/e2e/products.long.test.ts types its commands',
   sed: 'no program of ours',
@@ -217,7 +218,7 @@ function commandsIn(script: string): Command[] {
   };
   const endCommand = () => {
     endWord();
-    while (['do', 'then', 'while', '!'].includes(words[0] ?? '')) words.shift();
+    while (['do', 'then', 'else', 'while', '!'].includes(words[0] ?? '')) words.shift();
     const first = words.findIndex((each) => !/^\w+=/.test(each));
     const variables = first < 0 ? words : words.slice(0, first);
     const rest = first < 0 ? [] : words.slice(first);

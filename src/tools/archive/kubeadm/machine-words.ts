@@ -65,20 +65,22 @@ export function describeStart({ command: { kubernetesFolder }, data, record, mis
     'To start Kubernetes:',
     ...steps.flatMap(([first, ...rest], at) => [`${at + 1}. ${first}`, ...rest]),
     'If kubeadm init fails, do not run kubeadm reset: that deletes the restored data and the CAs. Correct the cause, and repeat the',
-    'line with --skip-phases=preflight at its end.',
+    'first line with --skip-phases=preflight at its end. Then run the second.',
   ];
 }
 
-/** The addons are in the restored data, and kubeadm would reset them. */
+/**
+ * The addons are in the restored data, and kubeadm would reset them. But it uploads skipped addons as disabled, and no upgrade would update
+ * them again. So the upload is a command of its own, which skips nothing.
+ */
 function describeInit(data: string, { initConfiguration, peerUrl }: RestoreRecord): string[] {
-  const rest = `--skip-phases=addon --ignore-preflight-errors=${quoteWord(`DirAvailable-${data.replaceAll('/', '-')}`)}`;
-  return initConfiguration === undefined
-    ? [
-        `The backup's ClusterConfiguration cannot be read. Start the control plane with your own FILE, and the address ${hostOf(peerUrl)}:`,
-        `  kubeadm init --config FILE ${rest}`,
-      ]
-    : [
-        "Start the control plane with the backup's configuration:",
-        `  kubeadm init --config ${quoteWord(initFile(data))} ${rest}`,
-      ];
+  const file = initConfiguration === undefined ? 'FILE' : quoteWord(initFile(data));
+  const check = quoteWord(`DirAvailable-${data.replaceAll('/', '-')}`);
+  return [
+    initConfiguration === undefined
+      ? `The backup's ClusterConfiguration cannot be read. Start the control plane with your own FILE, and the address ${hostOf(peerUrl)}:`
+      : "Start the control plane with the backup's configuration:",
+    `  kubeadm init --config ${file} --skip-phases=addon,upload-config/kubeadm --ignore-preflight-errors=${check}`,
+    `  kubeadm init phase upload-config kubeadm --config ${file}`,
+  ];
 }

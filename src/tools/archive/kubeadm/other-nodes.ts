@@ -21,20 +21,31 @@ export const describeMoveBack = (data: string): string[] => [
   `  mv -T "$(ls -d ${quoteWord(`${data}-before-`)}* | tail -n 1)" ${quoteWord(`${data}/member`)} && mv -n ${parked}/*.yaml ${active}`,
 ];
 
-/** Without the address, kubeadm takes that of the default route. Before 1.33, it has only the second phase. */
+const OTHER_PHASES =
+  'preflight,control-plane-prepare,kubelet-start,kubelet-wait-bootstrap,control-plane-join,wait-control-plane';
+
+/**
+ * Without the address, kubeadm takes that of the default route. Each node may have another kubeadm, so the lines try three ways. Before
+ * 1.33, it has only the second. Early releases of 1.33 and 1.34 hide `etcd-join`, and run it only within a whole join.
+ */
 export function describeJoin(others: readonly string[]): string[] {
   if (others.length === 0) return [];
   const onNode = (address: string) => {
     const flags = `--control-plane --apiserver-advertise-address ${quoteWord(address)}`;
+    const hasEtcd = `test -e ${active}/etcd.yaml`;
+    const fail =
+      "echo 'kubeadm has not written etcd.yaml, so the manifests stay parked. See its errors above' >&2; false";
     return [
       `  On ${address}:`,
       `    kubeadm join phase etcd-join ${flags}`,
-      `    test -e ${active}/etcd.yaml || kubeadm join phase control-plane-join etcd ${flags}`,
-      `    mv -n ${parked}/kube-*.yaml ${active}`,
+      `    ${hasEtcd} || kubeadm join phase control-plane-join etcd ${flags}`,
+      `    ${hasEtcd} || kubeadm join --discovery-file ${KUBERNETES_FOLDER}/admin.conf ${flags} --skip-phases=${OTHER_PHASES}`,
+      `    if ${hasEtcd}; then mv -n ${parked}/kube-*.yaml ${active}; else ${fail}; fi`,
     ];
   };
   return [
     '- etcd has one member now. Join the other nodes within five minutes, one after the other. Replace a lost one with kubeadm join.',
+    '  Each version of kubeadm needs another of the first three lines, and may refuse those before it. The last line fails if none has worked.',
     ...others.map(hostOf).flatMap(onNode),
     `- If you had edited a node's etcd.yaml by hand, repeat that in its new one. Then delete ${parked} there.`,
   ];

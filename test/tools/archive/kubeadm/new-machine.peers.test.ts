@@ -24,7 +24,7 @@ test("on a new machine it writes the folder, and prints a kubeadm init with the 
   rmSync(node.data, { recursive: true });
   const { status, out } = await node.restore(file, '--yes');
   const [, configuration, check] =
-    /kubeadm init --config (\S+) --skip-phases=addon --ignore-preflight-errors=(\S+)/.exec(out)!;
+    /kubeadm init --config (\S+) --skip-phases=addon,upload-config\/kubeadm --ignore-preflight-errors=(\S+)/.exec(out)!;
   expect([status, check, out.includes('To undo')]).toEqual([
     0,
     `DirAvailable-${node.data.replaceAll('/', '-')}`,
