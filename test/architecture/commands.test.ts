@@ -507,6 +507,12 @@ describe('the README and the pages under docs/', () => {
     expect(blocks.flatMap((block) => located(block.at, wrongCommands(scriptOf(block) ?? '')))).toEqual([]);
   });
 
+  test("leave the user's kubeconfig as it is", () => {
+    const changing = /\bkubectl config (?!view|get-|current-context)\w/;
+    const all = [...blocks, ...inline.map(({ at, code }) => ({ at, text: code }))];
+    expect(all.filter(({ text }) => changing.test(text)).map(({ at }) => at)).toEqual([]);
+  });
+
   test('have no risky recipe that tests do not type from the page', () => {
     const tests = filesIn('test').filter((file) => file.endsWith('.ts'));
     const typed = tests.flatMap((file) => [...textOf(file).matchAll(/\brecipe\('([a-z0-9-]+)'\)/g)].map((m) => m[1]!));

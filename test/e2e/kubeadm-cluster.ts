@@ -1,4 +1,5 @@
 /** A real kubeadm cluster whose etcd is backed up as the manual says, and whose user has kept what "Kubernetes itself is down" lists. */
+import { strictEqual } from 'node:assert';
 import { join } from 'node:path';
 import { startKubeadm } from '../../hack/kubernetes/kubeadm/control-plane.ts';
 import type { KubeadmMachine, MachineNumber } from '../../hack/kubernetes/kubeadm/machine.ts';
@@ -118,8 +119,14 @@ export class KubeadmCluster {
     };
     for (const [name, input] of Object.entries(files))
       await first.run(`mkdir -p examples; cat > examples/${name}`, { input });
-    for (const step of ['2. Tell Raftsman where etcd is', '3. Back it up'])
-      for (const block of commandsOf(setUpPage, step)) await type(first, block);
+    // Root has no kubeconfig of its own, and kubeadm's stays as it is.
+    const readKubeconfig = () => first.run('cat /etc/kubernetes/admin.conf');
+    const kubeconfig = await readKubeconfig();
+    await type(
+      first,
+      `export HOME=/tmp\n${recipe('describe-kubeadm')}${commandsOf(setUpPage, '3. Back it up').join('')}`,
+    );
+    strictEqual(await readKubeconfig(), kubeconfig);
     const kubectl = this.kubectl.in('etcd-backup');
     await untilArchived(kubectl, 'theirs-nightly');
   }

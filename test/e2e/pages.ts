@@ -36,6 +36,8 @@ export class Reader {
   readonly kubeconfig: string;
   readonly #path: string;
   readonly #places: Readonly<Record<string, string>>;
+  /** The variable `ns` of the pages. A user's shell keeps it from one block to the next. */
+  #namespace = '';
 
   private constructor(folder: string, path: string, places: Readonly<Record<string, string>>) {
     this.folder = folder;
@@ -65,12 +67,13 @@ export class Reader {
 
   /** The variables of the reader's shell. */
   get env(): NodeJS.ProcessEnv {
-    return { ...process.env, PATH: this.#path, KUBECONFIG: this.kubeconfig };
+    return { ...process.env, PATH: this.#path, KUBECONFIG: this.kubeconfig, ns: this.#namespace };
   }
 
   /** Types a whole block at once, as users paste it. */
   type(block: string): Promise<string> {
     const own = Object.entries(this.#places).reduce((text, [place, here]) => text.replaceAll(place, here), block);
+    this.#namespace = /^ns=(\S+)$/m.exec(own)?.[1] ?? this.#namespace;
     return run('bash', ['-euc', own], { cwd: this.folder, env: this.env });
   }
 
@@ -89,7 +92,7 @@ export class Reader {
     const columns = '.kind,.metadata.name,.metadata.uid,.metadata.labels,.spec,.data'.replace(/\.[^,]+/g, 'X:$&');
     // The clusters of restore tests come and go.
     const own = "--selector='app.kubernetes.io/managed-by!=raftsman'";
-    return (await this.type(`kubectl get ${kinds} ${own} --output=custom-columns=${columns}`)).split('\n');
+    return (await this.type(`kubectl get -n "$ns" ${kinds} ${own} --output=custom-columns=${columns}`)).split('\n');
   }
 
   /** Types the blocks below these headings of a page. Returns the output of the last command. */

@@ -41,6 +41,7 @@ export async function startKubeadmEtcd(
     target: { url, ...trusting(authority, client) },
     places: {
       [pki]: join(own, 'pki'),
+      '/etc/kubernetes/admin.conf': '$KUBECONFIG',
       // The data folder of the machine that replaces the lost one.
       [DATA]: join(own, 'anew'),
       DATA_DIR: join(own, 'anew'),
