@@ -71,3 +71,23 @@ test.each(Object.keys(kinds))(
     expect(newest.map(({ key }) => key)).toEqual(keysOn(pages - 1).slice(-1));
   },
 );
+
+const entry = '<Contents><Key>ns/demo/one.snap</Key><Size>7</Size></Contents>';
+
+test.each([
+  ['no token', ''],
+  ['an empty token', '<NextContinuationToken/>'],
+  ['the token of the same page', '<NextContinuationToken>same</NextContinuationToken>'],
+])('s3: a truncated list with %s is an error', async (_, token) => {
+  let asked = 0;
+  const endpoint = await serve((_request, response) => {
+    // A client that misses the fault must end too.
+    const rest = ++asked < 5 ? `<IsTruncated>true</IsTruncated>${token}` : '';
+    response.end(`<ListBucketResult>${rest}${entry}</ListBucketResult>`);
+  });
+  const store = openS3(endpoint);
+  await expect(Array.fromAsync(store.list('ns/')).finally(() => store.close())).rejects.toMatchObject({
+    code: 'STORE_FAILED',
+    message: expect.stringContaining('incomplete list'),
+  });
+});

@@ -127,7 +127,7 @@ export class S3Store extends RemoteStore {
   async *list(prefix: string, { signal, after, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
     let token: string | undefined;
-    do {
+    while (true) {
       const Prefix = listable(this.#spec.bucket, `${this.root}${prefix}`);
       const asked = {
         Bucket: this.#spec.bucket,
@@ -157,8 +157,14 @@ export class S3Store extends RemoteStore {
       for (const { Prefix: folder } of page.CommonPrefixes ?? [])
         if (isShallow && folder?.startsWith(`${this.root}${prefix}`))
           yield { key: folder.slice(this.root.length), sizeBytes: 0 };
-      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
-    } while (token !== undefined);
+      if (page.IsTruncated !== true) return;
+      if (!page.NextContinuationToken || page.NextContinuationToken === token)
+        throw new StoreError(
+          'STORE_FAILED',
+          `${this.location} gave an incomplete list of "${prefix}", without a token for its next page. Update that server, or use another one`,
+        );
+      token = page.NextContinuationToken;
+    }
   }
 
   close(): void {
