@@ -135,9 +135,10 @@ export const families: Vocabulary['families'] = [
         'The data folder has the record of an earlier run. To begin a new restore, add `--again`.',
       KUBEADM_INTERRUPTED:
         'Ctrl-C has ended the restore before it replaced any data. The message says whether a step is left.',
+      KUBEADM_NO_ROOM: "etcd's folder lacks 128 MB for its log, beside the old and the new data. Free that room.",
       KUBEADM_NOT_STOPPED: "The control plane still runs, so etcd's data were not replaced. Check the kubelet.",
       KUBEADM_NOT_STARTED:
-        'The data are restored, and Kubernetes does not answer. Check the kubelet, and the logs in `/var/log/pods`.',
+        'The data are restored, and Kubernetes does not answer, or Ctrl-C has ended the wait. Check the kubelet, and the logs in `/var/log/pods`.',
     },
   },
   {

@@ -159,7 +159,7 @@ function chooseLast(all: Histories, named: ClusterHistory | undefined, hints: Hi
   // The end of a history that was left on purpose has the very change that the user has undone.
   const wasLeft = newest.kubernetes?.id !== undefined && newest.first.revision >= RAISED_BY;
   const advice = wasLeft
-    ? `A restore has left history ${other.id}: name the moment of that restore again, with --at and --cluster-id`
+    ? `A restore has left history ${other.id}: name the moment of that restore again, with --at and --cluster-id. If it has just ended, wait a minute for the new snapshot instead`
     : describeNearest({ before: nearest });
   throw momentMissing(`no snapshot leads to the newest ${what}. ${advice}. ${describeHistories(all)}`);
 }

@@ -229,6 +229,7 @@ describe('a history whose archived changes begin late, and that has no snapshot'
     const next = await follow(Object.assign(old.restore('c1-2', 6, revisionStep + 6), { now: 12, notes }));
     await next.write(heartbeat).archive();
     await expect(find(bucket, last)).rejects.toThrow(/c1-2\/\. A restore has left history c1: name the moment/);
+    await expect(find(bucket, last)).rejects.toThrow('wait a minute for the new snapshot');
   });
 });
 

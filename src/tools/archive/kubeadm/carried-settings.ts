@@ -1,5 +1,5 @@
 /** Completes a ClusterConfiguration with what users have added to a node's manifests by hand. Pure. */
-import { fieldAt, isJsonObject, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
+import { fieldAt, isJsonObject, type Json, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { flagsOfMachine, isOwnVolume, listDefaults } from './kubeadm-defaults.ts';
 import { hostOf } from './old-members.ts';
 import type { ControlPlaneNode } from './read-backup.ts';
@@ -22,6 +22,8 @@ export interface Carried {
   readonly extras: Readonly<Record<PodName, Program>>;
   /** What the node had, and the configuration cannot or must not have. In words. */
   readonly leftOut: readonly string[];
+  /** Repeated flags in the node's order, which kubeadm 1.31 to 1.34 lose, since they sort them by value. In words. */
+  readonly unsorted: readonly string[];
   /** The backup finds a node by the mirror pod of its kube-apiserver. Without one, all that was added by hand is unknown. */
   readonly hasMirror: boolean;
 }
@@ -33,6 +35,7 @@ export function carrySettings(configuration: JsonObject | undefined, node: Contr
     configuration: configuration && parts.reduce((all, one) => withExtras(all, one.name, one.extra), configuration),
     extras: Object.fromEntries(parts.map(({ name, extra }) => [name, extra])) as Carried['extras'],
     leftOut: parts.flatMap(({ leftOut }) => leftOut),
+    unsorted: parts.flatMap(({ unsorted }) => unsorted),
     hasMirror: node !== undefined,
   };
 }
@@ -60,7 +63,16 @@ function carryProgram(name: PodName, configuration: JsonObject | undefined, node
     ...lost.map(({ hostPath }) => `the mount of ${hostPath}`),
   ];
   const extra: Program = { allFlags, flags, mounts };
-  return { extra, leftOut: leftOut.map((words) => `${words} of ${name}`) };
+  const unsorted = ran && !hasMapOfFlags(configuration) ? listUnsorted(allFlags) : [];
+  const withName = (words: string) => `${words} of ${name}`;
+  return { extra, leftOut: leftOut.map(withName), unsorted: unsorted.map(withName) };
+}
+
+function listUnsorted(flags: readonly Flag[]): string[] {
+  return [...Map.groupBy(flags, ([name]) => name).values()]
+    .map((repeated) => repeated.map(([name, value]) => `--${name}=${value}`))
+    .filter((words) => words.toSorted().some((word, at) => word !== words[at]))
+    .map((words) => words.join(' '));
 }
 
 /** `dropped`: the flags of the user's that are not among `flags`. */
@@ -87,6 +99,9 @@ function chooseFlags(
 const hasMapOfFlags = (configuration: JsonObject | undefined): boolean =>
   textAt(configuration, 'apiVersion')?.endsWith('/v1beta3') ?? false;
 
+export const toExtraArgs = (configuration: JsonObject, flags: readonly Flag[]): Json =>
+  hasMapOfFlags(configuration) ? Object.fromEntries(flags) : flags.map(([name, value]) => ({ name, value }));
+
 function readDeclared(section: unknown): { flags: Flag[]; mounts: Mount[] } {
   const extra = fieldAt(section, 'extraArgs');
   // v1beta3 has a map, and v1beta4 a list.
@@ -104,8 +119,6 @@ function readDeclared(section: unknown): { flags: Flag[]; mounts: Mount[] } {
 }
 
 function withExtras(configuration: JsonObject, name: PodName, { allFlags, mounts }: Program): JsonObject {
-  const list = allFlags.map(([name, value]) => ({ name, value }));
-  const isOld = hasMapOfFlags(configuration);
   // A pod may mount one volume twice, but each of kubeadm's entries makes a volume.
   const isRepeated = (at: number) => mounts.slice(0, at).some((one) => one.name === mounts[at]!.name);
   const extraVolumes = mounts.map(({ name, hostPath, mountPath, readOnly, pathType }, at) => ({
@@ -118,7 +131,7 @@ function withExtras(configuration: JsonObject, name: PodName, { allFlags, mounts
       const { extraArgs: _flags, extraVolumes: _mounts, ...rest } = parent;
       return {
         ...rest,
-        ...(list.length > 0 && { extraArgs: isOld ? Object.fromEntries(allFlags) : list }),
+        ...(allFlags.length > 0 && { extraArgs: toExtraArgs(configuration, allFlags) }),
         ...(mounts.length > 0 && { extraVolumes }),
       };
     }

@@ -62,11 +62,14 @@ export async function listRunning(pods: Started): Promise<PodName[]> {
   return podNames.filter((name) => running.some((one) => one.name === name));
 }
 
-/** It has no data to lose. If this fails, the kubelet does the same later. */
-export async function killApiServer(pods: Started): Promise<void> {
+/** They hang without etcd, and have no data to lose. */
+export const hangingPods: readonly PodName[] = ['kube-apiserver', 'kube-scheduler'];
+
+/** If this fails, the kubelet does the same later. */
+export async function killHanging(pods: Started): Promise<void> {
   for (const { name, id } of await findProcesses(pods)) {
     try {
-      if (name === 'kube-apiserver') process.kill(id, 'SIGKILL');
+      if (hangingPods.includes(name)) process.kill(id, 'SIGKILL');
     } catch {
       // It has ended meanwhile.
     }
@@ -129,12 +132,13 @@ export async function findWhyNotServing(
   { etcd, 'kube-apiserver': apiServer }: StaticPods,
   pkiFolder: string,
   revision: number,
+  signal: AbortSignal,
 ): Promise<string | undefined> {
   const [endpoints = ''] = (etcd?.flags.get('advertise-client-urls') ?? '').split(',');
   const tlsFolder = endpoints.startsWith('https:') ? join(pkiFolder, 'etcd') : undefined;
   try {
     const named = { endpoints, engine: 'Etcd', tlsFolder, user: undefined };
-    const status = await askMembers(named, {}, (engine, [own]) => engine.status(own!));
+    const status = await askMembers(named, {}, (engine, [own]) => engine.status(own!, { signal }));
     if (status.revision < revision)
       return `etcd is at revision ${status.revision}, so it has not started with the restored data`;
   } catch (error) {
@@ -142,10 +146,10 @@ export async function findWhyNotServing(
     if (error instanceof EngineError && /expired/i.test(error.message)) throw new CertificateRefused(why);
     return why;
   }
-  return apiServer && (await askApiServer(apiServer, pkiFolder));
+  return apiServer && (await askApiServer(apiServer, pkiFolder, signal));
 }
 
-async function askApiServer({ flags }: StaticPod, pkiFolder: string): Promise<string | undefined> {
+async function askApiServer({ flags }: StaticPod, pkiFolder: string, stop: AbortSignal): Promise<string | undefined> {
   const url = `https://${toUrlHost(flags.get('advertise-address') ?? '127.0.0.1')}:${flags.get('secure-port') ?? 6443}/readyz`;
   const read = (name: string) => readFile(join(pkiFolder, name)).catch(() => undefined);
   // With a certificate, since anonymous requests may be turned off.
@@ -158,7 +162,8 @@ async function askApiServer({ flags }: StaticPod, pkiFolder: string): Promise<st
       if (error.code === 'CERT_HAS_EXPIRED') reject(new CertificateRefused(why));
       else resolve(why);
     };
-    get(url, { ca, cert, key, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, async (answer) => {
+    const signal = AbortSignal.any([stop, AbortSignal.timeout(ANSWER_MS)]);
+    get(url, { ca, cert, key, agent: false, signal }, async (answer) => {
       const text = Buffer.concat(await answer.toArray().catch(() => [])).toString();
       const failed = text.match(/(?<=^\[-\])\S+/gm)?.join(', ') ?? `status ${answer.statusCode}`;
       resolve(answer.statusCode === 200 ? undefined : `kube-apiserver is not ready (${failed})`);

@@ -15,6 +15,7 @@ import { findReplacedNode } from './init-configuration.ts';
 import { pkiFolderOf } from './kubeadm-defaults.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 import { listNeeds, type MachineNeeds, minorOf } from './machine-needs.ts';
+import { checkNodeAddresses, chooseNodeAddresses } from './node-addresses.ts';
 import { findOwnMember, hostOf, isOwnAddress, toUrlHost } from './old-members.ts';
 import { type KubeadmBackup, readBackup } from './read-backup.ts';
 import { activeFolder, findHostPath, inCopy, type StaticPods, textAt } from './static-pods.ts';
@@ -25,6 +26,8 @@ export interface Examined {
   /** For a new machine, as are `needs`. */
   readonly carried: Carried;
   readonly needs: MachineNeeds;
+  /** For the kubelet's `--node-ip`. */
+  readonly nodeAddresses: readonly string[];
   readonly verdicts: readonly Verdict[];
   readonly dataFolder: string;
   /** Undefined if this machine is no member of the old etcd, and was given no address. */
@@ -88,6 +91,7 @@ export async function examine(
   // The flag keeps the members of the day on which this node joined, so it is only the last resort.
   const initial = known.includes(peerUrl ?? '') ? [] : (pods.etcd?.flags.get('initial-cluster')?.split(',') ?? []);
   const members = [...known, ...initial.map((one) => one.replace(/^[^=]*=/, ''))];
+  const addresses = chooseNodeAddresses(node, hostOf(peerUrl ?? ''));
   const verdicts = [
     ...(await checkEncryption(
       past,
@@ -100,13 +104,15 @@ export async function examine(
     ...checkMirror(carried),
     ...checkVersion(pods, backup),
     ...checkAddress(pods, backup, peerUrl),
+    ...(files.isNewMachine && peerUrl !== undefined ? checkNodeAddresses(addresses) : []),
   ];
   const others = [...new Set(members)].filter((url) => url !== peerUrl && url !== '');
   const needs = listNeeds(carried, node);
   const replaced =
     command.address !== undefined && listed.length === 1 ? others.find((url) => url === listed[0]) : undefined;
   const presentRevision = present?.revision ?? 0;
-  return { backup, carried, needs, verdicts, dataFolder, peerUrl, others, replaced, presentRevision };
+  const nodeAddresses = addresses.kept;
+  return { backup, carried, needs, nodeAddresses, verdicts, dataFolder, peerUrl, others, replaced, presentRevision };
 }
 
 function expectSuited(

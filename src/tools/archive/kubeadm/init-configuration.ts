@@ -1,7 +1,7 @@
 /** The file with which `kubeadm init` makes a new machine the backup's control plane node. Pure. */
 import { stringify } from 'yaml';
 import { fieldAt, isJsonObject } from '../../../archives/kubernetes/object-json.ts';
-import type { Carried } from './carried-settings.ts';
+import { type Carried, toExtraArgs } from './carried-settings.ts';
 import { hostOf } from './old-members.ts';
 import type { ControlPlaneNode, KubeadmBackup } from './read-backup.ts';
 
@@ -15,15 +15,22 @@ export function formatInitConfiguration(
   { configuration }: Carried,
   peerUrl: string,
   dataDir: string,
+  nodeAddresses: readonly string[],
 ): string | undefined {
   const { kubeletConfiguration } = backup;
   if (configuration === undefined) return undefined;
   const node = findReplacedNode(backup, peerUrl);
+  const registration = {
+    ...(node && { name: node.name, taints: node.taints }),
+    ...(nodeAddresses.length > 0 && {
+      kubeletExtraArgs: toExtraArgs(configuration, [['node-ip', nodeAddresses.join()]]),
+    }),
+  };
   const init = {
     apiVersion: configuration['apiVersion'],
     kind: 'InitConfiguration',
     localAPIEndpoint: { advertiseAddress: hostOf(peerUrl), bindPort: node?.port },
-    nodeRegistration: node && { name: node.name, taints: node.taints },
+    nodeRegistration: Object.keys(registration).length > 0 ? registration : undefined,
   };
   const local = fieldAt(configuration, 'etcd', 'local');
   const cluster = { ...configuration, etcd: { local: { ...(isJsonObject(local) && local), dataDir } } };

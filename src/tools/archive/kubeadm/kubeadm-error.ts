@@ -9,6 +9,8 @@ export type KubeadmErrorCode =
   | 'KUBEADM_EARLIER_RESTORE'
   /** Ctrl-C has ended it before it replaced any data. */
   | 'KUBEADM_INTERRUPTED'
+  /** The disk of the data folder has no room for etcd's log. */
+  | 'KUBEADM_NO_ROOM'
   | 'KUBEADM_NOT_STOPPED'
   | 'KUBEADM_NOT_STARTED';
 

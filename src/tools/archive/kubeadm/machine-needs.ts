@@ -30,6 +30,8 @@ export interface MachineNeeds {
   readonly pods: readonly string[];
   /** See `Carried.leftOut`. */
   readonly leftOut: readonly string[];
+  /** See `Carried.unsorted`. The records of 0.9.0 lack it. */
+  readonly unsorted?: readonly string[];
 }
 
 /** Programs write these, or they name no file. */
@@ -38,7 +40,7 @@ const NO_INPUT = /(-path|-dir|-prefix|log-file)$/;
 const OF_SYSTEM = /^\/(proc|sys|dev|run|var\/run|var\/log|lib\/modules|etc\/(ssl\/certs|localtime|hosts))(\/|$)/;
 
 export function listNeeds(
-  { configuration, extras, leftOut }: Carried,
+  { configuration, extras, leftOut, unsorted }: Carried,
   node: ControlPlaneNode | undefined,
 ): MachineNeeds {
   const others = node?.otherPods ?? [];
@@ -62,6 +64,7 @@ export function listNeeds(
     files: [...new Set([...named, ...mounted])].sort(),
     pods: others.map(({ name }) => name).sort(),
     leftOut,
+    unsorted,
   };
 }
 

@@ -10,12 +10,13 @@ import { activeFolder } from './static-pods.ts';
 /** For a rehearsal. `pki`: the folder that kubeadm uses. */
 export function describeNeeds(needs: MachineNeeds, nodes: readonly ControlPlaneNode[], pki: string): string[] {
   const rows = {
-    address: nodes.map(({ address, name }) => `${address}, as the node ${name}`),
+    address: nodes.map(describeAddresses),
     version: needs.version ? [`kubeadm and kubelet ${needs.version}`] : [],
+    kubelet: ['your own flags, as in /etc/default/kubelet. The backup has only its address'],
     CAs: [`${pki}/{ca,sa,front-proxy-ca,etcd/ca}.*`],
     files: needs.files,
     'static pods': needs.pods.map((name) => `the manifest of ${name}`),
-    'by hand': needs.leftOut,
+    'by hand': [...needs.leftOut, ...(needs.unsorted ?? []).map((words) => `the order ${words}`)],
   };
   return [
     'A new machine would need the following. Save the files outside of this cluster:',
@@ -23,6 +24,10 @@ export function describeNeeds(needs: MachineNeeds, nodes: readonly ControlPlaneN
       values.map((value, at) => `    ${(at === 0 ? label : '').padEnd(14)}${value}`),
     ),
   ];
+}
+
+function describeAddresses({ address, name, nodeAddresses }: ControlPlaneNode): string {
+  return `${[...new Set([address, ...nodeAddresses])].join(' and ')}, as the node ${name}`;
 }
 
 /** `files`: those of kubeadm that a user has copied from the old machine. kubeadm would refuse them. */
@@ -43,7 +48,7 @@ interface NewMachine {
 
 /** The numbered steps that start Kubernetes. */
 export function describeStart({ command: { kubernetesFolder }, data, record, missing, copied }: NewMachine): string[] {
-  const { version, files = [], pods = [], leftOut = [] } = missing ?? {};
+  const { version, files = [], pods = [], leftOut = [], unsorted = [] } = missing ?? {};
   const copy = `  cp -a ${quoteWord(`${kubernetesFolder}/.`)} ${KUBERNETES_FOLDER}`;
   const steps = [
     ...(copied.length > 0
@@ -58,7 +63,11 @@ export function describeStart({ command: { kubernetesFolder }, data, record, mis
     ...pods.map((name) => [
       `Put your saved manifest of the static pod ${name} into ${activeFolder(KUBERNETES_FOLDER)}.`,
     ]),
+    [
+      'If the old kubelet had flags of its own, as in /etc/default/kubelet, set them again. The backup does not have them.',
+    ],
     describeInit(data, record),
+    ...unsorted.map((words) => [`kubeadm may sort a repeated flag. In the new manifest, restore the order ${words}.`]),
     ...leftOut.map((words) => [`If you still need ${words}, add it to the new manifest. It was not carried over.`]),
   ];
   return [

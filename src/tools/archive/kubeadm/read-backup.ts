@@ -1,4 +1,5 @@
 /** What a backup says about the kubeadm cluster that it is of. */
+import { isIP } from 'node:net';
 import { parse } from 'yaml';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
 import { isJsonObject, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
@@ -37,6 +38,8 @@ export interface ControlPlaneNode {
   readonly port: number;
   /** Undefined if the backup has no such Node. */
   readonly taints: readonly unknown[] | undefined;
+  /** The Node's first InternalIP of each family. */
+  readonly nodeAddresses: readonly string[];
   /** As its mirror pods say. */
   readonly pods: Readonly<Partial<Record<PodName, Program>>>;
   /** Static pods that kubeadm has not written, with the names of their manifests. */
@@ -108,7 +111,18 @@ function toNode(pod: unknown, pods: readonly unknown[], readNode: (name: string)
   // Kubernetes sets and removes the others by itself.
   const isOwn = (taint: unknown) => !textAt(taint, 'key')?.startsWith('node.kubernetes.io/');
   const taints = node === undefined ? undefined : listAt(node, 'spec', 'taints').filter(isOwn);
-  return [{ name, address: hostOf(`https://${host}`), port: Number(port), taints, ...readMirrors(name, pods) }];
+  const address = hostOf(`https://${host}`);
+  return [
+    { name, address, port: Number(port), taints, nodeAddresses: readAddresses(node), ...readMirrors(name, pods) },
+  ];
+}
+
+function readAddresses(node: unknown): string[] {
+  const internal = listAt(node, 'status', 'addresses')
+    .filter((entry) => textAt(entry, 'type') === 'InternalIP')
+    .map((entry) => textAt(entry, 'address') ?? '')
+    .filter((address) => isIP(address) !== 0);
+  return internal.filter((address) => address === internal.find((other) => isIP(other) === isIP(address)));
 }
 
 function readMirrors(node: string, all: readonly unknown[]): Pick<ControlPlaneNode, 'pods' | 'otherPods'> {

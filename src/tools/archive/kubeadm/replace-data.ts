@@ -8,8 +8,9 @@ import { reword } from '../terminal-words.ts';
 import {
   CertificateRefused,
   findWhyNotServing,
+  hangingPods,
   isKubeletRunning,
-  killApiServer,
+  killHanging,
   listRunning,
   restartKubelet,
   waitUntilGone,
@@ -30,18 +31,19 @@ import { findMissing, listCopied } from './machine-needs.ts';
 import { describeStart } from './machine-words.ts';
 import { isListening } from './old-members.ts';
 import { describeMoveBack } from './other-nodes.ts';
-import { describeRest, describeUndo } from './restore-words.ts';
+import { describeFinish, describeRest, describeUndo } from './restore-words.ts';
 import {
   activeFolder,
   isAnyParked,
+  type PodName,
   parkedFolder,
   parkManifests,
   returnManifests,
   type StaticPods,
 } from './static-pods.ts';
 
-/** How long kube-apiserver gets to end by itself, once the other pods have. */
-const API_SERVER_MS = 2_000;
+/** How long kube-apiserver and the scheduler get to end by themselves, once the other pods have. */
+const HANGING_MS = 2_000;
 
 export interface NodeRun {
   readonly command: KubeadmCommand;
@@ -60,7 +62,9 @@ export async function finishRestore(
   const { command, pods, signal, say } = run;
   if (!isInPlace) await stopOrCancel(run, data, record);
   // From here on, a stop would leave the control plane down, or running with either data.
-  using _told = addAbortListener(signal, () => say('it is too late to cancel, so the restore finishes'));
+  using _told = addAbortListener(signal, () =>
+    say('it is too late to cancel, so the restore only skips its last wait'),
+  );
   if (!isInPlace) await putInPlace(data, record);
   say(`${data} has the restored data. etcd begins with them at revision ${record.revision}`);
   const kept = keptFolder(data, record);
@@ -70,17 +74,19 @@ export async function finishRestore(
     ...(existsSync(kept) ? [`The old data are in ${kept}. Delete that folder once you are sure.`] : []),
     ...(isWorthUndoing ? describeUndo(command, kept, record) : []),
   ];
+  const rest = [...(undo.length > 0 ? ['', ...undo] : []), '', ...describeRest(command, record)];
   if (pods.etcd === undefined) {
     say('', ...(await prepareInit(command, data, record)));
   } else {
     const fault = await startControlPlane(run, record);
     if (fault !== undefined) {
       await markEnded(data);
-      throw new KubeadmError('KUBEADM_NOT_STARTED', `the data are restored, but ${fault}`, undo);
+      const again = signal.aborted ? describeFinish(command, record, 'To wait for it again:') : [];
+      throw new KubeadmError('KUBEADM_NOT_STARTED', `the data are restored, but ${fault}`, [...again, ...rest]);
     }
     say('Kubernetes answers again');
   }
-  say(...(undo.length > 0 ? ['', ...undo] : []), '', ...describeRest(command, record));
+  say(...rest);
   await markEnded(data);
 }
 
@@ -125,9 +131,9 @@ async function stopControlPlane(
   { peerUrl }: RestoreRecord,
 ) {
   const { kubernetesFolder } = command;
-  const findRunning = async () => {
+  const findRunning = async (ignored: readonly PodName[] = []) => {
     const running = await listRunning({ etcd: { flags: new Map([['data-dir', data]]) }, ...pods });
-    if (running.length > 0) return running.join(', ');
+    if (running.some((name) => !ignored.includes(name))) return running.join(', ');
     return (await isListening(peerUrl)) ? `the etcd at ${peerUrl}` : undefined;
   };
   if (pods.etcd === undefined) {
@@ -138,14 +144,12 @@ async function stopControlPlane(
   }
   say(`stopping the control plane, whose manifests wait in ${parkedFolder(kubernetesFolder)}. Ctrl-C cancels`);
   await parkManifests(kubernetesFolder);
-  const findOthers = () => findRunning().then((names) => (names === 'kube-apiserver' ? undefined : names));
   if (!(await isKubeletRunning()) && (await findRunning())) say(...START_KUBELET);
   const waiting = { limitMs, signal, onLong: (names: string) => say(`waiting for the kubelet to stop ${names}`) };
-  let running = await waitUntilGone(findOthers, waiting);
+  let running = await waitUntilGone(() => findRunning(hangingPods), waiting);
   if (running === undefined) {
-    // Without etcd it hangs for its whole grace period of 30 s. Its clients would back off meanwhile, and return up to a minute late.
-    if ((await waitUntilGone(findRunning, { limitMs: API_SERVER_MS, signal })) === 'kube-apiserver')
-      await killApiServer(pods);
+    // Without etcd they hang for their whole grace period of 30 s. Clients would back off meanwhile, and return up to a minute late.
+    if (await waitUntilGone(findRunning, { limitMs: HANGING_MS, signal })) await killHanging(pods);
     running = await waitUntilGone(findRunning, waiting);
   }
   if (running === undefined) return;
@@ -167,7 +171,7 @@ export async function adviseMoveBack({ areOthersMoved }: KubeadmCommand, data: s
 
 /** Resolves to what is wrong and its cure, or to undefined if Kubernetes serves the restored data. */
 async function startControlPlane(run: NodeRun, { revision }: RestoreRecord): Promise<string | undefined> {
-  const { command, pods, limitMs, say } = run;
+  const { command, pods, signal, limitMs, say } = run;
   say('starting the control plane');
   // Another folder may not be that of this machine's kubelet.
   const needsRestart =
@@ -180,10 +184,17 @@ async function startControlPlane(run: NodeRun, { revision }: RestoreRecord): Pro
   const pkiFolder = findPkiFolder(command, pods);
   const onLong = (why: string) => say(`waiting for the control plane, since ${reword(why)}`);
   try {
-    const why = await waitUntilGone(() => findWhyNotServing(pods, pkiFolder, revision), { limitMs, onLong });
+    const why = await waitUntilGone(() => findWhyNotServing(pods, pkiFolder, revision, signal), {
+      limitMs,
+      signal,
+      onLong,
+    });
     return why && `${why}. Check the kubelet with systemctl status kubelet, and the logs in /var/log/pods`;
   } catch (error) {
-    if (!(error instanceof CertificateRefused)) throw error;
+    if (!(error instanceof CertificateRefused)) {
+      if (!signal.aborted) throw error;
+      return 'the wait for Kubernetes was interrupted. The manifests are back, and the kubelet goes on starting it';
+    }
     return `${error.message}. Run kubeadm certs renew all, and then this command with --again`;
   }
 }

@@ -13,6 +13,7 @@ import { type Examined, examine, findDataFolder } from './examine.ts';
 import { findReplacedNode, formatInitConfiguration } from './init-configuration.ts';
 import { pkiFolderOf } from './kubeadm-defaults.ts';
 import { KubeadmError } from './kubeadm-error.ts';
+import { expectRoomForLog, rehearseRoom } from './log-room.ts';
 import { listCopied } from './machine-needs.ts';
 import { describeMoveAside, describeNeeds } from './machine-words.ts';
 import { checkOthers, hostOf, rehearseOthers } from './old-members.ts';
@@ -118,8 +119,12 @@ async function rehearse(run: NodeRun, past: HistoryAtMoment, examined: Examined)
     result: 'Good',
     message: `${keys} keys were built, and compared with the backup`,
   };
-  const members = peerUrl === undefined ? [] : [await rehearseOthers(others, command.areOthersMoved)];
-  expectNoRefusal(run, [built, ...verdicts, ...members], 'KUBEADM_FILES_DIFFER');
+  const { size } = await file.stat();
+  const ofNode =
+    peerUrl === undefined
+      ? []
+      : [...(await rehearseRoom(dataFolder, size)), await rehearseOthers(others, command.areOthersMoved)];
+  expectNoRefusal(run, [built, ...verdicts, ...ofNode], 'KUBEADM_FILES_DIFFER');
   const own = peerUrl === undefined ? undefined : findReplacedNode(backup, peerUrl);
   say(...describeNeeds(needs, own ? [own] : backup.nodes, pkiFolderOf(backup.configuration)));
   say(`Nothing was changed. ${await describeWithYes(run, examined)}`);
@@ -167,7 +172,7 @@ async function restore(run: NodeRun, source: OpenedSource, past: HistoryAtMoment
     others,
     replaced: examined.replaced,
     momentRevision: past.revision,
-    initConfiguration: formatInitConfiguration(backup, carried, peerUrl, dataFolder),
+    initConfiguration: formatInitConfiguration(backup, carried, peerUrl, dataFolder, examined.nodeAddresses),
     needs,
   };
   const name = pods.etcd?.flags.get('name') ?? findReplacedNode(backup, peerUrl)?.name ?? hostname().toLowerCase();
@@ -195,8 +200,10 @@ async function continueEarlier(run: NodeRun, data: string): Promise<boolean> {
       `continuing the restore of ${record.startedAt}: ${record.moment}`,
       ...(hasEnded ? ['It is not restored a second time. For that, add --again'] : []),
     );
-    if (!isInPlace)
+    if (!isInPlace) {
       expectNoRefusal(run, [await checkOthers(record.others, true)], 'KUBEADM_OTHER_MEMBERS', describeMoveAway(data));
+      await expectRoomForLog(data);
+    }
     await finishRestore(run, data, earlier);
     return true;
   });

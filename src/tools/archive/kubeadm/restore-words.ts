@@ -8,9 +8,13 @@ const folderFlag = (folder: string) => (folder === KUBERNETES_FOLDER ? [] : ['--
 
 const formatRestore = (words: readonly string[]) => `  raftsman archive restore-kubeadm ${formatCommand(words)} --yes`;
 
-export function describeFinish({ kubernetesFolder, dataFolder }: KubeadmCommand, { request }: RestoreRecord): string[] {
+export function describeFinish(
+  { kubernetesFolder, dataFolder }: KubeadmCommand,
+  { request }: RestoreRecord,
+  heading = 'To finish it:',
+): string[] {
   const flags = [...folderFlag(kubernetesFolder), ...(dataFolder ? ['--data-dir', dataFolder] : [])];
-  return ['To finish it:', formatRestore([...toRequestWords(request), ...flags])];
+  return [heading, formatRestore([...toRequestWords(request), ...flags])];
 }
 
 /** Moving the old folder back would lower the revision, and the nodes would miss all changes. So an undo is a restore too. */

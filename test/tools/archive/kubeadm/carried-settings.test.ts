@@ -18,7 +18,7 @@ function carry(
   const command = [name, ...words.split(' ').map((word) => `--${word}`)];
   const volumes = mounts.map((mount) => ({ name: mount.name, hostPath: { path: '/host' } }));
   const pod = { spec: { containers: [{ name, command, volumeMounts: mounts }], volumes } };
-  const node = { name: 'one', address: '10.0.0.5', port: 6443, taints: [], otherPods: [] };
+  const node = { name: 'one', address: '10.0.0.5', port: 6443, taints: [], nodeAddresses: [], otherPods: [] };
   return carrySettings({ apiVersion, ...configuration }, { ...node, pods: { [name]: readProgram(pod, name) } });
 }
 
@@ -57,6 +57,16 @@ test.each([
   const { configuration, leftOut } = carry('kube-apiserver', ran, { apiServer: { extraArgs: toArgs(declared) } });
   expect(configuration).toEqual({ apiVersion, apiServer: { extraArgs: toArgs('authentication-config=/a') } });
   expect(leftOut).toEqual([`--${declared} of kube-apiserver`]);
+});
+
+test.each([
+  ['b=2 a=1', []],
+  ['a=1 b=0 a=2', []],
+  ['a=1 a=1', []],
+  ['a=2 b=0 a=1', ['--a=2 --a=1 of kube-apiserver']],
+  ['a=x a=Y', ['--a=x --a=Y of kube-apiserver']],
+])('of the flags %s, kubeadm may sort %j', (ran, expected) => {
+  expect(carry('kube-apiserver', ran).unsorted).toEqual(expected);
 });
 
 test('v1beta3 keeps the last value of a repeated flag, and a user is told the others', () => {

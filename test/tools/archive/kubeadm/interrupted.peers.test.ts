@@ -107,7 +107,7 @@ test('the line that moves data back takes the newest, and overwrites none', asyn
   ]);
 });
 
-test('once the data are replaced, it finishes through Ctrl-C, a hang-up and a closed pipe', async () => {
+test('once the data are replaced, it finishes through a hang-up and a closed pipe', async () => {
   await using node = await startNode();
   const [file, keys] = [await node.save(), await node.keys()];
   await node.put('configmaps/shop/bad', 'bad');
@@ -115,16 +115,37 @@ test('once the data are replaced, it finishes through Ctrl-C, a hang-up and a cl
   child.kill('SIGHUP');
   await node.killEtcd();
   await says('starting the control plane');
-  child.kill('SIGINT');
-  await says('too late to cancel');
   await says('waiting for the control plane, since etcd does not answer');
   await says('or a firewall forbids it');
   for (const stream of [child.stdout, child.stderr]) stream.destroy();
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) child.kill(signal);
+  child.kill('SIGHUP');
   node.kubelet.isAlive = true;
   expect(await ended).toMatchObject({ status: 0 });
   expect([await node.keys(), existsSync(join(node.data, 'raftsman/new'))]).toEqual([keys, false]);
 });
+
+test.each(['SIGINT', 'SIGTERM'] as const)(
+  '%s ends the last wait, and it still prints the undo and what is left to do',
+  async (signal) => {
+    await using node = await startNode();
+    await node.addMember();
+    const [file, keys] = [await node.save(), await node.keys()];
+    await node.put('configmaps/shop/bad', 'bad');
+    const { child, ended, says } = await startStopping(node, file, '--others-moved-away', '--again');
+    await node.killEtcd();
+    await says('starting the control plane');
+    child.kill(signal);
+    await until('the end', () => child.exitCode !== null, { withinMs: 30_000 });
+    const { status, said } = await ended;
+    expect([status, listManifests(node)]).toEqual([1, ['manifests']]);
+    expect(said).toMatch(/the data are restored.*KUBEADM_NOT_STARTED.*To undo this restore.*Left to do.*kubeadm join/s);
+    node.kubelet.isAlive = true;
+    const line = /To wait for it again:\n(.*)/.exec(said)![1]!;
+    const again = await run('bash', ['-c', line], { env: { ...process.env, PATH: `${bin}:${process.env['PATH']}` } });
+    expect(again).toMatch(/not restored a second time.*Kubernetes answers again.*To undo this restore/s);
+    expect(await node.keys()).toEqual(keys);
+  },
+);
 
 test('after a kill, a rehearsal, another restore and Ctrl-C all print a line that finishes it', async () => {
   await using node = await startNode();

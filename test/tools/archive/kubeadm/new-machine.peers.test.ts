@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import { run } from '../../../../hack/kubernetes/command.ts';
-import { ENCRYPTION, startNode } from './node.ts';
+import { ENCRYPTION, objectOf, startNode } from './node.ts';
 
 const encryption = `/etc/kubernetes/${ENCRYPTION}`;
 
@@ -131,8 +131,9 @@ test('the rehearsal lists files and static pods, and each that is missing is a s
     '2. Install kubeadm and the kubelet v1.29.3.',
     `3. Put your saved ${policy} back. The control plane needs it.`,
     '4. Put your saved manifest of the static pod kube-vip into /etc/kubernetes/manifests.',
-    "5. Start the control plane with the backup's configuration:",
-    '6. If you still need --bind-address=127.0.0.1 of kube-apiserver, add it to the new manifest. It was not carried over.',
+    expect.stringMatching(/^5\. If the old kubelet had flags of its own/),
+    "6. Start the control plane with the backup's configuration:",
+    '7. If you still need --bind-address=127.0.0.1 of kube-apiserver, add it to the new manifest. It was not carried over.',
     'If kubeadm init fails, do not run kubeadm reset',
   ]);
   node.write('audit.yaml', 'kind: Policy');
@@ -227,6 +228,28 @@ test('a moment without the mirror pod of kube-apiserver says so, and both refusa
   const { err } = await node.restore(file, '--yes', '--encryption-config', join(node.folder, ENCRYPTION));
   expect(err).toMatch(/no mirror pod.*another moment with --at/);
   expect(err).not.toContain('Leave out');
+});
+
+test.each([
+  ['its address', [], ['127.0.0.1'], '127.0.0.1', false],
+  ['the new address in place of the old', ['--address', '127.0.0.9'], ['127.0.0.1'], '127.0.0.9', false],
+  ['no address that the machine lacks', [], ['192.0.2.77'], undefined, true],
+  ['the family that the machine has', [], ['127.0.0.1', '2001:db8::7'], '127.0.0.1', true],
+  ['only the first address of a family', [], ['127.0.0.1', '192.0.2.77'], '127.0.0.1', false],
+])('the new kubelet gets %s', async (_, flags, internal, expected, isWarned) => {
+  await using node = await startNode();
+  const addresses = [
+    { type: 'ExternalIP', address: '203.0.113.1' },
+    ...internal.map((address) => ({ type: 'InternalIP', address })),
+  ];
+  await node.put('minions/one', objectOf('Node', { status: { addresses } }));
+  const file = await node.save();
+  await node.lose();
+  const { out } = await node.restore(file, '--yes', '--others-moved-away', ...flags);
+  expect(readInitFile(out)[0].nodeRegistration.kubeletExtraArgs).toEqual(
+    expected && [{ name: 'node-ip', value: expected }],
+  );
+  expect(out.includes(`! node address  the Node had ${internal.at(-1)}`)).toBe(isWarned);
 });
 
 test('a lone node that is replaced at another address has no node to join', async () => {

@@ -1,9 +1,10 @@
 /** `restore-kubeadm --yes` replaces the data of a real etcd. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { stringify } from 'yaml';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
 import { parseArchiveCommand } from '../../../../src/tools/archive/archive-flags.ts';
@@ -11,6 +12,7 @@ import { findEarlierRun, stageData } from '../../../../src/tools/archive/kubeadm
 import { describeMoveBack } from '../../../../src/tools/archive/kubeadm/other-nodes.ts';
 import { restoreKubeadm } from '../../../../src/tools/archive/kubeadm/restore-kubeadm.ts';
 import type { KubeadmCommand } from '../../../../src/tools/archive/kubeadm-flags.ts';
+import { canMount, mountDisk } from '../../../setup/mounts.ts';
 import { freePort } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 import { archive } from '../run.ts';
@@ -210,6 +212,88 @@ test("if the kubelet stops nothing after --others-moved-away, it says how to mov
   await expect(
     restoreKubeadm(parseArchiveCommand(words) as KubeadmCommand, io, new AbortController().signal, 0),
   ).rejects.toMatchObject({ code: 'KUBEADM_NOT_STOPPED', details: describeMoveBack(node.data) });
+});
+
+/** A static pod whose process ignores the kubelet. */
+function startHanging(node: Node, name: string, mark: string) {
+  const flag = `--${mark}=${node.folder}`;
+  node.write(`manifests/${name}.yaml`, stringify({ spec: { containers: [{ name, command: [name, flag] }] } }));
+  const child = spawn('bash', ['-c', 'read', flag], { argv0: name, stdio: ['pipe', 'ignore', 'ignore'] });
+  return Object.assign(child, { [Symbol.dispose]: () => void child.kill('SIGKILL') });
+}
+
+test('once etcd and the controller manager have ended by themselves, it kills kube-apiserver and the scheduler', async () => {
+  await using node = await startNode();
+  const file = await node.save();
+  using apiServer = startHanging(node, 'kube-apiserver', 'etcd-servers');
+  using scheduler = startHanging(node, 'kube-scheduler', 'kubeconfig');
+  using manager = startHanging(node, 'kube-controller-manager', 'kubeconfig');
+  const command = parseArchiveCommand([
+    'restore-kubeadm',
+    file,
+    '--kubernetes-dir',
+    node.folder,
+    '--allow-unreadable',
+    '--yes',
+  ]);
+  const stop = new AbortController();
+  let said = '';
+  const stdout = (text: string) => {
+    said += text;
+    // This node has no kube-apiserver that could start.
+    if (text.includes('starting the control plane')) stop.abort();
+  };
+  const io = { stdout, stderr: () => {}, env: {} };
+  const ended = restoreKubeadm(command as KubeadmCommand, io, stop.signal, 40_000).catch((error: unknown) => error);
+  await until('the long wait', () => said.includes('waiting for the kubelet to stop'), {
+    withinMs: 40_000,
+    seen: () => said,
+  });
+  expect([apiServer, scheduler, manager].map(({ signalCode }) => signalCode)).toEqual([null, null, null]);
+  manager.kill();
+  expect(await ended).toMatchObject({ code: 'KUBEADM_NOT_STARTED' });
+  await until('their end', () => apiServer.signalCode === 'SIGKILL' && scheduler.signalCode === 'SIGKILL');
+});
+
+test('if the control plane does not start, it still says what is left to do', async () => {
+  await using node = await startNode();
+  const words = ['restore-kubeadm', await node.save(), '--kubernetes-dir', node.folder, '--yes'];
+  node.kubelet.isAlive = false;
+  await node.killEtcd();
+  const io = { stdout: () => {}, stderr: () => {}, env: {} };
+  await expect(
+    restoreKubeadm(parseArchiveCommand(words) as KubeadmCommand, io, new AbortController().signal, 0),
+  ).rejects.toMatchObject({ code: 'KUBEADM_NOT_STARTED', details: expect.arrayContaining(['Left to do:']) });
+});
+
+(canMount() ? test : test.skip)("a disk without room for etcd's log is refused before anything stops", async () => {
+  await using node = await startNode();
+  const { file, keys } = await withBadChange(node);
+  node.kubelet.isAlive = false;
+  await node.killEtcd();
+  mountDisk(node.data, '120m');
+  using _mounted = { [Symbol.dispose]: () => void execFileSync('umount', ['--lazy', node.data]) };
+  const resize = (size: string) => execFileSync('mount', ['-o', `remount,size=${size}`, node.data]);
+  const expectRefused = async () => {
+    const refusal = expect.stringMatching(/etcd needs 128 MB.*KUBEADM_NO_ROOM/);
+    expect(await node.restore(file, '--yes')).toMatchObject({ status: 1, err: refusal });
+  };
+  expect((await node.restore(file)).out).toMatch(/! room +.*etcd needs 128 MB/);
+  await expectRefused();
+  expect([isParked(node), await findEarlierRun(node.data)]).toEqual([false, undefined]);
+
+  resize('200m');
+  expect((await node.restore(file)).out).not.toContain('! room');
+  // The disk fills while a killed restore is unfinished.
+  const running = startHanging(node, 'kube-controller-manager', 'kubeconfig');
+  await killAt(node, [file], () => isParked(node)).finally(() => running.kill());
+  resize('120m');
+  await expectRefused();
+
+  resize('200m');
+  node.kubelet.isAlive = true;
+  expect(await node.restore(file, '--yes')).toMatchObject({ status: 0 });
+  expect(await node.keys()).toEqual(keys);
 });
 
 test('a survivor without a majority saves its data, and continues alone with them', async () => {
