@@ -4,8 +4,14 @@
  * @needs go root debian conda tar
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 import { newEncryption } from '../../hack/kubernetes/kubeadm/control-plane.ts';
-import { AUDIT_LOG, ENCRYPTION_FILE, ENCRYPTION_FOLDER } from '../../hack/kubernetes/kubeadm/edits-by-hand.ts';
+import {
+  AUDIT_LOG,
+  addPublicNetwork,
+  ENCRYPTION_FILE,
+  ENCRYPTION_FOLDER,
+} from '../../hack/kubernetes/kubeadm/edits-by-hand.ts';
 import type { KubeadmMachine } from '../../hack/kubernetes/kubeadm/machine.ts';
 import { Site } from '../../hack/kubernetes/kubeadm/site.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
@@ -83,6 +89,7 @@ test('the machine has neither Node.js nor etcdutl, and the rehearsal passes', as
   expect(said).toContain(`
     address       ${machine.address}, as the node cp-1
     version       kubeadm and kubelet ${(await machine.run('kubeadm version --output=short')).trim()}
+    kubelet       your own flags, as in /etc/default/kubelet. The backup has only its address
     CAs           /etc/kubernetes/pki/{ca,sa,front-proxy-ca,etcd/ca}.*
     files         /etc/kubernetes/audit-policy.yaml
                   ${ENCRYPTION_FOLDER}
@@ -189,7 +196,13 @@ test('K4: a lost machine comes back from the kept files, with the data of the ne
   const readPrograms = () =>
     machine.run(`cd /etc/kubernetes/manifests; grep -oE '(- --|mountPath: ).*' {etcd,kube-*}.yaml | sort`);
   const programs = await readPrograms();
+  const readConfiguration = async () =>
+    parse((await cluster.kubectl.in('kube-system').get('configmap', 'kubeadm-config'))!.data!['ClusterConfiguration']!);
+  const configuration = await readConfiguration();
   await cluster.replace(machine);
+  // As on Debian, the host name does not tell the kubelet its address.
+  await machine.run(`printf '127.0.0.1 localhost\\n127.0.1.1 ${machine.name}\\n' > /etc/hosts`);
+  await addPublicNetwork(site, machine);
   const restore = blockOf('A lost machine');
 
   await machine.run('cp -a kubernetes /etc');
@@ -209,7 +222,8 @@ test('K4: a lost machine comes back from the kept files, with the data of the ne
     expect(said.match(/^\d\. .*/gm)).toEqual([
       '1. Put your saved /etc/kubernetes/audit-policy.yaml back. The control plane needs it.',
       '2. Put your saved manifest of the static pod virtual-address into /etc/kubernetes/manifests.',
-      "3. Start the control plane with the backup's configuration:",
+      expect.stringMatching(/^3\. If the old kubelet had flags of its own/),
+      "4. Start the control plane with the backup's configuration:",
     ]);
     await machine.run('cp -a --parents kubernetes/{audit-policy.yaml,manifests/virtual-address.yaml} /etc');
     init = printedAfter(said, 'Start the control plane').trim();
@@ -217,9 +231,18 @@ test('K4: a lost machine comes back from the kept files, with the data of the ne
   });
   expect(await readPrograms()).toBe(programs);
   expect(await machine.run(`cat ${AUDIT_LOG}`)).toContain('after-lost-machine');
-  const { data } = (await cluster.kubectl.in('kube-system').get('configmap', 'kubeadm-config'))!;
-  expect(data?.['ClusterConfiguration']).toContain('encryption-provider-config');
-  await type(machine, `${init} --skip-phases=preflight`);
+  expect((await cluster.kubectl.get('node', machine.name))?.status?.['addresses']).toContainEqual({
+    type: 'InternalIP',
+    address: machine.address,
+  });
+  configuration.apiServer = {
+    extraArgs: expect.arrayContaining([{ name: 'encryption-provider-config', value: ENCRYPTION_FILE }]),
+    extraVolumes: expect.any(Array),
+  };
+  configuration.etcd.local.extraArgs = [{ name: 'quota-backend-bytes', value: '16777216' }];
+  expect(await readConfiguration()).toEqual(configuration);
+  await type(machine, init.replace('\n', ' --skip-phases=preflight\n'));
+  expect(await readConfiguration()).toEqual(configuration);
   await judge.expectPodEnds('lost');
   expect(await judge.listSaved()).toEqual(['fifth', 'first', 'seventh', 'sixth']);
   await judge.backUp('eighth');
