@@ -28,7 +28,7 @@ const listRules = (field: string): Rule[] => [
   },
   {
     rule: `!has(self.${field}) || self.${field}.all(key, !key.matches('${RESERVED}'))`,
-    message: `spec.inheritedMetadata.${field} must not have keys that Raftsman or Kubernetes set themselves, such as raftsman.dev/… or app.kubernetes.io/name. Remove the key`,
+    message: `spec.inheritedMetadata.${field} must not have keys that Raftsman or Kubernetes set themselves, such as raftsman.dev/…, or name, component, part-of, managed-by and version after app.kubernetes.io/. Remove the key`,
     fieldPath: `.${field}`,
     reason: 'FieldValueForbidden',
   },

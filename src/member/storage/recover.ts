@@ -71,10 +71,7 @@ export async function recoverSnapshot(
     failures.push(gap);
   }
   const why = failures.length > 0 ? failures.join('; ') : 'the log tells of a snapshot and none is there';
-  throw new StorageError(
-    'SNAPSHOT_UNUSABLE',
-    `failed to load any existing snapshots (${why}); replace this member, or restore the cluster from an archive`,
-  );
+  throw new StorageError('SNAPSHOT_UNUSABLE', `failed to load any existing snapshots (${why})`);
 }
 
 /** Removes snapshots that the log has no mark of. They would count among the retained ones, and displace those that a start can use. */

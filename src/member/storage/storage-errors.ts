@@ -53,8 +53,7 @@ export class WalCorruptError extends StorageError {
   constructor(file: string, offset: number, what: string) {
     super(
       'WAL_CORRUPT',
-      `${file} is damaged at offset ${offset}: ${what}. What was once durable cannot be read back, so this member does not start; ` +
-        'replace the member, or restore the cluster from a snapshot',
+      `${file} is damaged at offset ${offset}: ${what}. What was once durable cannot be read back, so this member does not start`,
     );
     this.file = file;
     this.offset = offset;

@@ -293,8 +293,10 @@ function showFinding({ tells: _, follows: __, brief: ___, ...finding }: Finding)
 }
 
 function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {
-  return (status?.keptAside ?? [])
-    .filter(holdsData)
+  const all = status?.quorumLoss?.allDataLost ? [] : (status?.keptAside ?? []);
+  // A restore that found no data has begun on new disks, which lack all that was kept before.
+  return all
+    .slice(all.findLastIndex((entry) => !holdsData(entry)) + 1)
     .toReversed()
     .map(({ lineage, record, uid, revision, sizeBytes, until }) => ({
       name: `before-${lineage}`,

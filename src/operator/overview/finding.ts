@@ -6,6 +6,8 @@ export type Cause =
   /** Members do not serve, or the operator cannot ask them. */
   | 'members'
   | 'majority'
+  /** Why this member does not serve. */
+  | `member/${string}`
   /** The spec cannot be met. */
   | 'spec'
   /** What the condition `BackedUp` says. */

@@ -7,6 +7,7 @@ import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { KEYS_DROPPED } from '../resources/holds.ts';
 import { isLasting } from '../resources/labels.ts';
 import { judgeArchive } from '../resources/restorable.ts';
+import { namedAs, pluginCommand } from './cluster-state.ts';
 import type { Finding } from './finding.ts';
 import { findBadArchive } from './findings/backup-findings.ts';
 import { findFailedHeartbeat } from './findings/heartbeat-findings.ts';
@@ -40,7 +41,9 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const patience = new Patience(now);
   const findings = listFindings(cluster, related, now, patience);
   const findWith = (health: string) => findings.find((one) => weigh(one).health === health);
-  const troubles = findings.filter((one) => isTrouble(one) && !one.isRepeat).map(showTrouble);
+  const troubles = findings
+    .filter((one) => isTrouble(one) && !one.isRepeat)
+    .map((finding) => showTrouble(cluster, finding));
   const cause = troubles[0] ?? findWith('Changing');
   const title = (cause ?? findings.find((one) => weigh(one).isInWhy))?.title;
   const summary = isLasting(cluster) ? title : `Restore test${title ? `. ${title}` : ''}`;
@@ -51,9 +54,12 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   return { state, summary, command: cause?.command, about, troubles, findings, changesAt: patience.endsAt };
 }
 
-function showTrouble(finding: Finding): ShownTrouble {
+function showTrouble(cluster: AnyCluster, finding: Finding): ShownTrouble {
   const { title, message, command = '', choices, steps, about, stores } = finding;
+  const needsWords =
+    isOutage(finding) || weigh(finding).needsWords || choices || command === pluginCommand('status', namedAs(cluster));
   const more = {
+    ...(needsWords && { needsWords: true }),
     ...(choices && { choices }),
     ...(steps && { steps }),
     ...(about && { about }),

@@ -27,9 +27,13 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   const { ways, withoutList } = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken);
   const acceptCommand = formatAcceptance(policy, newest);
   const mistake = describeBadAcceptance(policy);
+  const hold = `${fate}${more}${mistake ? `. ${mistake}` : ''}`;
   return {
     isOverridden,
-    message: `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${fate}${more}${mistake ? `. ${mistake}` : ''}`,
+    message: `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${hold}`,
+    snapshotName,
+    time: newest.time,
+    hold,
     diffCommand: ways[0]!.command,
     acceptCommand,
     withoutList,

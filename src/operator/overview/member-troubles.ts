@@ -49,14 +49,12 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trou
 
 function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefined {
   const { status } = cluster;
-  const named = namedAs(cluster);
   const [available, ready, degraded] = ['Available', 'Ready', 'Degraded'].map((type) =>
     findCondition(status?.conditions, type),
   );
   if (hibernates(cluster)) return undefined;
   const obstacle = findObstacle(cluster);
-  const logs = isExternal(cluster) ? kubectlCommand('describe', cluster.kind, named) : pluginCommand('logs', named);
-  const { command = logs, title: cause } = obstacle ?? {};
+  const { command = chooseWhereToLook(cluster), title: cause } = obstacle ?? {};
   const message = (!isExternal(cluster) && describeAbsent(status?.members)) || (ready?.message ?? '');
   const hasLasted = () => patience.hasRunOut(limitsMs.settling, ready?.lastTransitionTime);
   if (available?.reason === 'Restoring') {
@@ -81,24 +79,45 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
   const divergence = findDivergence(cluster);
   if (status?.formed && available?.status === 'False')
     return { id: 'ServesNoClient', title: divergence?.title ?? cause ?? 'It serves no client', message, command };
-  const unseen = findUnseen(cluster, { message, command });
+  const unseen = findUnseen(cluster, { message, command }, patience);
   if (unseen) return unseen;
   const needsDisk = divergence ?? findLongHang(cluster, patience);
   if (degraded?.status !== 'True' && !needsDisk && !(cause && hasLasted())) return undefined;
   const title = cause ?? 'Not all members serve';
   // No member is replaced while another one is down, so a dead node comes first.
+  const follows = listExplaining(cluster, obstacle?.hasCure);
   return (
-    findDeadNodes(cluster) ?? needsDisk ?? { id: 'MembersNotServing', title, message, command, steps: obstacle?.steps }
+    findDeadNodes(cluster) ??
+    needsDisk ?? { id: 'MembersNotServing', title, message, command, steps: obstacle?.steps, follows }
   );
 }
 
-function findUnseen({ status }: AnyCluster, { message, command }: Absence): Trouble | undefined {
+/** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */
+function chooseWhereToLook(cluster: AnyCluster): string {
+  const { members = [], conditions } = cluster.status ?? {};
+  const nodes = new Set(members.flatMap(({ node, nodeSilent }) => (nodeSilent && node) || []));
+  if (nodes.size > 0) return `kubectl get nodes ${[...nodes].join(' ')}`;
+  const isTold = isExternal(cluster) || isTrue(conditions, 'Stalled') || members.some(({ diverged }) => diverged);
+  return isTold ? kubectlCommand('describe', cluster.kind, namedAs(cluster)) : pluginCommand('logs', namedAs(cluster));
+}
+
+/** A stalled update tells why its member does not serve. It does not tell a cure such as a new disk. */
+function listExplaining({ status }: AnyCluster, hasCure = false): Cause[] {
+  const [absent, another] = status?.members?.filter((member) => !member.ready) ?? [];
+  return absent && !another && !hasCure ? [`member/${absent.name}`] : [];
+}
+
+function findUnseen(cluster: AnyCluster, { message, command }: Absence, patience: Patience): Trouble | undefined {
+  const { status } = cluster;
   const progressing = findCondition(status?.conditions, 'Progressing');
   const available = findCondition(status?.conditions, 'Available');
   const unseen = { id: 'MembersUnseen', title: 'The operator cannot ask its members', message, command } as const;
   if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
     return { ...unseen, message: progressing.message };
-  return available?.status === 'Unknown' && available.reason !== 'Asking' ? unseen : undefined;
+  if (available?.status !== 'Unknown' || available.reason === 'Asking') return undefined;
+  // At the first start, Kubernetes may find the pods ready before the operator has their first answers.
+  const isStarting = !isExternal(cluster) && !status?.formed;
+  return isStarting && !patience.hasRunOut(limitsMs.settling, available.lastTransitionTime) ? undefined : unseen;
 }
 
 function findDeadNodes(cluster: AnyCluster): Trouble | undefined {
@@ -253,6 +272,7 @@ const describeHeldVolume = (member: string) => ({
   title: `A volume of ${member} is attached to another node`,
   command: releaseVolumeSteps[0].command,
   steps: releaseVolumeSteps,
+  hasCure: true,
 });
 
 function findObstacle(cluster: AnyCluster) {
@@ -266,18 +286,18 @@ function findObstacle(cluster: AnyCluster) {
   const commands = {
     PodRefused: kubectlCommand('describe', 'StatefulSet', named),
     Unschedulable: kubectlCommand('describe', 'Pod', { ...named, name }),
-    CannotStart: pluginCommand('logs', named),
+    CannotStart: chooseWhereToLook(cluster),
   };
-  const usual = { kind, title: obstacleWords[kind], command: commands[kind], steps: undefined };
+  const usual = { kind, title: obstacleWords[kind], command: commands[kind], steps: undefined, hasCure: false };
   if (kind === 'CannotStart' && isAttachedElsewhere(message)) return { kind, ...describeHeldVolume(name) };
   // A new disk gets its data from the others, so they have to serve.
   if (kind !== 'Unschedulable' || !VOLUME_CONFLICT.test(message) || !isTrue(cluster.status?.conditions, 'Available'))
     return usual;
   const command = replaceDisk(cluster, name);
   const title = `No node fits the volume of ${name}`;
-  if (!NODE_MAY_RETURN.test(message) && !keepsDisks(cluster)) return { ...usual, title, command };
+  if (!NODE_MAY_RETURN.test(message) && !keepsDisks(cluster)) return { ...usual, title, command, hasCure: true };
   const words = `If its node takes pods again, ${name} continues from its disk. Otherwise give it a new one on another node:`;
-  return { ...usual, steps: [{ words, command }] };
+  return { ...usual, steps: [{ words, command }], hasCure: true };
 }
 
 /** Why members do not serve. Of those with the same obstacle or message, only the first is quoted. */

@@ -28,6 +28,8 @@ export interface ShownTrouble {
   readonly message: string;
   /** What to type next. It is made of names alone, never of a message, which may contain anything. */
   readonly command: string;
+  /** A screen shows it whole, also below another trouble: its command alone would do harm, or tell nothing. */
+  readonly needsWords?: boolean;
   /** Other commands, which the message has in quotes. */
   readonly choices?: readonly string[];
   /** A cure of several commands. A screen that has room for them leaves `command` out. */
@@ -349,6 +351,11 @@ export interface ClusterDetails extends ClusterRow {
   /** One for each policy that has seen most keys vanish. They do not change the state. */
   readonly keyDrops?: readonly {
     readonly message: string;
+    /** The snapshot before the drop, and the time of the one after it. */
+    readonly snapshotName: string;
+    readonly time: string;
+    /** The end of `message`: what becomes of that snapshot. */
+    readonly hold: string;
     readonly diffCommand: string;
     readonly acceptCommand: string;
     /** The way back for a user who may not run `diffCommand`. */

@@ -36,9 +36,17 @@ export function withStoreCure(finding: Finding, stores: readonly RaftSnapshotSto
   };
 }
 
-/** For the message of `BackedUp`. After a failed snapshot, that has the failure in place of the store's message. */
-export function blameStoresOf(policies: readonly AnySnapshotPolicy[]) {
+/** `message`: that of `BackedUp`. After a failed snapshot, it has the failure in place of the store's message, which is the one to act on. */
+export function blameStoresOf(policies: readonly AnySnapshotPolicy[], message: string) {
   const waiting = policies.filter(waitsForStore);
-  const stores = waiting.filter((one) => troubleOf(one)?.reason === 'StoreNotReady').map(({ spec }) => spec.storeName);
-  return waiting[0] && { ...blameStore(waiting[0], waiting[0].spec.storeName), stores };
+  const untold = waiting
+    .filter((policy) => troubleOf(policy)?.reason !== 'StoreNotReady')
+    .map(({ status }) => findCondition(status?.conditions, 'Ready')!.message);
+  return (
+    waiting[0] && {
+      ...blameStore(waiting[0], waiting[0].spec.storeName),
+      stores: waiting.map(({ spec }) => spec.storeName),
+      message: [message, ...new Set(untold)].join('. '),
+    }
+  );
 }

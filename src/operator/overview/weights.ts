@@ -28,6 +28,8 @@ export interface Weight {
   readonly followsOutage: boolean;
   /** The column WHY has its title even while the cluster is healthy. */
   readonly isInWhy?: boolean;
+  /** `status` tells it in full, also below another trouble. */
+  readonly needsWords?: boolean;
   /** For the manual. It may have Markdown, with links from docs/run. */
   readonly meaning: string;
 }
@@ -77,6 +79,7 @@ export const weights = {
   ClaimDeleted: needsYou("[A running member's claim is being deleted](disks.md#a-claim-that-is-being-deleted).", {
     ...always,
     check: 'member',
+    needsWords: true,
   }),
   Diverged: needsYou(
     'A member has stopped, since [it has writes that the others lack](equal-data.md#volumes-from-different-times).',
@@ -84,8 +87,6 @@ export const weights = {
       check: 'agreement',
     },
   ),
-  MembersNotServing: needsYou('A member does not serve, or cannot start.'),
-  Recorded: needsYou('The operator has found a trouble in an object that you may not list.'),
   NoOperator: needsYou('It has had no status for a minute.', always),
   CertificatesFaulty: needsYou('[Certificates](connect.md#certificate-problems) are not in order.', always),
   UsersFaulty: needsYou('[Users](users.md) are not in order.', always),
@@ -93,9 +94,12 @@ export const weights = {
   TightSpread: needsYou('`spec.podTemplate` has [too few `minDomains`](pods.md).', always),
   Stalled: needsYou('A change is refused, or waits for you.', always),
   PausedNotReady: needsYou('It is paused, and not ready.', always),
+  MembersNotServing: needsYou('A member does not serve, or cannot start.'),
+  Recorded: needsYou('The operator has found a trouble in an object that you may not list.'),
   Standstill: needsYou('A change makes no progress.'),
   MissedData: needsYou(
     'A store has [data that `autoRestore` has missed](../recover/auto-restore.md#data-that-appear-later).',
+    { needsWords: true },
   ),
   DataDiffer: needsYou('[Members have different data](equal-data.md).', { check: 'agreement' }),
   UnprovenStart: needsYou('The restore of its first data has failed.'),

@@ -104,13 +104,15 @@ export class Session {
     try {
       return (await this.client.listAll(type, { namespace: this.namespace, ...where, signal: this.signal })).items;
     } catch (error) {
-      if (isForbidden(error)) this.hidden.add(type.plural);
+      const isElsewhere = (where.namespace ?? this.namespace) !== this.namespace;
+      if (isForbidden(error))
+        this.hidden.add(isElsewhere ? `${type.plural} in namespace ${where.namespace}` : type.plural);
       else if (!isNotFound(error)) throw error;
       return [];
     }
   }
 
-  /** The kinds that `visible` was not allowed to list. */
+  /** The kinds that `visible` was not allowed to list, each with its namespace if that is another one. */
   readonly hidden = new Set<string>();
 
   /** An older operator would ignore the object, or refuse it with a message about something else. `what` begins a sentence. */

@@ -5,9 +5,11 @@ import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesProblem } from '../../../src/operator/overview/health.ts';
 import { type FindingId, weights } from '../../../src/operator/overview/weights.ts';
 import { ACCEPT_KEY_DROP, FLEET, LEADER, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { differing } from '../clusters/comparison/verdicts.ts';
 import { afterKeyTrial, backup, marked, refuted } from '../resources/backups.ts';
 import { clusterOf, condition, now, policyOf, restoreOf, snapshotOf, storeOf } from '../resources/objects.ts';
+import { findBrokenRule } from './screen-rules.ts';
 import { findContradiction, readScreens } from './screens.ts';
 
 const ago = (minutes: number) => timestamp(new Date(now.getTime() - minutes * 60_000));
@@ -307,6 +309,93 @@ test('no two screens contradict each other, whichever two findings a cluster has
     }),
   );
   expect(contradictions).toEqual([]);
+});
+
+const readStatus = (scene: Scene) => readScreens(...setUp(scene)).status;
+
+test('a failed update is told once, with the cure "change it back"', () => {
+  const members = [member(0), member(1), member(2, { ready: false, obstacle: 'CannotStart', message: 'no such flag' })];
+  const stalled = is(
+    'Stalled True MemberNotReady',
+    20,
+    'c-2 does not serve: no such flag. Correct spec, or change it back',
+  );
+  const said = [is('Available True QuorumServes'), is('Degraded True MembersNotReady'), stalled];
+  const scene = setUp({ said, status: { members, operation: { type: 'Update', member: 'c-2' } } });
+  const { health, details } = readScreens(...scene);
+  expect([health.command, details.troubles.length]).toEqual(['kubectl edit raftcluster c -n default', 1]);
+});
+
+test('a deleted store is told once, and its cure is no log', () => {
+  const policies = [
+    policy([is('Ready False StoreNotFound'), is('ChangesArchived False StoreNotFound')], { changes: {} }),
+  ];
+  const { details } = readScreens(...setUp({ said: [is('BackedUp False StoreNotFound')], policies, stores: [] }));
+  expect(details.troubles).toMatchObject([
+    {
+      message: expect.stringContaining("Apply the store's manifest again"),
+      command: 'kubectl get raftsnapshotstores -n default',
+    },
+  ]);
+});
+
+test('with all disks lost, status points to the restore that waits, and lists no data as kept', () => {
+  const { said, status } = lost({ allDataLost: true });
+  const keptAside = [{ lineage: 1, members: ['c-0'] }];
+  const shown = readStatus({
+    said,
+    status: { ...status, keptAside },
+    runs: [restore({ conditions: [is('Complete False StoreNotReady', 1)] })],
+  });
+  expect(shown).toContain(
+    'is to bring the data back: Complete False StoreNotReady is the cause\n  kubectl describe raftrestore',
+  );
+  expect(shown).not.toMatch(/last moment|Kept/);
+  expect(readStatus({ status: { keptAside } })).toContain('Kept aside');
+  expect(readStatus({ status: { keptAside: [...keptAside, { lineage: 2, members: [] }] } })).not.toContain('Kept');
+});
+
+test('a change of labels is not called a growth of disks', () => {
+  expect(readScreens(...setUp({ said: [is('Progressing True GrowDisk', 1)] })).health.summary).toBe(
+    'Updating its disks',
+  );
+});
+
+test('a cause comes before its effect, which gets only its title and its command', () => {
+  const members = [member(0), member(1), member(2, { ready: false, message: 'it was killed' })];
+  const { health, status, check } = readScreens(
+    ...setUp({ ...cases.WrongUnit[1], said: [is('Degraded True MembersNotReady')], status: { members } }),
+  );
+  expect(health.summary).not.toBe('Not all members serve');
+  expect(status).toContain(
+    '\n\nNot all members serve\n  kubectl raftsman logs c -n default\nTo read more of this: kubectl raftsman check c',
+  );
+  expect(check.lines.health?.message).toContain('Not all members serve. c-2: it was killed');
+});
+
+test('a long screen folds its last sections first, and -o wide has them all', () => {
+  const clients = { ready: 1, total: 1, listed: [{ namespace: 'shop', name: 'web' }] };
+  const showWith = (kept: number, isWide = false) => {
+    const keptAside = Array.from({ length: kept }, (_, lineage) => ({ lineage, members: ['c-0'] }));
+    const details = {
+      ...readScreens(...setUp({ status: { clients, keptAside } })).details,
+      upcoming: [{ time: ago(-60), what: 'Snapshot' }],
+    };
+    const screen = { columns: 120, toned: (_: unknown, text: string) => text, formatCommand: String };
+    return clusterLines(details, now.getTime(), screen, [], isWide);
+  };
+  const ends = Array.from({ length: 12 }, (_, kept) => showWith(kept));
+  expect(Math.max(...ends.map((lines) => lines.length))).toBe(24);
+  expect([...new Set(ends.map((lines) => lines.at(-1)))]).toEqual([
+    'Next  snapshot in 60 minutes',
+    '-o wide adds: next runs',
+    '-o wide adds: data kept aside, next runs',
+  ]);
+  expect(showWith(12, true).join('\n')).toMatch(/Clients.*Snapshots.*Kept aside.*Next/s);
+});
+
+test('status keeps its rules for each finding', () => {
+  expect(Object.values(cases).flatMap(([, scene]) => findBrokenRule(...setUp(scene)) ?? [])).toEqual([]);
 });
 
 const fleet = policy(

@@ -36,8 +36,10 @@ export function findContradiction(cluster: AnyCluster, around: Surroundings, now
   const needsYou = state === 'Warning' || state === 'Down';
   const stopping = details.findings.find((one) => weigh(one).stopsHeartbeat);
   const untold = details.troubles.find(
-    ({ title, command, steps = [{ command }] }) =>
-      ![title, ...steps.map((one) => one.command)].every((one) => status.includes(one)),
+    ({ title, command, steps = [{ command }], needsWords }, at) =>
+      ![title, ...(at === 0 || needsWords ? steps.map((one) => one.command) : [command])].every((one) =>
+        status.includes(one),
+      ),
   );
   const rules: [holds: boolean, otherwise: string][] = [
     [

@@ -54,9 +54,12 @@ test.each([
   ['ab', { ofSnapshots: 'ab' }],
   ['ab', { ofPolicies: 'ab' }],
   ['ab', { ofPolicies: 'ab', ofSnapshots: 'ab' }],
-])('status and the troubles each give the cures of %s once: %j', (cures, scene) => {
+])('status -o wide and the troubles each give the cures of %s once: %j', (cures, scene) => {
   const { details } = setUp(scene);
-  const lines = clusterLines(details, +now, { columns: 80, toned: (_, text) => text, formatCommand: String }, []);
+  const screen = { columns: 80, toned: (_: unknown, text: string) => text, formatCommand: String };
+  const lines = clusterLines(details, +now, screen, [], true);
+  // The cause comes first, so the usual screen has its cure too.
+  expect(clusterLines(details, +now, screen, []).join(' ')).toContain('cure-a');
   expect([lines.join(' '), JSON.stringify(details.troubles)].map(listCures)).toEqual([cures, cures]);
   expect(lines).toContain('Changes are not archived: store not ready');
 });

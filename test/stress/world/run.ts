@@ -5,6 +5,7 @@ import '../../../src/operator/tls/x509.ts';
 import { raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
 import { Chance } from '../soak/random.ts';
 import { checkStatusAtRest, findUnrest, REST_MS } from './checks/rest.ts';
+import { watchScreens } from './checks/screens.ts';
 import { listNamespace } from './come-back.ts';
 import { enableUsers, harmlessDeeds, MISTYPED_FLAG, takeSnapshot } from './deeds.ts';
 import { answerQuestions, helpCluster } from './person.ts';
@@ -36,6 +37,7 @@ export async function run(plan: Plan): Promise<Outcome> {
   api.listeners.add(({ type, object }) => digest.update(`${time.monotonic()} ${type} ${object.kind}`));
   story.say(`> ${JSON.stringify(plan.setting)}`);
   answerQuestions(scene);
+  watchScreens(world);
   await begin(scene);
   await perform(scene, plan);
   await comeToRest(scene);

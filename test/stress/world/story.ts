@@ -14,6 +14,7 @@ export const failureKinds = {
   'fewer-copies': 'a member that served was removed, and too few were left',
   'old-disks': 'a disk stays that was to go, and the status does not say why',
   'untrue-status': 'a status says what is not so',
+  'unclear-screen': 'status is too long, says a thing twice, or advises logs for a known cause',
   'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
   'other-history': 'a restore began on other data than it was made for',
   'backup-ignored': 'a cluster with spec.autoRestore serves without its newest backup, and no user has chosen that',

@@ -124,25 +124,9 @@ function countUnread(kubeconfig?: string): Promise<number[]> {
     }),
   );
 }
-const [NEVER, ONCE] = [Array(6).fill(0), Array(6).fill(1)];
-
-test('status --watch says once that the Lease is hidden, and a terminal keeps that on the screen', async () => {
-  const kubeconfig = await addViewer('watcher');
-  const piped = start(here, status, 'status c --watch', { kubeconfig });
-  await until(() => piped.screen.printed.length > 0);
-  const before = piped.screen.printed.length;
-  await server.client.patch(kinds.cluster, here.ref('c'), { status: { revision: 7 } }, { subresource: 'status' });
-  await until(() => piped.screen.printed.length > before);
-  piped.interrupt();
-  await piped.ended.catch(() => {});
-  expect(piped.screen.told).toEqual([UNREAD]);
-
-  const terminal = start(here, status, 'status --watch', { kubeconfig, columns: 80 });
-  const drawn = await new Promise((resolve) => Object.assign(terminal.screen, { redraw: resolve }));
-  terminal.interrupt();
-  await terminal.ended.catch(() => {});
-  expect(drawn).toContain(UNREAD);
-});
+const NEVER = Array(6).fill(0);
+/** `status` would say it to each tenant at each look. */
+const ONCE = [0, 0, 0, 1, 1, 1];
 
 test('the chart lets all users read the Lease only with rbac.leaseReaders, and otherwise the plugin says so', async () => {
   await holdBoth(['system/ours', 3]);

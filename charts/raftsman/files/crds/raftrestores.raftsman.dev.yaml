@@ -2480,7 +2480,8 @@ spec:
                                     rt-of|managed-by|version)$|^(kubectl|batch|apps|statefulset)[.]kubernetes[.]io/|^(c\
                                     ontroller-revision-hash|controller-uid|job-name)$'))"
                                   message: spec.inheritedMetadata.labels must not have keys that Raftsman or Kubernetes set themselves, such as
-                                    raftsman.dev/… or app.kubernetes.io/name. Remove the key
+                                    raftsman.dev/…, or name, component, part-of, managed-by and version after
+                                    app.kubernetes.io/. Remove the key
                                   fieldPath: .labels
                                   reason: FieldValueForbidden
                                 - rule: "!has(self.annotations) || self.annotations.all(key,
@@ -2501,7 +2502,8 @@ spec:
                                     rt-of|managed-by|version)$|^(kubectl|batch|apps|statefulset)[.]kubernetes[.]io/|^(c\
                                     ontroller-revision-hash|controller-uid|job-name)$'))"
                                   message: spec.inheritedMetadata.annotations must not have keys that Raftsman or Kubernetes set themselves, such as
-                                    raftsman.dev/… or app.kubernetes.io/name. Remove the key
+                                    raftsman.dev/…, or name, component, part-of, managed-by and version after
+                                    app.kubernetes.io/. Remove the key
                                   fieldPath: .annotations
                                   reason: FieldValueForbidden
                               properties:

@@ -2182,7 +2182,8 @@ spec:
                         d-by|version)$|^(kubectl|batch|apps|statefulset)[.]kubernetes[.]io/|^(controller-revision-hash|\
                         controller-uid|job-name)$'))"
                       message: spec.inheritedMetadata.labels must not have keys that Raftsman or Kubernetes set themselves, such as
-                        raftsman.dev/… or app.kubernetes.io/name. Remove the key
+                        raftsman.dev/…, or name, component, part-of, managed-by and version after app.kubernetes.io/.
+                        Remove the key
                       fieldPath: .labels
                       reason: FieldValueForbidden
                     - rule: "!has(self.annotations) || self.annotations.all(key,
@@ -2203,7 +2204,8 @@ spec:
                         d-by|version)$|^(kubectl|batch|apps|statefulset)[.]kubernetes[.]io/|^(controller-revision-hash|\
                         controller-uid|job-name)$'))"
                       message: spec.inheritedMetadata.annotations must not have keys that Raftsman or Kubernetes set themselves, such as
-                        raftsman.dev/… or app.kubernetes.io/name. Remove the key
+                        raftsman.dev/…, or name, component, part-of, managed-by and version after app.kubernetes.io/.
+                        Remove the key
                       fieldPath: .annotations
                       reason: FieldValueForbidden
                   properties:

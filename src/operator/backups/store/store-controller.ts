@@ -38,7 +38,15 @@ import { ContentsPolls } from './store-contents.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { addTrial, lookAt } from './store-look.ts';
 import { type JobInputs, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
-import { archivesOf, isPlaceGone, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
+import {
+  archivesOf,
+  hasLostPlace,
+  isPlaceGone,
+  nextLookMs,
+  ownPace,
+  planStore,
+  type StoreFinding,
+} from './store-plan.ts';
 import { Awaited } from './waiting-for-store.ts';
 import { writeMarks } from './write-marks.ts';
 
@@ -248,7 +256,8 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       else deps.events.record(written, action.event);
     }
     const settled = finding.kind === 'ready' ? await rewinds.settle(written, finding, log) : undefined;
-    await markSnapshots(store, finding, new Date(now), settled?.dropped);
+    if (!isPlaceGone(finding) || hasLostPlace(store, written))
+      await markSnapshots(store, finding, new Date(now), settled?.dropped);
     if (!settled || finding.kind !== 'ready' || finding.contents === undefined) return;
     await reportEarlier(
       await reportUnrecorded(settled.store, finding.contents),

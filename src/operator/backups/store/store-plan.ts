@@ -198,6 +198,13 @@ export const isPlaceGone = (finding: StoreFinding): boolean =>
   finding.kind === 'claimLost' ||
   (finding.kind === 'refused' && finding.code === 'STORE_BUCKET_MISSING');
 
+/** Whether the bucket or claim that `after` lacks has just gone. One that a changed spec has never reached may only be mistyped. */
+export function hasLostPlace(before: RaftSnapshotStore, after: RaftSnapshotStore): boolean {
+  const [was, is] = [before, after].map(({ status }) => findCondition(status?.conditions, 'Ready'));
+  const isOfThisSpec = was?.observedGeneration === before.metadata.generation && was?.status !== 'Unknown';
+  return isOfThisSpec && was?.reason !== is?.reason;
+}
+
 const reasons: Readonly<Record<string, string>> = {
   STORE_BUCKET_MISSING: 'BucketNotFound',
   STORE_FOLDER_MISSING: 'FolderNotFound',

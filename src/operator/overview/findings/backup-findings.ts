@@ -111,21 +111,30 @@ function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['pol
     const title = hasOne ? 'The newest backup cannot be restored' : 'No backup can be restored';
     return { id: 'BackupLost', title, message, command: pluginCommand('snapshots', named), tells };
   }
+  const listStores = `kubectl get raftsnapshotstores -n ${named.namespace}`;
   if (reason === STORE_READ_ONLY)
     return {
       id: 'StoreReadOnly',
       title: READ_ONLY_TITLE,
       message: `${message}. Unless this is a rehearsal, remove that field, or name another store`,
-      command: `kubectl get raftsnapshotstores -n ${named.namespace}`,
+      command: listStores,
       tells,
     };
   const title = hasOne ? 'Backups fail' : 'No backup: snapshots fail';
+  if (reason === 'StoreNotFound')
+    return {
+      id: 'BackupsFail',
+      title,
+      message: `${message}. Apply the store's manifest again, or name one of these in the policy:`,
+      command: listStores,
+      tells,
+    };
   return {
     id: 'BackupsFail',
     title,
     message,
-    command: pluginCommand('logs', named),
-    ...blameStoresOf(policies),
+    command: reason === 'StoreNotReady' ? listStores : pluginCommand('logs', named),
+    ...blameStoresOf(policies, message),
     tells,
   };
 }

@@ -12,6 +12,7 @@ import { findPodMistakes } from '../pod-mistakes.ts';
 import { nameWithKind, type Related, selectOwn } from '../related.ts';
 import { outcomeOf } from '../rows.ts';
 import { withStoreCure } from '../store-troubles.ts';
+import { isOutage } from '../weights.ts';
 import { findBackupLack, findWritesWithoutBackup, listBackupFindings } from './backup-findings.ts';
 import { listHeartbeatFindings } from './heartbeat-findings.ts';
 import { addKeyFindings } from './key-findings.ts';
@@ -19,7 +20,13 @@ import { listNotes } from './note-findings.ts';
 import { listOtherWriters } from './other-writers.ts';
 import { listPolicyFindings } from './policy-findings.ts';
 import { findProofTrouble } from './proof-findings.ts';
-import { byKindAndName, explainStuckRestore, findRunTrouble, findUnprovenStart } from './run-findings.ts';
+import {
+  byKindAndName,
+  explainOpenRestore,
+  explainStuckRestore,
+  findRunTrouble,
+  findUnprovenStart,
+} from './run-findings.ts';
 import { explainFull, findSpaceTrouble } from './space-findings.ts';
 import {
   describeIgnored,
@@ -31,7 +38,7 @@ import {
 } from './spec-findings.ts';
 import { markRepeats } from './tell-once.ts';
 
-/** The one that matters most comes first. `patience` learns when the list may change although no object does. */
+/** The one to mend first comes first: an outage, and otherwise a cause before its effects. `patience` learns when the list may change although no object does. */
 export function listFindings(
   cluster: AnyCluster,
   related: Related,
@@ -59,22 +66,28 @@ export function listFindings(
     findBackupLack(cluster, { ...related, runs: open, policies }, patience, recorded);
   const { ofKeys, lack } = addKeyFindings(cluster, own, ofBackups, now);
   const isUnderway = lack?.id === 'TakingBackup';
+  const outage = ofMembers && isOutage(ofMembers) ? explainOpenRestore(ofMembers, open) : undefined;
+  const ofSpec = listSpecFindings(cluster, related, patience);
   const found = [
     ...away,
     recorded?.id === 'Recorded' ? recorded : undefined,
-    ofMembers,
+    outage,
+    // These keep members from serving.
+    ...(isLasting(cluster) ? findPodMistakes(cluster) : []),
+    ...ofSpec.filter((finding) => finding?.id === 'CertificatesFaulty'),
+    outage ? undefined : ofMembers,
     findDeletedClaims(cluster, related),
-    ...listSpecFindings(cluster, related, patience),
+    ...ofSpec.filter((finding) => finding?.id !== 'CertificatesFaulty'),
     findMissedData(cluster),
     findDifferenceTrouble(cluster),
     findUnprovenStart(cluster, runs),
     findRefusedClients(cluster),
     ofSpace,
-    ...(isLasting(cluster) ? findPodMistakes(cluster) : []),
     findSizeTrouble(cluster),
-    describeIgnored(cluster, findIgnoredInCluster(cluster)),
-    ...ofRuns.filter(({ id }) => id === 'RunNeedsYou'),
+    // A restore may wait for such a key.
     ...ofKeys,
+    ...ofRuns.filter(({ id }) => id === 'RunNeedsYou'),
+    describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...listBackupFindings(cluster, runs, isUnderway ? undefined : lack),
     ...ofRuns.filter(({ id }) => id === 'SnapshotNeedsYou'),
     ...listPolicyFindings(cluster, policies, patience),

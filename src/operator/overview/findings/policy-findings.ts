@@ -61,7 +61,8 @@ function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patie
     }),
     about,
     tells: findPolicyProblem(policy) ? [] : [`problem/${about}`],
-    follows: [`policy/${about}`],
+    // Such a policy takes no snapshots either.
+    follows: [`policy/${about}`, ...(reason === 'StoreNotFound' ? ['backups' as const] : [])],
   };
 }
 

@@ -2,7 +2,7 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { kubectlCommand, namedAs } from '../cluster-state.ts';
-import type { Trouble } from '../finding.ts';
+import type { Finding, Trouble } from '../finding.ts';
 import type { Patience } from '../patience.ts';
 import { nameWithKind } from '../related.ts';
 import { outcomeOf } from '../rows.ts';
@@ -30,6 +30,20 @@ export function explainStuckRestore(trouble: Trouble | undefined, runs: readonly
   return (
     trouble && { ...trouble, message: findCondition(run.status.conditions, 'Complete')?.message ?? trouble.message }
   );
+}
+
+/** Once the user has ordered the restore that all lost disks call for, the same command would only order a second one. `open`: runs that have not ended. */
+export function explainOpenRestore(outage: Finding, open: readonly Run[]): Finding {
+  const restore = open.find((run) => run.kind === 'RaftRestore' && run.spec.target.cluster !== undefined);
+  if (outage.id !== 'AllDisksLost' || restore === undefined) return outage;
+  const { message = 'the operator has not looked at it yet' } =
+    findCondition(restore.status?.conditions, 'Complete') ?? {};
+  return {
+    ...outage,
+    message: `RaftRestore ${restore.metadata.name} is to bring the data back: ${message}`,
+    command: kubectlCommand('describe', restore.kind, namedAs(restore)),
+    about: nameWithKind(restore),
+  };
 }
 
 /** The members serve data that their restore could not confirm. No person may have watched it. */

@@ -38,6 +38,12 @@ export function findCopy(cluster: AnyCluster): Trouble | undefined {
   };
 }
 
+/** `GrowDisk` is also the reason while new disks get other labels. */
+const changeTitles: Readonly<Record<string, string>> = {
+  AutoRestoring: 'Restoring its backup',
+  GrowDisk: 'Updating its disks',
+};
+
 /** A cluster counts as healthy only if its status says so. */
 export function findChange(cluster: AnyCluster): Finding | undefined {
   const { status } = cluster;
@@ -52,7 +58,7 @@ export function findChange(cluster: AnyCluster): Finding | undefined {
     const title = 'It waits until the old cluster is silent';
     return { id: 'AwaitsSilence', title, ...separateCommand(cluster, message), tells: ['progress'] };
   }
-  return { id: 'Changing', title: reason === 'AutoRestoring' ? 'Restoring its backup' : spelledOut(reason), message };
+  return { id: 'Changing', title: changeTitles[reason] ?? spelledOut(reason), message };
 }
 
 export function listSpecFindings(cluster: AnyCluster, related: Related, patience: Patience): (Trouble | undefined)[] {
@@ -87,10 +93,12 @@ export function listSpecFindings(cluster: AnyCluster, related: Related, patience
     edit,
   );
   const follows: Cause[] = ['majority', `reason/${stalled?.reason}`];
+  const updated = stalled?.reason === 'MemberNotReady' ? status?.operation?.member : undefined;
+  const ofMember: Cause[] = updated === undefined ? [] : [`member/${updated}`];
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   return [
     trouble('NoOperator', 'No operator manages it', unseen, FIND_OPERATORS),
-    waits && { ...waits, follows },
+    waits && { ...waits, follows, tells: [...(waits.tells ?? []), ...ofMember] },
     trouble('PausedNotReady', 'It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
     trouble(
       'CertificatesFaulty',

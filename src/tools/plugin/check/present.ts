@@ -14,9 +14,11 @@ export function checkHealth(
       !isRepeat && (health === 'Down' || (health === 'NeedsYou' && lines[check]?.result !== 'Problem')),
   );
   if (troubles[0] === undefined) return undefined;
-  // No other line has the time since which the operator is away, or the reason why a test cannot run.
+  // No other line has the time since which the operator is away, or the reason why a test cannot run. `status` tells only its first trouble.
+  const needsMessage = (finding: ShownFinding) =>
+    finding.id === 'OperatorAway' || isProofTrouble(finding) || finding.title !== details.troubles[0]?.title;
   const told = troubles.map((one) =>
-    one.id === 'OperatorAway' || isProofTrouble(one) ? `${one.title}. ${one.message.replace(/:$/, '')}` : one.title,
+    needsMessage(one) ? `${one.title}. ${one.message.replace(/:$/, '')}` : one.title,
   );
   const message = `${describeState(details.state)}: ${told.join('. ')}`;
   const { command, steps: [first] = [] } = troubles[0];

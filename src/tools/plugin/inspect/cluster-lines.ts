@@ -8,6 +8,7 @@ import {
   formatRisk,
   isOverLimit,
 } from '../../../operator/overview/changes-words.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import type { Step } from '../../../operator/overview/finding.ts';
 import { NEWEST_SNAPSHOTS } from '../../../operator/overview/findings/note-findings.ts';
 import {
@@ -23,6 +24,7 @@ import {
   groupKeptAside,
   listOtherRuns,
   type RunRow,
+  type ShownTrouble,
   type SnapshotRow,
   type State,
   trimIfDown,
@@ -32,6 +34,7 @@ import type { Place } from '../../../operator/overview/weights.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
+import { sayOnce } from './say-once.ts';
 
 const MAX_CLIENTS = 5;
 const MAX_GAPS = 2;
@@ -62,65 +65,119 @@ function openLayout(cluster: Shown, screen: Surface) {
   const { columns } = screen;
   const part = (title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : ['', screen.toned('bold', title), ...lines];
+  const once = sayOnce();
+  const wholeText = (words: string) => wrapped(once(words), columns, '  ');
   const text = (words: string) => {
-    const lines = wrapped(words, columns, '  ');
+    const lines = wholeText(words);
     return lines.length > MAX_LINES ? [...lines.slice(0, MAX_LINES - 1), '  … (-o json has the rest)'] : lines;
   };
   const toType = (line: string | undefined) =>
     line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
-  const stepLines = ({ words = '', command }: Partial<Step>) => [...text(words), ...toType(command)];
+  const stepLines = ({ words = '', command }: Partial<Step>) => [...wholeText(words), ...toType(command)];
   const table = (rows: readonly (readonly string[])[]) => tabled(rows, columns, '  ');
   const remarks = (place: Place) =>
     findingsAt(cluster, place).flatMap(({ title, message }) => text(title ? `${title}: ${message}` : message));
   const notices = (place: Place) =>
-    findingsAt(cluster, place).flatMap(({ title, message, command, steps = [] }) =>
-      part(plain(title), [{ words: message, command }, ...steps].flatMap(stepLines)),
-    );
-  return { screen, part, text, toType, stepLines, table, remarks, notices };
+    findingsAt(cluster, place).flatMap(({ title, message, command, steps = [] }) => [
+      '',
+      // A notice that only shortens a wait is the whole answer.
+      ...(cluster.state === 'Changing' && isInHead(cluster, title, columns)
+        ? []
+        : [screen.toned('bold', plain(title))]),
+      ...wholeText(message),
+      ...toType(command),
+      ...steps.flatMap(stepLines),
+    ]);
+  return { screen, part, text, wholeText, toType, stepLines, table, remarks, notices };
 }
 
 type Layout = ReturnType<typeof openLayout>;
 
-/** `hidden`: kinds that the user may not list. */
-export function clusterLines(cluster: Shown, now: number, screen: Surface, hidden: readonly string[]): string[] {
-  const layout = openLayout(cluster, screen);
-  const { part, text, notices, stepLines } = layout;
-  const { changes, troubles, unformed, startNote, command } = cluster;
-  const isCalm = troubles.length === 0 && cluster.state !== 'Down';
-  // An empty start may explain why there is no backup. Later, a trouble needs the room.
-  const isPast = !isCalm && !unformed && cluster.lastSnapshot !== undefined && cluster.restored === undefined;
-  const changesTitle = plain(`Changes, archived in store ${changes?.store}`);
-  const lines = [
-    ...headLines(cluster, now, layout),
-    ...notices('notice'),
-    ...runLines(cluster, layout),
-    ...memberLines(cluster, layout),
-    ...clientLines(trimIfDown(cluster), layout),
-    ...notices('clients'),
-    ...(unformed ? [] : snapshotLines(cluster, now, layout, !hidden.includes(raftSnapshot.plural))),
-    ...(changes && !unformed ? part(changesTitle, changesLines(changes, now, screen)) : []),
-    ...keptLines(cluster, now, layout),
-    ...(isCalm && !unformed ? nextLines(cluster, now, screen) : []),
-    ...part('First start', startNote && !isPast ? text(startNote) : []),
-    ...(hidden.length === 0
-      ? []
-      : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, screen.columns)]),
-  ];
-  // A terminal shows the end of a long text.
-  const [cure = { command }] = troubles[0]?.steps ?? [];
-  return lines.length > SCREEN_LINES ? [...lines, ...part('Type next', stepLines(cure))] : lines;
+export interface Section {
+  readonly lines: readonly string[];
+  /** A cure or a notice. */
+  readonly isAdvice?: boolean;
+  /** `words` stand for the section on a screen that is too long. The lowest `rank` is folded first. */
+  readonly fold?: { readonly rank: number; readonly words: string };
 }
 
-/** The answer, the facts, and each trouble with its cure. */
-function headLines(cluster: Shown, now: number, { screen, text, toType, stepLines }: Layout): string[] {
-  const { name, namespace, state, summary, engine, sizeBytes, quotaBytes, revision } = cluster;
+/** `hidden`: kinds that the user may not list. `isWide`: nothing is folded. */
+export const clusterLines = (...given: Parameters<typeof listSections>): string[] =>
+  listSections(...given).flatMap(({ lines }) => lines);
+
+export function listSections(
+  cluster: Shown,
+  now: number,
+  screen: Surface,
+  hidden: readonly string[],
+  isWide = false,
+): Section[] {
+  const layout = openLayout(cluster, screen);
+  const { part, text, notices } = layout;
+  const { changes, troubles, unformed, startNote, clients, keptAside } = cluster;
+  const isCalm = troubles.length === 0 && cluster.state !== 'Down';
+  // An empty start may explain why there is no backup.
+  const isBackedUp = !unformed && cluster.lastSnapshot !== undefined && cluster.lastSnapshotNote === undefined;
+  const sections: Section[] = [
+    { lines: headLines(cluster, now, screen) },
+    { lines: [...troubleLines(cluster, layout, isWide), ...notices('notice')], isAdvice: true },
+    ...runSections(cluster, layout),
+    { lines: memberLines(cluster, layout) },
+    {
+      lines: clientLines(trimIfDown(cluster), layout),
+      fold: { rank: 4, words: `clients (${clients?.ready}/${clients?.total} ready)` },
+    },
+    { lines: notices('clients'), isAdvice: true },
+    {
+      lines: unformed ? [] : snapshotLines(cluster, now, layout, !hidden.includes(raftSnapshot.plural)),
+      fold: { rank: 5, words: `snapshots (last backup: ${lastSnapshotWords(cluster, now)})` },
+    },
+    {
+      lines:
+        changes && !unformed
+          ? part(plain(`Changes, archived in store ${changes.store}`), changesLines(changes, now, screen))
+          : [],
+    },
+    {
+      lines: keptLines(cluster, now, layout),
+      fold: { rank: 3, words: `data kept ${keptAside.some(({ isForUndo }) => isForUndo) ? 'for undo' : 'aside'}` },
+    },
+    { lines: isCalm && !unformed ? nextLines(cluster, now, screen) : [], fold: { rank: 1, words: 'next runs' } },
+    {
+      lines: part('First start', startNote && (isWide || !isBackedUp) ? text(startNote) : []),
+      fold: { rank: 2, words: 'first start' },
+    },
+    {
+      lines:
+        hidden.length === 0
+          ? []
+          : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, screen.columns)],
+    },
+  ];
+  return isWide ? sections : foldToScreen(sections, screen.columns);
+}
+
+/** Folds one section after the other, until the screen fits a terminal or nothing is left to fold. */
+function foldToScreen(all: readonly Section[], columns: number): Section[] {
+  const foldable = all
+    .filter(({ fold, lines }) => fold && lines.length > 0)
+    .sort((a, b) => a.fold!.rank - b.fold!.rank);
+  let shown = [...all];
+  for (let count = 1; count <= foldable.length && shown.flatMap(({ lines }) => lines).length > SCREEN_LINES; count++) {
+    const folded = foldable.slice(0, count);
+    const words = folded.map(({ fold }) => fold!.words).reverse();
+    shown = [
+      ...all.filter((section) => !folded.includes(section)),
+      { lines: wrapped(`-o wide adds: ${words.join(', ')}`, columns) },
+    ];
+  }
+  return shown;
+}
+
+/** The answer and the facts. */
+function headLines(cluster: Shown, now: number, screen: Surface): string[] {
+  const { state, engine, sizeBytes, quotaBytes, revision } = cluster;
   const { columns } = screen;
-  /** A message that offers a choice is never cut, and each of its commands gets a line to be copied from. */
-  const withChoices = (words: string, [choice, ...others]: readonly string[]): string[] => {
-    if (choice === undefined) return wrapped(words, columns, '  ');
-    const [before = '', after = ''] = words.split(` "${choice}"`);
-    return [...wrapped(before, columns, '  '), ...toType(choice), ...withChoices(after.replace(/^\.? /, ''), others)];
-  };
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
     ...(cluster.release === undefined ? [] : [cluster.release]),
@@ -132,28 +189,59 @@ function headLines(cluster: Shown, now: number, { screen, text, toType, stepLine
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
   const access = [...cluster.endpoints, ...(cluster.usersState ? [`users are ${cluster.usersState}`] : [])];
-  const title = plain(`${namespace}/${name}`);
-  const answer = `${describeState(state)}${summary === undefined ? '' : `: ${summary}`}`;
-  const [first = '', ...rest] = wrapped(answer, columns - title.length - 2);
-  const fits = rest.length === 0;
+  const answer = fitAnswer(cluster, columns) ?? describeState(state);
   return [
-    `${screen.toned('bold', title)}  ${screen.toned(tones[state], fits ? first : describeState(state))}`,
+    `${screen.toned('bold', formatTitle(cluster))}  ${screen.toned(tones[state], answer)}`,
     ...wrapped(facts.join(', '), columns),
     ...wrapped(access.join(', '), columns),
     ...(cluster.restored ? wrapped(cluster.restored, columns) : []),
-    ...cluster.troubles.flatMap(({ isOutage, title, message, command, choices, steps, stores: broken }) => [
-      '',
-      ...wrapped(fits && title === summary ? '' : title, columns).map((line) =>
-        screen.toned(isOutage ? 'red' : 'yellow', line),
-      ),
-      // The cure of a store stands nowhere else, so it is not cut.
-      ...(choices || broken?.length ? withChoices(message, choices ?? []) : text(message)),
-      ...(steps ?? [{ command }]).flatMap(stepLines),
-    ]),
   ];
 }
 
-function runLines(cluster: Shown, { part, text, toType, remarks }: Layout): string[] {
+const formatTitle = ({ namespace, name }: Shown): string => plain(`${namespace}/${name}`);
+
+/** The state with its summary. Undefined if the first line has no room for that. */
+function fitAnswer(cluster: Shown, columns: number): string | undefined {
+  const { state, summary } = cluster;
+  const answer = `${describeState(state)}${summary === undefined ? '' : `: ${summary}`}`;
+  const [first, more] = wrapped(answer, columns - formatTitle(cluster).length - 2);
+  return more === undefined ? first : undefined;
+}
+
+const isInHead = (cluster: Shown, title: string, columns: number): boolean =>
+  title === cluster.summary && fitAnswer(cluster, columns) !== undefined;
+
+/** The trouble to mend first, with its cure. Each other one gets its title and its command. */
+function troubleLines(cluster: Shown, { screen, wholeText, toType, stepLines }: Layout, isWide: boolean): string[] {
+  const { troubles } = cluster;
+  /** Each command that a message offers gets a line to be copied from. */
+  const withChoices = (words: string, [choice, ...others]: readonly string[]): string[] => {
+    if (choice === undefined) return wholeText(words);
+    const [before = '', after = ''] = words.split(` "${choice}"`);
+    return [...wholeText(before), ...toType(choice), ...withChoices(after.replace(/^\.? /, ''), others)];
+  };
+  const titleLines = ({ title, isOutage }: ShownTrouble) =>
+    wrapped(title, screen.columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line));
+  const whole = troubles.filter((trouble, at) => isWide || at === 0 || trouble.needsWords);
+  const brief = troubles.filter((trouble) => !whole.includes(trouble));
+  return [
+    ...whole.flatMap((trouble) => [
+      '',
+      ...(isInHead(cluster, trouble.title, screen.columns) ? [] : titleLines(trouble)),
+      ...withChoices(trouble.message, trouble.choices ?? []),
+      ...(trouble.steps ?? [{ command: trouble.command }]).flatMap(stepLines),
+    ]),
+    ...(brief.length === 0
+      ? []
+      : [
+          '',
+          ...brief.flatMap((trouble) => [...titleLines(trouble), ...toType(trouble.command)]),
+          `To read more of ${brief.length === 1 ? 'this' : 'these'}: ${screen.formatCommand(pluginCommand('check', cluster))}`,
+        ]),
+  ];
+}
+
+function runSections(cluster: Shown, { part, text, toType, remarks }: Layout): Section[] {
   const linesOf = (run: RunRow) => {
     const title = `${run.kind} ${run.name}${run.source ? ` of ${run.part ? `${run.part} from ` : ''}${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
     // While the cluster is down, all that waits for it quotes its status.
@@ -167,8 +255,9 @@ function runLines(cluster: Shown, { part, text, toType, remarks }: Layout): stri
   const hasRow = ({ kind, name, step }: RunRow) =>
     kind === raftSnapshot.kind && step === 'Running' && listNewest(cluster).some((one) => one.name === name);
   return [
-    ...part('Waiting', waiting.flatMap(linesOf)),
-    ...part('Going on', [...working.filter((run) => !hasRow(run)).flatMap(linesOf), ...remarks('goingOn')]),
+    // A run that waits says what for, and what to type.
+    { lines: part('Waiting', waiting.flatMap(linesOf)), isAdvice: true },
+    { lines: part('Going on', [...working.filter((run) => !hasRow(run)).flatMap(linesOf), ...remarks('goingOn')]) },
   ];
 }
 

@@ -51,7 +51,9 @@ export async function logs(session: Session, { words: [name = ''], flags }: Plug
   const lines = [...(await Promise.all(found.logs.map(earlier))).flat(), ...news()];
   for (const line of lines.sort(byTime)) print(line);
   if (session.hidden.size > 0)
-    screen.tell(`Some may be missing, since you may not list: ${[...session.hidden].sort().join(', ')}`);
+    screen.tell(
+      `Some may be missing, since you may not list: ${[...session.hidden].sort().map(qualifyEvents).join(', ')}`,
+    );
 
   const streaming = new Set<string>();
   const stream = async (log: ContainerLog): Promise<void> => {
@@ -91,3 +93,6 @@ function hasEnded({ pod: { status }, container }: ContainerLog): boolean {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   return all.some(({ name, state }) => name === container && state?.terminated);
 }
+
+/** A role may have the events of the core group, and lack these. */
+const qualifyEvents = (kind: string): string => (kind === 'events' ? 'events.events.k8s.io' : kind);

@@ -28,7 +28,7 @@ import { wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
 import { describeEmptyList, formatList, type ListColumn, listSelected } from './lists.ts';
-import { askForOperators, HIDDEN_LEASE } from './operator-presence.ts';
+import { askForOperators } from './operator-presence.ts';
 
 const AGAIN_MS = 1_000;
 
@@ -39,11 +39,10 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
   let seen = await look();
   const redraws = flags.watch && screen.isTerminal && !output;
   if (!flags.watch) output ? screen.data(seen.data, output) : screen.print(seen.lines);
-  if (seen.isLeaseHidden && !redraws) screen.tell(HIDDEN_LEASE);
   if (!flags.watch) return;
   for (let before = '', silence: string[] = []; !signal.aborted; ) {
     const json = JSON.stringify(seen.data);
-    if (redraws) screen.redraw([...silence, ...formatScreen(seen, screen.columns)]);
+    if (redraws) screen.redraw([...silence, ...seen.lines]);
     else if (json !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);
     before = json;
     await pause(systemClock, AGAIN_MS, signal);
@@ -61,29 +60,24 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
 interface Seen {
   readonly data: unknown;
   readonly lines: readonly string[];
-  readonly isLeaseHidden: boolean | undefined;
 }
-
-/** A redraw would wipe a line on stderr. It also cuts what is too long for the terminal, so the doubt comes first. */
-const formatScreen = ({ lines, isLeaseHidden }: Seen, columns: number) =>
-  isLeaseHidden ? [...wrapped(HIDDEN_LEASE, columns), ...lines] : lines;
 
 async function lookAtOne(session: Session, name: string): Promise<Seen> {
   const [cluster, around] = await Promise.all([session.cluster(name), surroundings(session)]);
-  const [{ unattendedSince, isLeaseHidden }, keys] = await Promise.all([
+  const [{ unattendedSince }, keys] = await Promise.all([
     askForOperators(session)(cluster),
     readKeyCount(session, cluster),
   ]);
   const details = { ...clusterDetails(cluster, { ...around, unattendedSince }, session.now), keys };
-  const lines = clusterLines(details, session.now, session.screen, [...session.hidden]);
+  const lines = clusterLines(details, session.now, session.screen, [...session.hidden], session.flags.wide);
   const wide = session.flags.wide ? ['', ...formatRows(session, [details])] : [];
-  return { data: details, lines: [...lines, ...wide], isLeaseHidden };
+  return { data: details, lines: [...lines, ...wide] };
 }
 
 async function lookAtAll(session: Session): Promise<Seen> {
-  const { rows, isLeaseHidden } = await listed(session);
+  const rows = await listed(session);
   const lines = rows.length === 0 ? describeEmptyList(session, 'RaftCluster') : formatRows(session, rows);
-  return { data: rows, lines, isLeaseHidden };
+  return { data: rows, lines };
 }
 
 export async function surroundings(session: Session, where?: ListSelection): Promise<Surroundings> {
@@ -102,7 +96,7 @@ export async function surroundings(session: Session, where?: ListSelection): Pro
 
 type Row = ClusterRow & Pick<ClusterDetails, 'version' | 'revision'>;
 
-async function listed(session: Session): Promise<{ rows: Row[]; isLeaseHidden: boolean }> {
+async function listed(session: Session): Promise<Row[]> {
   const [clusters, snapshots, policies] = await listSelected(session, (where) =>
     // The labels are those of clusters.
     Promise.all([
@@ -123,7 +117,7 @@ async function listed(session: Session): Promise<{ rows: Row[]; isLeaseHidden: b
     const { message, command } = describeUnattended(lasting[first]!.metadata.namespace, unattended[first]!);
     session.screen.tell(message, command);
   }
-  const rows = lasting
+  return lasting
     .map((cluster, at) => ({
       ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now, unattended[at]),
       changes: chooseChanges(
@@ -135,7 +129,6 @@ async function listed(session: Session): Promise<{ rows: Row[]; isLeaseHidden: b
       revision: cluster.status?.revision,
     }))
     .sort(byUrgency);
-  return { rows, isLeaseHidden: presences.some(({ isLeaseHidden }) => isLeaseHidden) };
 }
 
 function formatRows(session: Session, rows: readonly Row[]): string[] {

@@ -3,6 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { checkName, needsTrial } from '../../../../src/operator/backups/store/store-check.ts';
 import {
+  hasLostPlace,
   jobPace,
   nextLookMs,
   ownPace,
@@ -157,3 +158,17 @@ test.each([true, false])(
     expect(/deleting frees nothing.*lifecycle rule/.test(message)).toBe(keepsVersions);
   },
 );
+
+test.each([
+  ['a bucket that was reachable is deleted', ['True', 'Reachable', 2], true],
+  ['the spec names another bucket', ['True', 'Reachable', 1], false],
+  ['that bucket is still missing at the next look', ['False', 'BucketNotFound', 2], false],
+  ['a new store names no bucket that exists', undefined, false],
+])('whether archives count as missing if %s', (_, before, isLost) => {
+  const storeWith = ([status, reason, observedGeneration]: readonly unknown[] = []) =>
+    ({
+      metadata: { generation: 2 },
+      status: { conditions: status ? [{ type: 'Ready', status, reason, observedGeneration }] : [] },
+    }) as never;
+  expect(hasLostPlace(storeWith(before), storeWith(['False', 'BucketNotFound', 2]))).toBe(isLost);
+});

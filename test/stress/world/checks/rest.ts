@@ -1,15 +1,7 @@
 /** Whether all has come to rest after the faults, and whether the cluster's status is true then. */
 
 import { findCondition } from '../../../../src/api/conditions.ts';
-import {
-  raftCompaction,
-  raftCompactionPolicy,
-  raftRecovery,
-  raftRestore,
-  raftSnapshot,
-  raftSnapshotPolicy,
-  raftSnapshotStore,
-} from '../../../../src/api/kinds.ts';
+import { raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
 import { findContradiction } from '../../../operator/overview/screens.ts';
@@ -24,6 +16,7 @@ import { findSilentPressure } from './near-quota.ts';
 import { findOldDisk } from './new-disks.ts';
 import type { Promises } from './promises.ts';
 import { findWrongClient } from './raft-clients.ts';
+import { listAround } from './screens.ts';
 
 /** States of a record that waits for something which only a person can provide. */
 const waitsForPerson = /NotFound$|^WaitingForRestore$|^VolumesTooSmall$/;
@@ -104,14 +97,7 @@ export function checkStatusAtRest(world: World, promises: Promises): void {
     const details = `it says ${lineage} and ${clusterId}, and members have ${data.lineage} and ${data.clusterId}`;
     story.fail('untrue-status', 'the lineage or ID of the cluster', details);
   }
-  const around = {
-    runs: [raftRestore, raftRecovery, raftCompaction, raftSnapshot].flatMap((kind) =>
-      api.all(kind as typeof raftSnapshot),
-    ),
-    policies: [...api.all(raftSnapshotPolicy), ...api.all(raftCompactionPolicy)],
-    stores: api.all(raftSnapshotStore),
-  };
-  const contradiction = findContradiction(world.cluster()!, around, world.time.now());
+  const contradiction = findContradiction(world.cluster()!, listAround(world), world.time.now());
   if (contradiction) story.fail('untrue-status', 'two screens contradict each other', contradiction);
   for (const kept of keptAside.filter((each) => promises.holds(each.lineage)))
     for (const name of kept.members ?? []) {

@@ -1,0 +1,23 @@
+/** Messages quote each other, and several objects may have the same one. A screen says each sentence once. Pure. */
+
+/** Shorter phrases are quicker to read again than to look up. */
+const MIN_WORDS = 7;
+const ABOVE = 'as above';
+
+/** The function gives each text of a screen, from the top, without the sentences that an earlier text had. */
+export function sayOnce(): (text: string) => string {
+  const said = new Set<string>();
+  return (text) => {
+    const kept: { words: string; end: string }[] = [];
+    for (const [, sentence = '', end = ''] of text.matchAll(/(.+?)(\)?[.:;] |\)?[.:]?$)/gs)) {
+      const gist = sentence.toLowerCase();
+      const isRepeat = said.has(gist) && sentence.split(' ').length >= MIN_WORDS;
+      said.add(gist);
+      if (isRepeat && kept.at(-1)?.words === ABOVE) kept.pop();
+      kept.push({ words: isRepeat ? ABOVE : sentence, end });
+    }
+    return kept
+      .map(({ words, end }, at) => (words === ABOVE && kept[at - 1]?.end === '. ' ? 'As above' : words) + end)
+      .join('');
+  };
+}
