@@ -1,4 +1,5 @@
 /** An operation on a store in the network, and the message when it fails. */
+import { capitalize } from '../../base/capitalize.ts';
 import { StoreError, type StoreErrorCode, type StoreErrorOptions } from './store.ts';
 
 export interface StoreOperation {
@@ -31,11 +32,7 @@ export function operationError(
   const what = key === '' ? `cannot ${verb} ${location}` : `cannot ${verb} "${key}" in ${location}`;
   const quote = serverMessage.length > longestQuote ? `${serverMessage.slice(0, longestQuote)}…` : serverMessage;
   // A name of a field or a server keeps its spelling.
-  const sentences = [
-    what,
-    advice.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()),
-    quote && `Details: ${quote}`,
-  ];
+  const sentences = [what, capitalize(advice), quote && `Details: ${quote}`];
   return new StoreError(code, sentences.filter(Boolean).join('. '), { ...options, serverMessage });
 }
 

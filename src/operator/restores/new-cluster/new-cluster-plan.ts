@@ -5,6 +5,7 @@ import { type Condition, findCondition, isTrue } from '../../../api/conditions.t
 import { apiVersion } from '../../../api/meta.ts';
 import { type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
 import type { AsWritten } from '../../../api/schema.ts';
+import { capitalize } from '../../../base/capitalize.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -239,7 +240,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
     const names = nameClients(target.status?.clients);
     const message = [
       ...describeOutcome(observed, keys),
-      `${holds.replace(/^./, (first) => first.toUpperCase())}, and it takes writes`,
+      `${capitalize(holds)}, and it takes writes`,
       ...(revision === archived ? [] : [`Revisions continue from ${revision}`]),
       ...describeAppliedChanges(archive),
       ...(names === '' ? [] : [adviseRestart(names)]),

@@ -4,6 +4,7 @@ import { type AnyCluster, isExternal, productOf } from '../../../api/cluster.ts'
 import { findCondition } from '../../../api/conditions.ts';
 import { raftRestore } from '../../../api/kinds.ts';
 import { isPutBack, type RaftRestore, storeNameOf, targetName } from '../../../api/restore.ts';
+import { capitalize } from '../../../base/capitalize.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { formatResume, formatUndo, hasWritten } from '../../../operator/overview/put-back-words.ts';
@@ -86,8 +87,6 @@ const refusedJob: Notice = {
     );
   },
 };
-
-const capitalize = (text: string) => text.replace(/^./, (one) => one.toUpperCase());
 
 async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<Live<RaftRestore>> {
   try {
