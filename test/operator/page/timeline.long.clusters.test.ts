@@ -111,13 +111,25 @@ interface Scene {
   readonly archives?: boolean;
   readonly part?: string;
   readonly sizeBytes?: number;
+  readonly policy?: typeof archiving;
 }
 
-async function open(runs: readonly Run[], { screen = 'desk', archives, part = 'snapshots', sizeBytes }: Scene = {}) {
-  const around = { runs, policies: archives ? [archiving] : [], stores: [] };
+async function open(
+  runs: readonly Run[],
+  { screen = 'desk', archives, part = 'snapshots', sizeBytes, policy }: Scene = {},
+) {
+  const around = { runs, policies: policy ? [policy] : archives ? [archiving] : [], stores: [] };
   const from = now - 60 * MINUTE_MS;
   const history: SampleHistory = { from, to: now, source: 'memory', samples: [{ time: from, sizeBytes }] };
-  answers = { cluster: clusterDetails(clusterOf('c', {}, formedStatus), around, now), history, events: {} };
+  answers = {
+    cluster: clusterDetails(
+      clusterOf('c', {}, { ...formedStatus, ...(policy && { lastSnapshot: { name: 'at-20', time: ago(20) } }) }),
+      around,
+      now,
+    ),
+    history,
+    events: {},
+  };
   const { port } = server.address() as AddressInfo;
   // The axis is in UTC, as the commands are, wherever the reader is.
   const options = { ...screens[screen], timezoneId: 'Asia/Kolkata' };
@@ -151,6 +163,23 @@ describe.each(['desk', 'phone'] as const)('on a %s', (screen) => {
     expect(await tab.page.locator('.timeline line.restored').count()).toBe(1);
     expect(await texts('.timeline text.time')).toEqual(expect.arrayContaining(['12:00', 'now']));
     expect(await tab.inaccessible()).toEqual([]);
+  });
+
+  test('after a mass deletion, an amber notice stands on top, with the timeline and its figures', async () => {
+    // The policy has compared its own two snapshots. A user has taken the two between them.
+    const runs = [taken(300, 1189), taken(90, 1684), taken(70, 58), taken(20, 372)];
+    const keyDrops = [{ snapshotName: 'at-300', time: ago(20), keysBefore: 1189, keysAfter: 372, revision: 5 }];
+    await open(runs, { screen, part: 'overview', policy: policyOf({}, { keyDrops }) });
+    await photograph('main', `key-drop-${screen}`);
+    expect(await texts('.title .badge.warn')).toEqual(['Healthy, but many keys are gone']);
+    expect((await texts('.notice.warn > p'))[0]).toMatch(/^It had 1,684 keys at .*, and only 58 at /);
+    expect(await texts('.notice.warn .timeline text.fall')).toEqual(['−1,626 keys']);
+    const [picture, facts] = await Promise.all(
+      ['.timeline', '.facts'].map((part) => tab.page.locator(part).boundingBox()),
+    );
+    expect(picture!.y + picture!.height).toBeLessThan(Math.min(facts!.y, screens[screen].viewport.height));
+    expect(await tab.page.getByText('accept-key-drop').isVisible()).toBe(false);
+    expect([await findClashes(), await tab.inaccessible()]).toEqual([[], []]);
   });
 
   test.each(Object.entries(pasts))('no label overlaps another: %s', async (name, runs) => {

@@ -1,6 +1,7 @@
 /** One cluster: first what is wrong and what is going on, then a tab with details. */
 
 import { html, nothing } from 'lit-html';
+import { capitalize } from '../../../base/capitalize.ts';
 import {
   explainNoMoment,
   explainRisk,
@@ -33,6 +34,7 @@ import {
 import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
 import { historyCharts } from './charts.ts';
+import { describeReportedFall } from './key-plot.ts';
 import {
   badge,
   bytes,
@@ -49,10 +51,9 @@ import {
   runResult,
   type Shown,
   section,
-  sentence,
   snapshotRemarks,
   sourceLine,
-  stateBadge,
+  stateWithSummary,
   storeTable,
   table,
   when,
@@ -81,7 +82,7 @@ const tabs: Readonly<Record<string, (cluster: ClusterDetails, beside: Beside) =>
 
 /** `tab`: the last part of the address, which is a tab's title in lower case. */
 export function clusterView(cluster: ClusterDetails, tab: string | undefined, beside: Beside): Shown {
-  const { name, namespace, state, summary, troubles, notes } = cluster;
+  const { name, namespace, troubles, notes } = cluster;
   const { now } = beside;
   const [current, draw] = Object.entries(tabs).find(([title]) => title.toLowerCase() === tab) ?? [
     'Overview',
@@ -102,18 +103,21 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     ...others.filter(({ problem }) => problem !== undefined).map((run) => runCard(run, now)),
   ];
   return html`<div class="title">
-      <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
+      <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateWithSummary(cluster, (summary) => html`<strong>${summary}</strong>`)}
     </div>
-    ${facts(cluster, now)}
-    ${[cluster.restored, cluster.startNote].map((words) => (words ? html`<p class="faint">${sentence(words)}</p>` : nothing))}
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
-    ${findingsAt(cluster, 'notice').map(notice)}
+    ${keyDropNotice(cluster, beside)}
+    ${facts(cluster, now)}
+    ${[cluster.restored, cluster.startNote].map((words) => (words ? html`<p class="faint">${capitalize(words)}</p>` : nothing))}
+    ${findingsAt(cluster, 'notice')
+      .filter(({ id }) => id !== 'KeysDropped' || !cluster.keyDrops)
+      .map(notice)}
     ${
       runs.length + notes.length === 0
         ? nothing
         : section(
             'Going on',
-            html`${runs.map((run) => runCard(run, now))}${notes.map((note) => html`<p class="notice busy">${sentence(note)}</p>`)}`,
+            html`${runs.map((run) => runCard(run, now))}${notes.map((note) => html`<p class="notice busy">${capitalize(note)}</p>`)}`,
           )
     }
     <nav class="tabs" aria-label="Parts of this cluster">${Object.keys(tabs).map(link)}</nav>
@@ -123,7 +127,7 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
 function overviewTab(cluster: ClusterDetails, { history, now }: Beside): Shown {
   const { state, memberRows, upcoming, crowding, quotaBytes } = cluster;
   const next = upcoming.map(({ time, what }) => html`<li>${what} <span class="faint">${when(time, now)}</span></li>`);
-  const crowded = crowding ? html`<p class="notice warn">${sentence(crowding)}</p>` : nothing;
+  const crowded = crowding ? html`<p class="notice warn">${capitalize(crowding)}</p>` : nothing;
   return html`<div class="beside">
       ${section('Members', memberRows.length === 0 ? empty('No member is known.') : html`${members(memberRows)}${crowded}`)}
       ${state === 'Down' ? nothing : section('What comes next', next.length === 0 ? empty('Nothing is scheduled.') : html`<ul class="upcoming">${next}</ul>`)}
@@ -132,7 +136,7 @@ function overviewTab(cluster: ClusterDetails, { history, now }: Beside): Shown {
 }
 
 function snapshotsTab(cluster: ClusterDetails, { choice, now }: Beside): Shown {
-  return html`${section('Snapshots', html`${timeline(cluster, choice, now)}${snapshots(cluster, now)}`)}
+  return html`${section('Snapshots', html`${cluster.keyDrops ? nothing : timeline(cluster, choice, now)}${snapshots(cluster, now)}`)}
     ${cluster.changes ? section('Archived changes', archivedChanges(cluster, cluster.changes, now)) : nothing}
     ${cluster.restores.length === 0 ? nothing : section('Last restores', restoreTable(cluster.restores, now))}
     ${groupKeptAside(cluster).map(({ title, rows }) => section(title, keptAside(title, rows, now)))}`;
@@ -140,7 +144,7 @@ function snapshotsTab(cluster: ClusterDetails, { choice, now }: Beside): Shown {
 
 function policiesTab({ policies, stores, heartbeat }: ClusterDetails, { now }: Beside): Shown {
   return html`${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
-    ${heartbeat ? section('Heartbeat', html`<p>${sentence(heartbeat.message)}</p>`) : nothing}
+    ${heartbeat ? section('Heartbeat', html`<p>${capitalize(heartbeat.message)}</p>`) : nothing}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}`;
 }
 
@@ -184,11 +188,28 @@ function facts(cluster: ClusterDetails, now: number): Shown {
 }
 
 const stepView = (step: Partial<Step>): Shown =>
-  html`${step.words ? html`<p>${sentence(step.words)}</p>` : nothing}${step.command ? command(step.command) : nothing}`;
+  html`${step.words ? html`<p>${capitalize(step.words)}</p>` : nothing}${step.command ? command(step.command) : nothing}`;
 
 function notice({ title, message, command: line, steps = [] }: ShownFinding): Shown {
   const parts = [{ words: message, command: line }, ...steps].map(stepView);
   return section(title, html`<article class="notice warn">${parts}</article>`);
+}
+
+/** The picture explains the accident at once, so it stands in the notice. Accepting gives up the hold, so it does not stand among the safe commands. */
+function keyDropNotice(cluster: ClusterDetails, { choice, now }: Beside): Shown {
+  const fall = describeReportedFall(cluster);
+  const cards = cluster.keyDrops?.map(({ message, snapshotName, hold, steps, acceptCommand }, at) => {
+    const words =
+      at === 0 && fall ? `${fall}. The policy's last snapshot before that is ${snapshotName}. ${hold}` : message;
+    return html`<article class="notice warn"><p>${words}.</p>
+      ${steps.filter((step) => step.command !== acceptCommand).map(stepView)}
+      ${at === 0 ? timeline(cluster, choice, now) : nothing}
+      <details><summary>If the deletion was intended</summary>
+        <p>This ends the notice. Retention may then delete the last snapshot with those keys at once:</p>${command(acceptCommand)}
+      </details>
+    </article>`;
+  });
+  return cards ? section('Many keys are gone', html`${cards}`) : nothing;
 }
 
 function troubleCard(
@@ -207,7 +228,7 @@ function clientTable({ total, listed, message }: NonNullable<ClusterDetails['cli
   ]);
   return html`${total === 0 ? nothing : rows}
     ${remark(total > listed.length ? `${total - listed.length} more are not shown: kubectl get raftclients -A lists them.` : undefined)}
-    ${message ? html`<p class="notice warn">${sentence(message)}</p>` : nothing}`;
+    ${message ? html`<p class="notice warn">${capitalize(message)}</p>` : nothing}`;
 }
 
 function credentials({ clientSecret, users }: ClusterDetails): Shown {
@@ -271,7 +292,7 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
     );
   const rows = gaps.map((gap) => ({ ...gap, name: formatMissing(gap) }));
   const gapTable = table('Gaps', rows, [
-    { title: 'Gap', is: 'prose', cell: (gap) => sentence(gap.name) },
+    { title: 'Gap', is: 'prose', cell: (gap) => capitalize(gap.name) },
     { title: 'Last moment before', is: 'prose', cell: ({ from }) => exact(from) },
     {
       title: 'First moment after',

@@ -1,6 +1,6 @@
 /** The number of keys in each snapshot, as a curve above the timeline. A steep fall shows when a mistake was made. */
 import { nothing, svg } from 'lit-html';
-import type { SnapshotRow } from '../../overview/shown.ts';
+import type { ClusterDetails, SnapshotRow } from '../../overview/shown.ts';
 import { formatUtc } from '../../overview/time-words.ts';
 import { halfWidth, type Label } from './labels.ts';
 import type { Shown } from './parts.ts';
@@ -36,10 +36,15 @@ const trace = (counts: readonly Count[]) => counts.map(({ x, y }) => `${x},${y}`
 const fillBelow = (counts: readonly Count[]) =>
   `${counts[0]!.x},${ZERO_Y} ${trace(counts)} ${counts.at(-1)!.x},${ZERO_Y}`;
 
-export function keyPlot(snapshots: readonly SnapshotRow[], toX: (time: string) => number): KeyPlot {
+type Past = Pick<ClusterDetails, 'snapshots' | 'keyDrops'>;
+
+export function keyPlot(past: Past, toX: (time: string) => number): KeyPlot {
+  const { snapshots } = past;
   const counts = listCounts(snapshots, toX);
   if (counts.length === 0) return { height: HEADING_Y, drawing: nothing, labels: [], sentences: [] };
-  const falls = listFalls(counts);
+  const all = listFalls(counts);
+  const reported = findReported(past, all);
+  const falls = reported ? [reported, ...all.filter((fall) => fall !== reported)] : all;
   const numbered = listApart(counts, [...falls.slice(0, 1).flat(), counts.at(-1)!]);
   return {
     height: HEIGHT,
@@ -50,6 +55,22 @@ export function keyPlot(snapshots: readonly SnapshotRow[], toX: (time: string) =
     labels: [...falls.map(labelFall), ...numbered.map((count) => labelCount(count, counts))],
     sentences: falls.slice(0, 3).map(describeFall),
   };
+}
+
+/** The policy compares only its own snapshots, and leaves out keys with a lease. A notice beside the picture takes the picture's figures. */
+export function describeReportedFall(past: Past): string | undefined {
+  const fall = findReported(past, listFalls(listCounts(past.snapshots, () => 0)));
+  return fall && describeFall(fall);
+}
+
+/** The largest fall between the two snapshots of the first drop that a policy reports. */
+function findReported({ snapshots, keyDrops: [drop] = [] }: Past, falls: readonly Fall[]): Fall | undefined {
+  const from = snapshots.find(({ name }) => name === drop?.snapshotName)?.time;
+  if (drop === undefined || from === undefined) return undefined;
+  const size = ([before, after]: Fall) => before.keys - after.keys;
+  return falls
+    .filter(([before, after]) => before.time >= from && after.time <= drop.time)
+    .sort((a, b) => size(b) - size(a))[0];
 }
 
 /** The oldest first. An outvoted snapshot has data that the cluster never served. */

@@ -18,6 +18,7 @@ import {
   type Shown,
   section,
   stateBadge,
+  stateWithSummary,
   storeTable,
   table,
   when,
@@ -75,7 +76,7 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
         ? empty('No cluster is in this state.')
         : table('Clusters', rows, [
             { title: 'Cluster', cell: (row) => inNamespace(clusterLink(row), row) },
-            { title: 'State', is: 'prose', cell: ({ state, summary }) => html`${stateBadge(state)}${remark(summary)}` },
+            { title: 'State', is: 'prose', cell: (row) => stateWithSummary(row, remark) },
             { title: 'Members', is: 'wide', cell: ({ members }) => members ?? none },
             { title: 'Last snapshot', cell: backup },
             ...(rows.some(({ changes }) => changes) ? [atRisk] : []),

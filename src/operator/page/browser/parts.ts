@@ -1,10 +1,12 @@
 /** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
+import { capitalize } from '../../../base/capitalize.ts';
 import { formatRisk, isOverLimit } from '../../overview/changes-words.ts';
 import { formatContextFlag } from '../../overview/context-flag.ts';
 import {
   type ChangesRow,
+  type ClusterRow,
   describeState,
   type Named,
   type PolicyRow,
@@ -25,8 +27,6 @@ export type Shown = TemplateResult | string | typeof nothing;
 export const none = html`<span class="faint">–</span>`;
 export const bytes = (count: number | undefined): Shown => (count === undefined ? none : inUnits(count));
 export const number = (count: number | undefined): Shown => count?.toLocaleString('en') ?? none;
-export const sentence = (text: string): string =>
-  /^[a-z]+ /.test(text) ? text[0]!.toUpperCase() + text.slice(1) : text;
 
 export function when(time: string | undefined, now: number): Shown {
   if (time === undefined) return none;
@@ -49,6 +49,15 @@ export const badge = (as: State | RunOutcome, text: string = as) =>
   html`<span class="badge ${tones[as]}">${text}</span>`;
 
 export const stateBadge = (state: State) => badge(state, describeState(state));
+
+/** A healthy cluster has a summary only if many keys are gone, and green would hide that. */
+export const stateWithSummary = (
+  { state, summary }: Pick<ClusterRow, 'state' | 'summary'>,
+  show: (summary?: string) => Shown,
+): Shown =>
+  state === 'Healthy' && summary !== undefined
+    ? html`<span class="badge warn long">${describeState(state)}, but ${summary.toLowerCase()}</span>`
+    : html`${stateBadge(state)}${show(summary)}`;
 
 export const risk = (changes: ChangesRow): Shown =>
   isOverLimit(changes) ? badge('Warning', formatRisk(changes)) : formatRisk(changes);
@@ -112,7 +121,7 @@ export function table<T extends Row>(label: string, rows: readonly T[], columns:
 }
 
 export const remark = (text: string | undefined): Shown =>
-  text ? html`<p class="remark">${sentence(text)}</p>` : nothing;
+  text ? html`<p class="remark">${capitalize(text)}</p>` : nothing;
 
 export const section = (title: string, body: Shown) => html`<section><h2>${title}</h2>${body}</section>`;
 
@@ -138,7 +147,7 @@ export function runCard(run: RunRow, now: number): Shown {
 }
 
 export function planOrMessage(run: RunRow | undefined, message: string, now: number): Shown {
-  if (!run?.plan) return html`${splitMessage(message, now).map((one) => html`<p>${sentence(one)}</p>`)}`;
+  if (!run?.plan) return html`${splitMessage(message, now).map((one) => html`<p>${capitalize(one)}</p>`)}`;
   return html`<dl class="plan">${run.plan.map(([term, text]) => html`<dt>${term}</dt><dd>${text}</dd>`)}</dl>
     <p>To see the names, and to decide:</p>`;
 }

@@ -77,10 +77,10 @@ export function timeline(cluster: ClusterDetails, choice: Choice, now: number): 
   const [scale, width] = [scaleFor(times, now), estimateWidth()];
   const toX = (time: string | number) => (scale.toPercent(new Date(time).getTime()) * width) / 100;
   const restores = cluster.restores.filter(({ outcome, time }) => outcome === 'Succeeded' && toX(time) > 0);
-  const plot = keyPlot(snapshots, toX);
+  const plot = keyPlot(cluster, toX);
   const labels = keepApart([...plot.labels, ...restores.map(({ time }) => labelRestore(toX(time)))], width);
   const sentences = [
-    `${counted(snapshots.length, 'snapshot')} by their age. The table below lists them`,
+    `${counted(snapshots.length, 'snapshot')} by their age. The tab Snapshots lists them`,
     ...plot.sentences,
     ...restores.map(describeRestore),
     ...periods.map(({ title }) => title),
