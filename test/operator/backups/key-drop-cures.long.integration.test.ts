@@ -8,8 +8,8 @@ import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { methods } from '../../../src/etcd/methods.ts';
-import { secrets } from '../../../src/kube/kinds.ts';
-import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { pods, secrets } from '../../../src/kube/kinds.ts';
+import { CHANGES, POLICY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
 import { s3Server, useStore } from '../../tools/follow/following.ts';
 import { forwardingTo, launchWith } from '../../tools/plugin/launch.ts';
@@ -45,7 +45,7 @@ async function take(on: Ground, name: string): Promise<void> {
   await on.create(kinds.snapshot, name, place, { labels: { [POLICY]: 'p' } });
   const { status } = await on.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
   // Snapshots are ordered by times in whole seconds.
-  await until(() => Date.now() >= Date.parse(status!.completionTime!) + 1000);
+  await until(() => on.clock.now() >= Date.parse(status!.completionTime!) + 1000);
 }
 
 interface Accident {
@@ -53,12 +53,28 @@ interface Accident {
   by: 'request' | 'loop';
   store?: 'volume';
   changes?: true;
+  /** The archived changes lack the deletion. */
+  gap?: true;
   /** Before or after the snapshot that shows the drop. */
   compacts?: 'before' | 'after';
 }
 
+/** Resolves to the revision of that write. */
+const configure = async (client: ReturnType<typeof clientOf>, value: string) =>
+  Number((await client.put({ key: Buffer.from('/config'), value: Buffer.from(value) })).header!.revision);
+
+const editPolicy = ({ client, namespace }: Ground, spec: object) =>
+  client.patch(kinds.policy, { namespace, name: 'p' }, { spec });
+
+async function stopArchiving(on: Ground, revision: number): Promise<void> {
+  const { client, namespace } = on;
+  await waitForRevision(on, 'p', revision);
+  await editPolicy(on, { suspend: true });
+  await until(async () => (await client.listAll(pods, { namespace, labelSelector: CHANGES })).items.length === 0);
+}
+
 /** Resolves to the last value of each lost key. */
-async function loseKeys(on: Ground, { engine, by, store, changes, compacts }: Accident) {
+async function loseKeys(on: Ground, { engine, by, store, changes, gap, compacts }: Accident) {
   await Promise.all([
     store ? volumeStore(on) : createBucket(on),
     createCluster(on, 'c', { engine: { type: engine }, storage: { size: '1Gi' } }),
@@ -90,6 +106,7 @@ async function loseKeys(on: Ground, { engine, by, store, changes, compacts }: Ac
     await write(key, `new ${at}`);
     if (at % 20 === 0) await work();
   }
+  if (gap) await stopArchiving(on, await configure(client, 'old'));
   if (by === 'request') await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
   else
     for (const [at, key] of shop(180).entries()) {
@@ -99,13 +116,15 @@ async function loseKeys(on: Ground, { engine, by, store, changes, compacts }: Ac
     }
   await write('/shop/7', 'exists again');
   await work();
-  const revision = Number(
-    (await client.put({ key: Buffer.from('/config'), value: Buffer.from('new') })).header!.revision,
-  );
-  if (changes) await waitForRevision(on, 'p', revision);
+  const revision = await configure(client, 'new');
+  if (changes && !gap) await waitForRevision(on, 'p', revision);
   if (compacts === 'before') await client.compact(revision, true);
   await take(on, 'empty');
   if (compacts === 'after') await client.compact(revision, true);
+  if (gap) {
+    await editPolicy(on, { suspend: false });
+    await waitForRevision(on, 'p', await configure(client, 'new'));
+  }
   client.close();
   await on.until(kinds.cluster, 'c', (cluster) => cluster?.status?.health?.summary === 'Many keys are gone');
   return { ...last, '/config': 'new' };
@@ -152,6 +171,8 @@ test.concurrent.each<Accident>([
   { engine: 'Etcd', by: 'request', changes: true, compacts: 'before' },
   { engine: 'Embedded', by: 'loop', compacts: 'after' },
   { engine: 'Etcd', by: 'request', compacts: 'after' },
+  { engine: 'Etcd', by: 'loop', changes: true, gap: true, compacts: 'after' },
+  { engine: 'Embedded', by: 'request', changes: true, gap: true, compacts: 'before' },
 ])('the printed commands bring back the last value of each key: %j', (accident) =>
   server.on(Object.values(accident).join('-').toLowerCase(), async (on) => {
     const last = await loseKeys(on, accident);
@@ -202,4 +223,35 @@ test.concurrent('if only the snapshot has the keys, the list advises it, and say
     for (const line of find('restore')) await type(`${line} --yes`);
     const old = Object.fromEntries(shop(150).map((key) => [key, 'old']));
     expect(await readValues(on)).toEqual({ ...old, '/shop/7': 'exists again', '/config': 'new' });
+  }));
+
+test.concurrent('the command of the alert finds the last values after more work, and after changes were turned on', () =>
+  server.on('later', async (on) => {
+    const last = await loseKeys(on, { engine: 'Etcd', by: 'request' });
+    const client = clientOf(on, 'c', 1);
+    await put(client, '/config', 'newer');
+    await client.compact(await configure(client, 'new'), true);
+    client.close();
+    const type = await openShell(on);
+    const since = (await on.get(kinds.snapshot, 'full'))!.status!.revision;
+    const ofAlert = async () =>
+      (await type(`changes c -n ${on.namespace} --what delete --since ${since}`)).find('restore');
+    const advised = await ofAlert();
+    expect(advised[0]).toMatch(/ revision \d+ --prefix=\/shop\//);
+    await editPolicy(on, { changes: { everySeconds: 1 } });
+    await on.until(kinds.policy, 'p', (policy) => policy?.status?.changes?.anyMomentSince !== undefined);
+    const { find } = await listLoss(on);
+    expect(await ofAlert()).toEqual(find('restore'));
+    for (const line of find('restore')) await type(`${line} --yes`);
+    expect(withoutQueue(await readValues(on))).toEqual(last);
+  }));
+
+test.concurrent('if only pods can read changes that have a gap, the list does not promise the last values', () =>
+  server.on('volume-gap', async (on) => {
+    const accident = { engine: 'Etcd', by: 'request', store: 'volume', changes: true, gap: true } as const;
+    const last = await loseKeys(on, { ...accident, compacts: 'before' });
+    const { type, find, said } = await listLoss(on);
+    expect(said).toContain('Store archives may have their last values');
+    await type(`${find('restore').at(-1)} --yes`);
+    expect(withoutQueue(await readValues(on))).toEqual(last);
   }));

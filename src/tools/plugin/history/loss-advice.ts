@@ -4,6 +4,7 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { formatBeforeDeletion, ONE_BY_ONE } from '../../../operator/overview/key-drop-words.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { quoteWord } from '../../archive/history/typed-command.ts';
+import { selectionLimits } from '../../put-back/keys/key-state.ts';
 import type { KeySelection } from '../../put-back/selection.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';
 import type { Session } from '../session.ts';
@@ -58,10 +59,11 @@ async function advisePutBack(session: Session, { cluster, whole, deletions }: Lo
   screen.tell(describeLoss(loss));
   const keys = [...current, ...older].map(({ key }) => key);
   const selections = await selectPutBacks(whole.history, revision, keys, signal);
+  const all = describeWholeRestore(cluster);
   if (selections === undefined)
     screen.tell(
-      `These keys are too many for put-backs, or have no common prefix. ${isExternal(cluster) ? 'To get all data of that revision in a new cluster' : 'A restore of all data brings them back, and takes back every later write'}:`,
-      restore(revision, isExternal(cluster) ? ' --into restored --size 10Gi' : ''),
+      `These keys are too many for put-backs, or have no common prefix. ${all.words}:`,
+      restore(revision, all.flags),
     );
   else
     screen.tell(
@@ -92,24 +94,50 @@ const formatSelection = ({ names, prefix = '' }: KeySelection): string =>
   names?.map((name) => ` --key=${quoteWord(name)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
 
 /** A snapshot lacks the last values, so it comes only after all that may have them. A put-back leaves existing keys alone. */
-function adviseOnUnlisted(session: Session, { cluster, whole, deletions }: LossFacts, drop: ListedDrop): void {
+function adviseOnUnlisted(session: Session, facts: LossFacts, drop: ListedDrop): void {
   const { screen } = session;
-  const named = session.ref(cluster.metadata.name);
-  const { unreadStore, changesStore } = whole;
+  const named = session.ref(facts.cluster.metadata.name);
+  const { unreadStore, changesStore } = facts.whole;
+  const { lastBeforeGap, revision } = drop;
   if (unreadStore !== undefined) {
+    const isArchived = changesStore !== undefined && drop.isArchived;
     screen.tell(
-      `Store ${unreadStore} ${changesStore ? 'has' : 'may have'} their last values. Name one of the keys, and their prefix. ${ONE_BY_ONE}:`,
+      `Store ${unreadStore} ${isArchived ? 'has' : 'may have'} their last values. Name one of the keys, and their prefix. ${ONE_BY_ONE}:`,
       formatBeforeDeletion(named) + (changesStore ? '' : ` --store ${unreadStore}`),
     );
-    if (changesStore) return;
+    if (isArchived) return;
   }
-  if (!drop.isHeld) {
-    screen.tell('That snapshot was deleted. An older one may have the keys:', pluginCommand('snapshots', named));
-    return;
-  }
-  const prefix = deletions.prefix || '/';
-  screen.tell(
-    `${unreadStore === undefined ? 'Only' : 'If the store lacks that deletion, only'} that snapshot has them. It lacks all writes after revision ${drop.revision}: newer keys stay lost, and changed keys get older values. To put back those that begin with ${prefix}:`,
-    pluginCommand('restore', named, `snapshot ${drop.snapshotName}${formatSelection({ prefix })}`),
-  );
+  if (lastBeforeGap !== undefined) {
+    screen.tell(
+      `${unreadStore === undefined ? 'The' : 'That may fail, since the'} policy reports unbroken changes only until revision ${lastBeforeGap}. If the deletion began by then, list that part first:`,
+      pluginCommand('changes', named, `--what delete --since ${revision + 1} --until ${lastBeforeGap}`),
+    );
+    adviseOlderValues(session, facts, drop, `revision ${lastBeforeGap}`, 'That revision lacks all later writes');
+  } else if (drop.isHeld) {
+    const only = unreadStore === undefined ? 'Only' : 'If the store lacks that deletion, only';
+    const lack = `${only} that snapshot has them. It lacks all writes after revision ${revision}`;
+    adviseOlderValues(session, facts, drop, `snapshot ${drop.snapshotName}`, lack);
+  } else screen.tell('That snapshot was deleted. An older one may have the keys:', pluginCommand('snapshots', named));
 }
+
+function adviseOlderValues(
+  session: Session,
+  { cluster, deletions }: LossFacts,
+  { keysBefore }: ListedDrop,
+  source: string,
+  lack: string,
+): void {
+  const restore = (more: string) => pluginCommand('restore', session.ref(cluster.metadata.name), source + more);
+  const lacks = `${lack}: newer keys stay lost, and changed keys get older values.`;
+  const prefix = deletions.prefix || '/';
+  if (deletions.prefix === '' && keysBefore > selectionLimits.keys) {
+    const { words, flags } = describeWholeRestore(cluster);
+    session.screen.tell(`${lacks} Its keys are too many for one put-back. ${words}:`, restore(flags));
+  } else
+    session.screen.tell(`${lacks} To put back those that begin with ${prefix}:`, restore(formatSelection({ prefix })));
+}
+
+const describeWholeRestore = (cluster: AnyCluster) =>
+  isExternal(cluster)
+    ? { words: 'To get all data of that moment in a new cluster', flags: ' --into restored --size 10Gi' }
+    : { words: 'A restore of all data brings them back, and takes back every later write', flags: '' };

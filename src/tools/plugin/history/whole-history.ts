@@ -27,21 +27,29 @@ export interface WholeHistory extends MemberHistory, Pick<StoreHistory, 'changes
   readonly unreadStore?: string;
 }
 
-export interface OneArchive {
+/** The archive of the snapshot after a drop in the number of keys. */
+export interface DropArchive {
   readonly store: string;
   readonly key: string;
+  /** The revisions of the snapshot before the drop, and of this one. */
+  readonly after: number;
+  readonly until: number;
+  /** When the drop was noticed, in milliseconds since 1970. If retention has deleted the snapshot of that time, this one is later. */
+  readonly time: number;
 }
+
+type ReadStore = (store: string, wanted: Span | DropArchive) => Promise<StoreHistory>;
 
 /**
  * `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked.
- * `archive`: has older revisions than the members, for a cluster without archived changes.
+ * `archive`: has older revisions than the members, for a drop that the archived changes lack.
  */
 export async function openWholeHistory(
   session: Session,
   name: string,
   verb: string,
   span: Span,
-  archive?: OneArchive,
+  archive?: DropArchive,
 ): Promise<WholeHistory> {
   const { flags, screen } = session;
   const storeFlag = (['store', 'cluster-id'] as const).find((flag) => flags[flag] !== undefined);
@@ -49,14 +57,15 @@ export async function openWholeHistory(
     throw new UsageError(`use --member or --${storeFlag}, not both`);
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
-  const readStore = async (store: string, wanted: Span | OneArchive = span) =>
+  const readStore: ReadStore = async (store, wanted) =>
     (await import('./store-history.ts')).readStoreHistory(session, name, store, wanted, verb, found);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
   if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
     const store = changesStore ?? (await storeFor(session, name));
     if (storeFlag === undefined)
       screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${store}.`);
-    const stored = await readStore(store);
+    const isOfArchive = store === archive?.store && flags['cluster-id'] === undefined;
+    const stored = await readSpan(readStore, store, span, isOfArchive ? archive : undefined);
     if (span.until === undefined && verb !== 'usage')
       screen.tell(`The list ends with revision ${stored.history.newest}, as the store has it.`);
     return { ...stored, cluster: found, store, changesStore };
@@ -73,23 +82,62 @@ export async function openWholeHistory(
   if (store === undefined || !isShort) return alone;
   let stored: StoreHistory;
   try {
-    stored = await readStore(store, changesStore === undefined ? archive : span);
+    stored = await (changesStore === undefined && archive
+      ? readStore(store, archive)
+      : readSpan(readStore, store, span, archive));
   } catch (error) {
     if (!(error instanceof Failure)) return recent.close().then(() => Promise.reject(error));
     screen.tell(`Only the members' revisions are listed, because ${error.message}`, ...error.commands);
     return { ...alone, unreadStore: store };
   }
-  const isOwn = stored.clusterId === cluster.status?.clusterId;
-  if (isOwn && stored.history.oldest < recent.history.oldest && recent.history.oldest <= stored.history.newest)
+  return combineHistories(session, alone, { ...stored, cluster, store, changesStore }, to, archive);
+}
+
+/** `to`: the revision at which the list is to end. */
+async function combineHistories(
+  { screen }: Session,
+  recent: WholeHistory,
+  stored: WholeHistory & StoreHistory,
+  to: number,
+  archive: DropArchive | undefined,
+): Promise<WholeHistory> {
+  const { cluster, store, changesStore } = stored;
+  const [{ oldest, newest }, compacted] = [stored.history, recent.history.oldest];
+  const isOwn = stored.clusterId === cluster?.status?.clusterId;
+  if (isOwn && oldest < compacted && compacted <= newest)
     return { ...joinHistories(stored, recent), cluster, store, changesStore };
   // The two do not meet: there is a gap or a restore between them, or the list is to end before the members' history.
-  if (to <= recent.history.oldest) return recent.close().then(() => ({ ...stored, cluster, store, changesStore }));
+  if (to <= compacted || (archive && oldest < Math.min(archive.until, compacted))) {
+    if (to > compacted) screen.tell(`The list ends with revision ${newest}, as the store has it.`);
+    return recent.close().then(() => stored);
+  }
   await stored.close();
-  if (changesStore !== undefined && (!isOwn || stored.history.newest < recent.history.oldest))
+  if (changesStore !== undefined && (!isOwn || newest < compacted))
     screen.tell(
       `The archived changes do not lead up to the members' oldest revision. To list them, add --store ${changesStore}.`,
     );
-  return alone;
+  return recent;
+}
+
+/** The archived changes may have a gap at a drop, or begin after it. Its archive then takes their place. */
+async function readSpan(readStore: ReadStore, store: string, span: Span, archive?: DropArchive): Promise<StoreHistory> {
+  const stored = await readStore(store, span);
+  if (archive === undefined) return stored;
+  const { oldest, newest } = stored.history;
+  const until = Math.min(archive.until, span.until && 'revision' in span.until ? span.until.revision : archive.until);
+  const isAfterDrop = (stored.times.at(-1)?.time ?? 0) > archive.time + 1000;
+  if (oldest <= archive.after && (newest >= until || isAfterDrop)) return stored;
+  // Without an end, the list begins after the newest gap.
+  if (span.until === undefined && oldest > archive.after)
+    return stored.close().then(() => readSpan(readStore, store, { ...span, until: { revision: until } }, archive));
+  const next = await readStore(archive.store, archive).catch((error) =>
+    stored.close().then(() => Promise.reject(error)),
+  );
+  const begins = next.history.oldest;
+  if (next.clusterId === stored.clusterId && oldest <= begins && begins <= newest)
+    return { ...joinHistories(stored, next), clusterId: next.clusterId };
+  await stored.close();
+  return next;
 }
 
 /** The store lacks the last seconds, in which the mistake may have been made. `newer` has to begin within `older`. */
