@@ -29,6 +29,7 @@ const notReady = condition('Ready', 'False', 'MembersNotReady');
 const unavailable = condition('Available', 'False', 'QuorumLost');
 const scales = [notReady, condition('Progressing', 'True', 'ScaleUp')];
 const starts = [condition('Ready', 'False', 'MembersStarting'), condition('Progressing', 'True', 'StartingMembers')];
+const unasked = { ...condition('Available', 'False', 'MembersUnseen'), status: 'Unknown' } as const;
 const restoring = [
   condition('Available', 'False', 'Restoring'),
   condition('Ready', 'False', 'Restoring'),
@@ -102,6 +103,8 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Warning', 'It is stuck: pod ending for over 10 minutes', logs, { conditions: [ready, condition('Reconciling', 'True', 'PodEnding')] }],
   ['Changing', 'Starting members', undefined, { ...never, formed: false, conditions: since(0, ...starts), members: held('Unschedulable') }],
   ['Warning', 'Pods cannot be scheduled', 'describe pod c-1', { ...never, formed: false, members: held('Unschedulable'), conditions: since(1, ...starts, condition('BackedUp', 'False', 'ClusterNotReady')) }],
+  ['Changing', 'Starting members', undefined, { ...never, formed: false, conditions: since(0, ...starts, unasked) }],
+  ['Warning', 'The operator cannot ask its members', logs, { ...never, formed: false, conditions: since(1, ...starts, unasked) }],
   ['Warning', 'It is paused, and not ready', 'edit raftcluster c', { conditions: since(0, notReady, condition('Progressing', 'False', 'Paused')) }],
   ['Warning', 'The operator cannot ask its members', logs, { conditions: [ready, condition('Progressing', 'False', 'CertificateRefused')] }],
   ['Warning', 'Not all members serve', logs, { conditions: [notReady, condition('Degraded', 'True', 'MembersNotReady')] }],
