@@ -6,7 +6,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live } from '../../kube/objects.ts';
 import type { ManifestOf, ServiceSpec } from '../../kube/shapes.ts';
-import { BROUGHT_BACK } from './labels.ts';
+import { isFromVelero } from './labels.ts';
 import { podReady } from './pods/pods.ts';
 import { ENABLED, type UsersReport, wantsUsers } from './users-state.ts';
 
@@ -39,4 +39,4 @@ export function isAwaitingUsers({ cluster, service, pods, users }: Gate): boolea
 
 /** A Service that Velero has just created has no clients before its first member is ready. */
 const isUnused = (service: KubeObject, pods: readonly Live<Pod>[]): boolean =>
-  service.metadata.labels?.[BROUGHT_BACK] !== undefined && !controllerOf(service) && !pods.some(podReady);
+  isFromVelero(service) && !controllerOf(service) && !pods.some(podReady);

@@ -75,6 +75,8 @@ export const INHERITED = {
 } as const;
 /** Velero puts this label on everything that it restores. */
 export const BROUGHT_BACK = 'velero.io/restore-name';
+export const isFromVelero = (object: Pick<KubeObject, 'metadata'> | undefined): boolean =>
+  object?.metadata.labels?.[BROUGHT_BACK] !== undefined;
 /**
  * Keeps an object out of Velero's backups. It is for work that cannot continue after a restore: the operator deletes such an object when it
  * comes back, and Velero would then wait for hours to fill its volumes.

@@ -6,7 +6,7 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../kube/objects.ts';
 import type { PodSpec } from '../../../kube/shapes.ts';
-import { BROUGHT_BACK, clusterMarks, isLasting, PROOF } from '../../resources/labels.ts';
+import { clusterMarks, isFromVelero, isLasting, PROOF } from '../../resources/labels.ts';
 import { DISK, proofName } from '../../resources/names.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
 
@@ -55,7 +55,7 @@ export function listToDelete({ name, cluster, disks, all }: Namesakes, isOfTest:
       return !cluster && !metadata.deletionTimestamp && isMarked(name, metadata);
     if (!isOfTest || !isOrphan(object, clusterMarks(name))) return false;
     // The next test may have begun by the time that Velero creates the last objects.
-    return !cluster || (!isWithoutTest(cluster) && metadata.labels?.[BROUGHT_BACK] !== undefined);
+    return !cluster || (!isWithoutTest(cluster) && isFromVelero({ metadata }));
   });
 }
 

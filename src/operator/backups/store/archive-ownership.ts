@@ -8,7 +8,7 @@ import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { ARCHIVE_FINALIZER, EXPIRED } from '../../resources/expired-snapshots.ts';
-import { BROUGHT_BACK, FOUND_BY, INHERITED_IN, KEEP_ARCHIVE } from '../../resources/labels.ts';
+import { FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
 import { provenOutcome } from '../../resources/outcome.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
@@ -32,7 +32,7 @@ export const spareName = ({ key, snapshot }: HeldArchive): string =>
 
 /** Whether Velero has created this object for an archive that another one wrote. It also labels objects that it only updates. */
 export const isBroughtBack = (snapshot: Live<RaftSnapshot>): boolean =>
-  snapshot.metadata.labels?.[BROUGHT_BACK] !== undefined && keyInRecord(snapshot) !== keyOfArchive(snapshot);
+  isFromVelero(snapshot) && keyInRecord(snapshot) !== keyOfArchive(snapshot);
 
 /**
  * Whether the archive may be deleted with this object. Either the object has written it. Or the object that wrote it is gone:
@@ -54,7 +54,7 @@ export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapsh
 
 /** Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be written beside it. */
 export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
-  if (metadata.labels?.[BROUGHT_BACK] === undefined || status?.key === undefined) return false;
+  if (!isFromVelero({ metadata }) || status?.key === undefined) return false;
   const held = heldAs({ key: status.key, sizeBytes: 0 });
   return held !== undefined && held.namespace !== metadata.namespace;
 }

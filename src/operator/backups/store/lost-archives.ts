@@ -3,7 +3,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
 import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BROUGHT_BACK, FOUND_BY } from '../../resources/labels.ts';
+import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
 import { provenOutcome } from '../../resources/outcome.ts';
 import { idOfArchive, isBroughtBack, keyInRecord } from './archive-ownership.ts';
 
@@ -60,7 +60,7 @@ export function findInheritance(
   account: string | undefined,
 ): Inheritance {
   const { metadata, spec, status } = store;
-  const isRestored = metadata.labels?.[BROUGHT_BACK] !== undefined && !status?.earlierSearch?.moved;
+  const isRestored = isFromVelero({ metadata }) && !status?.earlierSearch?.moved;
   if (!isRestored || spec.readOnly || account === undefined) return { lost: [], heirs: [] };
   const own = earlier.filter(({ facts }) => facts?.record?.account === account);
   const records = Map.groupBy(snapshots, keyInRecord);

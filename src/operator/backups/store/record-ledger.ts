@@ -7,7 +7,7 @@ import { MAX_DOUBTED, MAX_SEEN, type RaftSnapshotStore, type RecordLedger } from
 import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BROUGHT_BACK, FOUND_BY } from '../../resources/labels.ts';
+import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
 import { idOfArchive, isBroughtBack, keyInRecord } from './archive-ownership.ts';
 import { isNewStore } from './earlier-search.ts';
 
@@ -22,8 +22,8 @@ export const isDoubted = (store: RaftSnapshotStore | undefined, snapshot: Snapsh
 
 /** It begins now, so an upgrade changes no earlier record. But Velero restores snapshots before their store. */
 function beginLedger(store: Live<RaftSnapshotStore>, now: Date): RecordLedger {
-  const { labels, creationTimestamp } = store.metadata;
-  const isRestored = isNewStore(store) && labels?.[BROUGHT_BACK] !== undefined;
+  const { creationTimestamp } = store.metadata;
+  const isRestored = isNewStore(store) && isFromVelero(store);
   return { since: timestamp(isRestored ? new Date(Date.parse(creationTimestamp) - DAY_MS) : now) };
 }
 

@@ -21,7 +21,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { BROUGHT_BACK, GROWN, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { GROWN, isFromVelero, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf, ordinalOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods/pods.ts';
 import { admitClients } from '../../resources/replacement/admit-clients.ts';
@@ -461,7 +461,7 @@ export async function deleteLeftPods(
     .byIndex('cluster', cluster)
     .filter((pod) => isMember(pod) && ordinalOf(name, pod.metadata.name) !== undefined)
     .filter(({ metadata }) => !metadata.ownerReferences?.length && metadata.deletionTimestamp === undefined)
-    .filter(({ metadata }) => metadata.labels?.[BROUGHT_BACK] === undefined);
+    .filter((object) => !isFromVelero(object));
   if (left.length === 0) return;
   const { peers, statefulSet } = clusterNames(name);
   // A user who wants to keep the members deletes with --cascade=orphan, which leaves their Service.

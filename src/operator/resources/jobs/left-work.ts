@@ -7,7 +7,7 @@ import { type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
 import { deleteCascading } from '../../runtime/writes.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { BROUGHT_BACK, isMember, MANAGED_BY } from '../labels.ts';
+import { isFromVelero, isMember, MANAGED_BY } from '../labels.ts';
 
 /** `owner`: the object that their label `index` names. Their names begin with one of `prefixes`. */
 export async function deleteLeftWork(
@@ -20,7 +20,7 @@ export async function deleteLeftWork(
   const isLeft = (one: Live) =>
     isOrphan(one, { [MANAGED_BY]: 'raftsman' }) && prefixes.some((prefix) => one.metadata.name.startsWith(prefix));
   // A pod also loses its owner when a user deletes only its Job. It may then finish its work, but one that archives changes never would.
-  const isStray = (pod: Live) => !isMember(pod) && (index === 'changes' || pod.metadata.labels?.[BROUGHT_BACK]);
+  const isStray = (pod: Live) => !isMember(pod) && (index === 'changes' || isFromVelero(pod));
   for (const job of views.jobs.byIndex(index, owner).filter(isLeft))
     await deleteCascading(client, jobs, refOf(keyOf(job)), job.metadata.uid, signal);
   for (const pod of views.pods.byIndex(index, owner).filter(isLeft).filter(isStray))

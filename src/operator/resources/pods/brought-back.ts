@@ -1,7 +1,7 @@
 /** What shows that a tool such as Velero has created an object again: for which namespace it was made, and whether its data are there. Pure. */
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
-import { BROUGHT_BACK, CLUSTER, isMember } from '../labels.ts';
+import { CLUSTER, isFromVelero, isMember } from '../labels.ts';
 import { namespaceInHosts } from '../names.ts';
 
 /** The reason of a RaftCluster whose objects were made for another namespace. */
@@ -26,9 +26,6 @@ export const findOriginalOfPods = (object: KubeObject, spec: Pick<Pod['spec'], '
     (spec?.containers ?? []).flatMap(({ args = [] }) => args.filter((arg) => arg.includes('//$(POD_NAME).'))),
   );
 
-export const isFromVelero = (object: KubeObject | undefined): boolean =>
-  object?.metadata.labels?.[BROUGHT_BACK] !== undefined;
-
 /** The init container that Velero adds for file system backup. It was called `restic-wait` up to Velero 1.9. */
 export const isRestoreWait = ({ name }: { readonly name?: string }): boolean =>
   name === 'restore-wait' || name === 'restic-wait';
@@ -43,5 +40,5 @@ export function isBeingFilled({ metadata, spec, status }: Pod): boolean {
 }
 
 /** Whether the volume that the claim gets may come with data, such as those of a volume snapshot. */
-export const mayBringData = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
-  (metadata.labels?.[BROUGHT_BACK] ?? spec.dataSource ?? spec.dataSourceRef) !== undefined;
+export const mayBringData = (claim: PersistentVolumeClaim): boolean =>
+  isFromVelero(claim) || (claim.spec.dataSource ?? claim.spec.dataSourceRef) !== undefined;

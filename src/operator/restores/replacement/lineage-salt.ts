@@ -1,7 +1,7 @@
 /** Keeps the data of a restore or a recovery from getting the IDs of a history that the operator has forgotten. Pure. */
 import type { Replacement } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BROUGHT_BACK } from '../../resources/labels.ts';
+import { isFromVelero } from '../../resources/labels.ts';
 import { hadNoData } from '../../resources/replacement/restore-state.ts';
 
 type Step = Pick<Replacement, 'lineage' | 'before'>;
@@ -15,7 +15,7 @@ export function withSalt<S extends Step>(next: S, record: Replacer, cluster: Liv
   const { lineage } = next;
   if (lineage === undefined) return next;
   const last = record.status?.replacement?.lineage;
-  const mayBeUsed = hadNoData(next) || cluster?.metadata.labels?.[BROUGHT_BACK] !== undefined;
+  const mayBeUsed = hadNoData(next) || isFromVelero(cluster);
   // Some members may have begun this lineage already.
   const salt = last?.number === lineage.number ? last.salt : mayBeUsed ? record.metadata.uid.slice(0, 8) : undefined;
   return salt === undefined ? next : { ...next, lineage: { ...lineage, salt } };

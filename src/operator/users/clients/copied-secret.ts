@@ -6,7 +6,7 @@ import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
 import { commonNameOf } from '../../../engines/missing-rights.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live, refOf } from '../../../kube/objects.ts';
-import { BROUGHT_BACK } from '../../resources/labels.ts';
+import { isFromVelero } from '../../resources/labels.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
 import { findOtherHome } from './admit-client.ts';
 import { isClientOrphan } from './client-secret.ts';
@@ -41,7 +41,7 @@ export function findOrigin(secret: Live<Secret>, client: Live<RaftClient> | unde
 function isOurs(secret: Live<Secret>, client: Live<RaftClient> | undefined): boolean {
   if (client) return isClientOrphan(secret) || controllerOf(secret)?.uid === client.metadata.uid;
   const marks = { ...secret.metadata.labels, ...secret.metadata.annotations };
-  return isClientOrphan(secret) && BROUGHT_BACK in marks && !MIRROR_MARKS.some((mark) => mark in marks);
+  return isClientOrphan(secret) && isFromVelero(secret) && !MIRROR_MARKS.some((mark) => mark in marks);
 }
 
 function userIn(secret: Secret): string | undefined {

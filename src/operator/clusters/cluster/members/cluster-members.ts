@@ -10,8 +10,9 @@ import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../ku
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
 import { replaceDisk } from '../../../overview/outage-cures.ts';
+import { isFromVelero } from '../../../resources/labels.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
-import { isBeingFilled, isFromVelero } from '../../../resources/pods/brought-back.ts';
+import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
 import { findOwn, lastEndOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
