@@ -7,12 +7,15 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
 import { describeJoin } from '../../../../src/tools/archive/kubeadm/other-nodes.ts';
 import { printedAfter } from '../../../e2e/kubeadm-cluster.ts';
+import { recipe } from '../../../e2e/pages.ts';
 import { until } from '../../../setup/until.ts';
 import { BareMachine, FIRST_ADDRESS, SECOND_ADDRESS } from './bare-machine.ts';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
 const ETCD = '--endpoints https://127.0.0.1:2379 --tls-dir /etc/kubernetes/pki/etcd';
 const KEEP_AUTHORITIES = 'tar -cf /run/kept.tar /etc/kubernetes/pki/{ca,sa,front-proxy-ca,etcd/ca}.*';
+/** The only phases of `kubeadm init` that need a kubelet. */
+const NEED_KUBELET = 'preflight,wait-control-plane';
 const ISSUERS = ['https://z.example', 'https://kubernetes.default.svc.cluster.local'].map(
   (url) => `--service-account-issuer=${url}`,
 );
@@ -85,10 +88,9 @@ describe.each([
     await first.killPods();
     said = await first.run(`rm -r /var/lib/etcd; tar -xf kept.tar -C /
       raftsman archive restore-kubeadm backup.snap --yes`);
-    // Only these two phases need a kubelet.
     const lines = printedAfter(said, 'Start the control plane').replace(
       /^kubeadm init --config .*/m,
-      '$& --skip-phases=preflight,wait-control-plane',
+      `$& --skip-phases=${NEED_KUBELET}`,
     );
     await first.run(lines);
     const { apiServer, ...after } = await readConfiguration();
@@ -105,6 +107,20 @@ describe.each([
     const flags: string[] = first.readManifest('kube-apiserver').spec.containers[0].command;
     expect(flags.filter((flag) => ISSUERS.includes(flag))).not.toEqual(ISSUERS);
     expect(said).toContain(api === 'v1beta3' ? ISSUERS[0] : ISSUERS.join(' '));
+  });
+
+  test('the upgrade note enables the addons that 0.9.0 has disabled', async () => {
+    const right = await readConfiguration();
+    await first.run(`kubeadm init --config /var/lib/etcd/raftsman/kubeadm.yaml --skip-phases=addon,${NEED_KUBELET}`);
+    const names = ['dns', 'proxy'];
+    const listDisabled = (configuration: Record<string, { disabled?: boolean } | null>) =>
+      names.filter((name) => configuration[name]?.disabled);
+    expect(listDisabled(await readConfiguration())).toEqual(api === 'v1beta3' ? [] : names);
+    const edits = names.filter((name) => !(name in addons)).map((name) => `-e '/^ *${name}:$/{n;/disabled/d}'`);
+    await first.run(
+      `KUBE_EDITOR="sed -i ${edits.join(' ').replaceAll('$', '\\$')}" ${recipe('enable-kubeadm-addons')}`,
+    );
+    expect(listDisabled(await readConfiguration())).toEqual(listDisabled(right));
   });
 
   const join = printedAfter(`${describeJoin([`https://${SECOND_ADDRESS}:2380`]).join('\n')}\n`, 'On ');
