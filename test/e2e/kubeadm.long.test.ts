@@ -32,6 +32,7 @@ import {
 import { Judge, slowly } from './kubeadm-judge.ts';
 import type { Printed } from './kubectl.ts';
 import { awaitImage } from './setup.ts';
+import { followYourEtcd } from './your-etcd.ts';
 
 let site: Site;
 let cluster: KubeadmCluster;
@@ -41,7 +42,7 @@ const times = { first: '', second: '' };
 
 beforeAll(async () => {
   site = await Site.start(`kubeadm-${process.pid}`, { ephemeral: true, progress: toStderr() });
-  cluster = await KubeadmCluster.start(site, [1], await awaitImage());
+  cluster = await KubeadmCluster.start(site, [1], await awaitImage(), followYourEtcd);
   machine = site.machine(1);
   judge = await Judge.of(cluster);
   await judge.backUp('first');
