@@ -17,7 +17,7 @@ export async function followReadme(reader: Reader, kubectl: Kubectl): Promise<vo
   // A busy machine can cost a cluster its leader at any moment. A reader would then repeat the write.
   await until('the first key', () => type(put!));
   const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'readme', 300));
-  expect(await type(restore!)).toContain(/^```text\n(.*?)^```/ms.exec(pageOf('README.md'))![1]);
+  expect(await type(restore!)).toContain(/^## Install it\n.*?^```text\n(.*?)^```/ms.exec(pageOf('README.md'))![1]);
   const listed = await type('kubectl get raftclusters');
   for (const name of ['demo', 'demo-restored'])
     expect(listed).toMatch(new RegExp(`^${name} +True +3/3 .*Healthy`, 'm'));

@@ -1,4 +1,5 @@
 /** Tests lists with many pages, in the form of each cloud. */
+import { Readable } from 'node:stream';
 import { afterEach, expect, test } from '@jest/globals';
 import { AzureStore } from '../../../src/archives/stores/azure/azure.ts';
 import { GcsStore } from '../../../src/archives/stores/gcs/gcs.ts';
@@ -86,7 +87,11 @@ test.each([
     response.end(`<ListBucketResult>${rest}${entry}</ListBucketResult>`);
   });
   const store = openS3(endpoint);
-  await expect(Array.fromAsync(store.list('ns/')).finally(() => store.close())).rejects.toMatchObject({
+  await expect(
+    Readable.from(store.list('ns/'))
+      .toArray()
+      .finally(() => store.close()),
+  ).rejects.toMatchObject({
     code: 'STORE_FAILED',
     message: expect.stringContaining('incomplete list'),
   });

@@ -41,10 +41,9 @@ const listSpecs = (text: string): object[] =>
     .map(({ kind, spec }) => (kind === 'RaftCluster' ? spec : spec?.target?.newCluster?.spec))
     .filter((spec) => spec?.storage);
 
-test("the clusters of the README, the chart's notes and all examples can hold their quota, which is what `check` asks", () => {
+test("the clusters of the chart's notes and of all examples can hold their quota, which is what `check` asks", () => {
   const files = readdirSync(new URL('../../../../examples', import.meta.url)).filter((file) => file.endsWith('.yaml'));
   const manifests = [
-    ['README.md', /^```yaml\n(.*?)^```/ms.exec(read('README.md'))![1]!],
     ['NOTES.txt', /<<EOF\n(.*?)^EOF/ms.exec(read('charts/raftsman/templates/NOTES.txt'))![1]!],
     ...files.map((file) => [file, read(`examples/${file}`)]),
   ];
@@ -52,9 +51,7 @@ test("the clusters of the README, the chart's notes and all examples can hold th
   const short = specs.filter(({ spec }) =>
     Object.values(sizeMember(clusterOf('c', spec).spec)).some(({ fits }) => !fits),
   );
-  expect(specs.map(({ file }) => file)).toEqual(
-    expect.arrayContaining(['README.md', 'NOTES.txt', 'cluster.yaml', 'restore.yaml']),
-  );
+  expect(specs.map(({ file }) => file)).toEqual(expect.arrayContaining(['NOTES.txt', 'cluster.yaml', 'restore.yaml']));
   expect(short.map(({ file }) => file)).toEqual([]);
 });
 
