@@ -1,5 +1,6 @@
 /** `status` of a RaftCluster. */
 import * as Type from 'typebox';
+import { adviceStatus } from './advice.ts';
 import { archiveKey, checksum } from './archive.ts';
 import { clientList } from './client.ts';
 import { comparison } from './comparison.ts';
@@ -269,6 +270,7 @@ export const clusterStatus = Type.Object(
         maxItems: 64,
       }),
     ),
+    advice: adviceStatus,
     replicas: Type.Optional(integer('The number of members.', { minimum: 0, maximum: 1000 })),
     readyReplicas: Type.Optional(integer('The number of members that serve clients.', { minimum: 0, maximum: 1000 })),
     membersReady: Type.Optional(

@@ -1,5 +1,6 @@
 /** `metav1.Condition`: one observation of a resource's state, and the rules by which a list of them changes. */
 import * as Type from 'typebox';
+import type { Advice } from './advice.ts';
 import { listOf, text, time } from './schema.ts';
 import { timestamp } from './timestamp.ts';
 
@@ -62,8 +63,7 @@ export const conditions = Type.Optional(
 export interface Explanation<Reason extends string = string> {
   readonly reason: Reason;
   readonly message: string;
-  /** The commands that `message` advises. They are made of names alone, while a message may quote any text. */
-  readonly commands?: readonly string[] | undefined;
+  readonly advice?: Advice | undefined;
 }
 
 /** What a controller reports. The transition time is derived from the previous condition. */
@@ -87,7 +87,7 @@ export function setCondition(
   const before = conditions ?? [];
   const at = before.findIndex((condition) => condition.type === observed.type);
   const old = before[at];
-  const { observedGeneration, commands: _, ...rest } = observed;
+  const { observedGeneration, advice: _, ...rest } = observed;
   const next: Condition = {
     ...rest,
     message: upTo(MAX_MESSAGE, rest.message),

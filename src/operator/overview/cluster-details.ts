@@ -17,6 +17,7 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
+import { findAdvice } from '../resources/advice.ts';
 import { secretsOf } from '../resources/certificates.ts';
 import { CONFIRMED } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
@@ -29,7 +30,6 @@ import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import type { Finding } from './finding.ts';
 import { describeHeartbeat } from './findings/heartbeat-findings.ts';
-import { readRootAdvice } from './findings/note-findings.ts';
 import { describeRecentStart } from './first-start-words.ts';
 import { type Health, judgeCluster } from './health.ts';
 import { describeKeyDrops } from './key-drop-words.ts';
@@ -277,13 +277,13 @@ function describeAccess(
 }
 
 function describeUsers(cluster: RaftCluster): Pick<ClusterDetails, 'users' | 'usersState' | 'rootPassword'> {
-  const { reason = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
-  const { general, root, commands } = readRootAdvice(cluster);
+  const { reason = '', message } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
+  const { words, steps = [] } = findAdvice(cluster, 'UsersReady');
   const state = ({ Enabled: 'on', Disabled: 'off' } as const)[reason];
   return {
     usersState: state ?? (wantsUsers(cluster) === undefined ? 'not managed' : undefined),
-    users: state && `Users are ${state}: ${general}.`,
-    ...(commands.length > 0 && { rootPassword: { message: root, commands } }),
+    users: state && `Users are ${state}: ${words === undefined ? message : 'clients must be etcd users'}.`,
+    ...(words !== undefined && { rootPassword: { message: words, commands: steps.map(({ command }) => command) } }),
   };
 }
 

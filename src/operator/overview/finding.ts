@@ -47,7 +47,7 @@ export interface Finding {
   readonly message: string;
   /** What to type next. It is made of names alone, never of a message, which may contain anything. */
   readonly command?: string | undefined;
-  /** Other commands, which the message has in quotes. */
+  /** The other commands of `steps`, if the user has to choose one. */
   readonly choices?: readonly string[];
   readonly steps?: readonly Step[];
   /** The other object that it is about, as Kind/name. */

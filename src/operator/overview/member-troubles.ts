@@ -36,14 +36,17 @@ const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, stri
   CannotStart: 'Members cannot start',
 };
 
+const UNSEEN_REASONS = ['CertificateRefused', 'MembersUnseen'];
+
 export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trouble | undefined {
   const trouble = judgeMembers(cluster, patience);
   if (trouble === undefined) return undefined;
   const { quorumLoss, conditions } = cluster.status ?? {};
   const tells: Cause[] = ['members'];
   if (quorumLoss) tells.push('majority');
-  const { reason, message } = findCondition(conditions, 'Progressing') ?? {};
-  if (trouble.message === message || (reason === 'PodEnding' && trouble.steps)) tells.push('progress');
+  const { reason = '' } = findCondition(conditions, 'Progressing') ?? {};
+  const quotesProgress = trouble.id === 'MembersUnseen' && UNSEEN_REASONS.includes(reason);
+  if (quotesProgress || (reason === 'PodEnding' && trouble.steps)) tells.push('progress');
   return { ...trouble, tells };
 }
 
@@ -112,8 +115,7 @@ function findUnseen(cluster: AnyCluster, { message, command }: Absence, patience
   const progressing = findCondition(status?.conditions, 'Progressing');
   const available = findCondition(status?.conditions, 'Available');
   const unseen = { id: 'MembersUnseen', title: 'The operator cannot ask its members', message, command } as const;
-  if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
-    return { ...unseen, message: progressing.message };
+  if (progressing && UNSEEN_REASONS.includes(progressing.reason)) return { ...unseen, message: progressing.message };
   if (available?.status !== 'Unknown' || available.reason === 'Asking') return undefined;
   // At the first start, Kubernetes may find the pods ready before the operator has their first answers.
   const isStarting = !isExternal(cluster) && !status?.formed;

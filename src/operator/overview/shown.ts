@@ -30,7 +30,7 @@ export interface ShownTrouble {
   readonly command: string;
   /** A screen shows it whole, also below another trouble: its command alone would do harm, or tell nothing. */
   readonly needsWords?: boolean;
-  /** Other commands, which the message has in quotes. */
+  /** The other commands of `steps`, if the user has to choose one. */
   readonly choices?: readonly string[];
   /** A cure of several commands. A screen that has room for them leaves `command` out. */
   readonly steps?: readonly Step[];

@@ -1,38 +1,28 @@
-/**
- * Commands in the messages of a cluster's conditions. A message has them for `kubectl describe`. The screens take them from
- * `status.commands`, since a message may quote any text, such as a store's answer. Pure.
- */
+/** A message has its commands for `kubectl describe`. The screens take them from `status.advice`. Pure. */
+import type { Advice } from '../../api/advice.ts';
 import type { AnyCluster } from '../../api/cluster.ts';
-import type { Explanation } from '../../api/conditions.ts';
+import { type Explanation, findCondition } from '../../api/conditions.ts';
 
-export type Advice = Omit<Explanation, 'reason'>;
-
-const THEN = ' && ';
+export type Advised = Omit<Explanation, 'reason'>;
 
 /** `commands`: to be run in this order. */
-export const advise = (words: string, ...commands: readonly string[]): Advice =>
-  commands.length === 0 ? { message: words } : { message: `${words}: ${commands.join(THEN)}`, commands };
+export const advise = (words: string, ...commands: readonly string[]): Advised =>
+  commands.length === 0
+    ? { message: words }
+    : {
+        message: `${words}: ${commands.join(' && ')}`,
+        advice: { words, steps: commands.map((command) => ({ command })) },
+      };
 
-/** The commands that one of the cluster's messages advises. Operators up to 0.6 record only the first to type, in `status.health`. */
-export function listAdvised({ status }: Pick<AnyCluster, 'status'>, message: string): string[] {
-  const recorded = status?.commands ?? (status?.health?.command ? [status.health.command] : []);
-  return recorded.filter((command) => message.includes(command));
+/** Empty for the status of an operator before 0.10. A screen then prints the message whole. */
+export function findAdvice({ status }: Pick<AnyCluster, 'status'>, type: string): Advice {
+  const source = repeatsProgress({ status }, type) ? 'Progressing' : type;
+  const { condition: _, ...advice } = status?.advice?.find(({ condition }) => condition === source) ?? {};
+  return advice;
 }
 
-/** The opposite of `advise`. */
-export function readAdvice(cluster: Pick<AnyCluster, 'status'>, message: string) {
-  const commands = listAdvised(cluster, message);
-  const end = `: ${commands.join(THEN)}`;
-  return message.endsWith(end) ? { words: message.slice(0, -end.length), commands } : { words: message, commands: [] };
-}
-
-/** For a screen that shows the last command on a line of its own. `choices`: the other commands, which the message quotes. */
-export function separateCommand(
-  cluster: Pick<AnyCluster, 'status'>,
-  message: string,
-): { readonly message: string; readonly command?: string; readonly choices?: readonly string[] } {
-  const choices = listAdvised(cluster, message);
-  const command = choices.pop();
-  if (command === undefined || !message.endsWith(command)) return { message };
-  return { message: message.slice(0, -command.length).trimEnd(), command, ...(choices.length > 0 && { choices }) };
+/** `Stalled` and `Reconciling` mostly repeat `Progressing`, for programs that read no other condition. */
+export function repeatsProgress({ status }: Pick<AnyCluster, 'status'>, type: string): boolean {
+  const [condition, progressing] = [type, 'Progressing'].map((wanted) => findCondition(status?.conditions, wanted));
+  return ['Stalled', 'Reconciling', 'Progressing'].includes(type) && condition?.reason === progressing?.reason;
 }

@@ -3,7 +3,7 @@
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
-import { type Advice, advise } from '../resources/advice.ts';
+import { type Advised, advise } from '../resources/advice.ts';
 import { rootSecretName } from '../resources/certificates.ts';
 import { SET_PASSWORD } from '../resources/labels.ts';
 import { ENABLED, type UsersReport, wantsUsers } from '../resources/users-state.ts';
@@ -72,7 +72,7 @@ export type RootSecret = 'holds' | 'missing' | 'wrong';
 export type RootState = RootSecret | 'empty' | 'used' | 'refused';
 
 /** Ends with the commands that give root the password of its Secret, if there are any. */
-export function describeRoot(cluster: RaftCluster, state: RootState): Advice {
+export function describeRoot(cluster: RaftCluster, state: RootState): Advised {
   const { name, namespace = 'default' } = cluster.metadata;
   const secret = `Secret "${rootSecretName(name)}"`;
   const named = `${rootSecretName(name)} -n ${namespace}`;
@@ -98,13 +98,13 @@ export function describeRoot(cluster: RaftCluster, state: RootState): Advice {
 }
 
 /** `root`: from `describeRoot`. */
-const withRoot = (report: UsersReport, root: Advice): UsersReport => ({
+const withRoot = (report: UsersReport, root: Advised): UsersReport => ({
   ...report,
   ...root,
   message: `${report.message}; ${root.message}`,
 });
-export const turnedOn = (root: Advice): UsersReport => withRoot(yes(ENABLED, 'clients must be etcd users'), root);
-export const foundOn = (root: Advice): UsersReport => withRoot(asTheyAre, root);
+export const turnedOn = (root: Advised): UsersReport => withRoot(yes(ENABLED, 'clients must be etcd users'), root);
+export const foundOn = (root: Advised): UsersReport => withRoot(asTheyAre, root);
 
 export const turnedOff = yes('Disabled', 'every client that can connect may read and write everything');
 export const asTheyAre = yes('LeftAsTheyAre', 'the operator has the rights that it needs');

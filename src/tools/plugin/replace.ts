@@ -6,7 +6,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { pause, systemClock } from '../../base/clock.ts';
 import { nodes, persistentVolumes } from '../../kube/kinds.ts';
 import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
-import { separateCommand } from '../../operator/resources/advice.ts';
+import { findAdvice } from '../../operator/resources/advice.ts';
 import { NO_EXTRA_MEMBER, REPLACE } from '../../operator/resources/labels.ts';
 import { memberNames } from '../../operator/resources/names.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
@@ -80,8 +80,8 @@ async function waitForSuccessor(session: Session, before: RaftCluster, member: s
       const undo = `${kubectlCommand('annotate', kind, session.ref(name))} ${REPLACE}${member}-`;
       session.screen.tell('The order stays. To take it back:', undo);
       if (reason === 'UpToDate') throw new Failure('nothing has begun: check that the operator runs');
-      const cause = separateCommand(cluster, message);
-      throw new Failure(cause.message, ...(cause.command ? [cause.command] : []));
+      const { words, steps = [] } = findAdvice(cluster, 'Progressing');
+      throw new Failure(words === undefined ? message : `${words}:`, ...steps.map(({ command }) => command));
     }
     const unscheduled = members?.find(({ obstacle }) => obstacle === 'Unschedulable');
     if (!unscheduled) scheduledAt = performance.now();

@@ -225,10 +225,10 @@ test.each([
   ['used', ['patch', 'annotate']],
   ['refused', []],
 ] as const)("shows the commands for root's Secret one by one: %s", (state, verbs) => {
-  const { message, commands } = turnedOn(describeRoot(clusterOf('c'), state));
+  const { message, advice } = turnedOn(describeRoot(clusterOf('c'), state));
   const status = {
     ...formedStatus,
-    commands: commands?.slice(),
+    advice: advice && [{ condition: 'UsersReady', ...advice }],
     conditions: [condition('UsersReady', 'True', 'Enabled', message)],
   };
   const shown = clusterDetails(clusterOf('c', {}, status), { runs: [], policies: [], stores: [] }, 0);

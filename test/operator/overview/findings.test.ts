@@ -141,7 +141,7 @@ const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
   SecondWriter: ['NeedsYou sent status web archives:Problem', { stores: [withOtherWriter()] }],
   HeartbeatFails: ['NeedsYou sent status web heartbeat:Problem', { policies: [beating('Heartbeat False HeartbeatFailed', 15)] }],
   Changing: ['Changing silent status web -', { said: starting(1) }],
-  AwaitsSilence: ['Changing silent status web -', { said: [is('Ready False StoreNotQuiet', 1, `type: ${hint}`), is('Progressing False StoreNotQuiet', 1, `type: ${hint}`)], status: { commands: [hint] } }],
+  AwaitsSilence: ['Changing silent status web -', { said: [is('Ready False StoreNotQuiet', 1, `type: ${hint}`), is('Progressing False StoreNotQuiet', 1, `type: ${hint}`)], status: { advice: [{ condition: 'Progressing', words: 'type', steps: [{ command: hint }] }] } }],
   TakingBackup: ['Changing silent status web -', { status: { lastSnapshot: undefined }, runs: [run('Running', 1)] }],
   Hibernated: ['Hibernated silent status web -', { spec: { replicas: 0 } }],
   NotBackedUpYet: ['Healthy silent - - -', { said: [is('BackedUp Unknown NoSnapshotYet')] }],
@@ -149,7 +149,7 @@ const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
   HeartbeatNotSent: ['Healthy sent status web heartbeat:Problem', { policies: [beating('Heartbeat False HeartbeatFailed', 14)] }],
   // Both screens list each RaftClient with its reason instead.
   NoClientReady: ['Healthy sent - - clients:Note', { status: { clients: { total: 1, ready: 0, listed: [] } } }],
-  RootPassword: ['Healthy sent status web -', { said: [is('UsersReady True Enabled', 1, `users are on; its Secret is wrong: ${hint}`)], status: { commands: [hint] } }],
+  RootPassword: ['Healthy sent status web -', { said: [is('UsersReady True Enabled', 1, `users are on; its Secret is wrong: ${hint}`)], status: { advice: [{ condition: 'UsersReady', words: 'its Secret is wrong', steps: [{ command: hint }] }] } }],
   LostHistory: ['Healthy sent status web history:Note', { runs: [backup('old', 9, { status: earlier })] }],
   OldEncryptionKeyGone: ['Healthy sent status web -', withoutOldKey({ entries: ['new'], isFirst: true })],
   CertificatesEnd: ['Healthy sent status web -', { status: { clientCertificates: { expiringUsers: ['shop'] } } }],
@@ -191,7 +191,10 @@ test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
   expect(finding).toMatchObject({ id });
   const isState = finding!.health !== 'none';
   const words = (isState ? finding!.title : finding!.message || finding!.title).replace(/^not sent by /, '');
-  const shows = (name: string, text: string) => (text.toLowerCase().includes(words.toLowerCase()) ? name : '-');
+  // The web UI may give a sentence a paragraph of its own.
+  const sentences = words.toLowerCase().split('. ');
+  const shows = (name: string, text: string) =>
+    sentences.every((part) => text.toLowerCase().includes(part)) ? name : '-';
   const line = finding!.check === 'none' ? undefined : finding!.check;
   const ofCheck = line ? `${line}:${check.lines[line]?.result}` : '-';
   const readers = [

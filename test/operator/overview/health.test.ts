@@ -198,15 +198,20 @@ test('a store that refuses its key gives its cure once, and the advice is no log
 
 describe('the command at the end of a message', () => {
   const line = 'kubectl annotate raftcluster c a=b';
-  const conditions = [ready, condition('Stalled', 'True', 'Refused', `to restore now: ${line}`)];
+  const conditions = [
+    ready,
+    condition('Progressing', 'False', 'Refused'),
+    condition('Stalled', 'True', 'Refused', `to restore now: ${line}`),
+  ];
+  const advice = [{ condition: 'Progressing', words: 'to restore now', steps: [{ command: line }] }];
 
   test.each([
-    ['is advised if the operator has recorded it', { commands: [line] }, 'to restore now:', line],
+    ['is advised if the operator has recorded it', { advice }, 'to restore now:', line],
     [
-      'is advised if 0.6 has recorded it',
-      { health: { state: 'NeedsYou' as const, command: line } },
-      'to restore now:',
-      line,
+      'stays in the whole message of 0.9',
+      { commands: [line] },
+      `to restore now: ${line}`,
+      'kubectl edit raftcluster c -n default',
     ],
     [
       'stays text if a webhook or a store has written it',

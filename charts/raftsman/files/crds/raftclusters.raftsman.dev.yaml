@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "781"
+    raftsman.dev/extent: "790"
 spec:
   group: raftsman.dev
   names:
@@ -2932,6 +2932,50 @@ spec:
                   items:
                     type: string
                     maxLength: 4096
+                advice:
+                  description: The parts of the messages of the conditions Progressing and UsersReady, for programs.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - condition
+                  items:
+                    description: The advice of one condition.
+                    type: object
+                    required:
+                      - condition
+                    properties:
+                      condition:
+                        description: The type of the condition. Stalled and Reconciling share the entry of Progressing.
+                        type: string
+                        maxLength: 316
+                      words:
+                        description: "The message without its commands. Absent: it has none."
+                        type: string
+                        maxLength: 4096
+                      steps:
+                        description: The commands.
+                        type: array
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: One command.
+                          type: object
+                          required:
+                            - command
+                          properties:
+                            words:
+                              description: The words that introduce the command.
+                              type: string
+                              maxLength: 1024
+                            command:
+                              description: A command for a shell. It is made of names alone.
+                              type: string
+                              maxLength: 4096
+                      about:
+                        description: The object whose status the message quotes, as Kind/name.
+                        type: string
+                        maxLength: 512
                 replicas:
                   description: The number of members.
                   type: integer

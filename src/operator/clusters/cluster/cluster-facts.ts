@@ -133,6 +133,7 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
       blocked: {
         reason: 'StoreNotReady',
         message: `RaftSnapshotStore "${restore.storeName}" is not ready: ${whyNotReady(store)}`,
+        advice: { about: `${store.kind}/${restore.storeName}` },
       },
     };
   const { key, checksum, until, changes } = restore;

@@ -101,11 +101,16 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const progress = observations.find(({ type }) => type === 'Progressing')!;
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];
-  const commands = observations.flatMap((one) => one.commands?.filter((line) => one.message.includes(line)) ?? []);
+  const advice = observations.flatMap(({ type, advice: given }) =>
+    given ? [{ ...given, condition: type, ...(given.words && { words: upTo(4096, given.words) }) }] : [],
+  );
+  // For the plugins of 0.9 and before.
+  const commands = advice.flatMap(({ steps = [] }) => steps.map(({ command }) => command));
   const status: RaftClusterStatus = defined({
     observedGeneration: metadata.generation,
     conditions,
     commands: commands.length === 0 ? undefined : commands,
+    advice: advice.length === 0 ? undefined : advice,
     replicas: members.filter(({ pod }) => pod !== undefined).length,
     readyReplicas: ready,
     membersReady: `${ready}/${spec.replicas + votingStrangers(input).length}`,
@@ -415,11 +420,11 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };
 }
 
-const heldUpBy = ({ reason, message, commands }: Progress): ProgressBody => ({
+const heldUpBy = ({ reason, message, advice }: Progress): ProgressBody => ({
   status: 'False',
   reason,
   message,
-  commands,
+  advice,
 });
 
 function progressing({ input, serve, why }: StatusFacts): ProgressBody {

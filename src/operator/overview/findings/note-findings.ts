@@ -2,7 +2,7 @@
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
-import { readAdvice } from '../../resources/advice.ts';
+import { findAdvice } from '../../resources/advice.ts';
 import { declaredNameOf, LEADER, POLICY } from '../../resources/labels.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
 import { chooseChanges } from '../changes-row.ts';
@@ -77,17 +77,9 @@ function findBurst(policy: Policy): Finding | false {
   );
 }
 
-/** The message of `UsersReady` ends with commands while root's Secret is missing or wrong. */
-export function readRootAdvice(cluster: AnyCluster) {
-  const { message = '' } = findCondition(cluster.status?.conditions, 'UsersReady') ?? {};
-  const { words, commands } = readAdvice(cluster, message);
-  const [general = '', root = words] = words.split('; ');
-  return { general: commands.length === 0 ? message : general, root, commands };
-}
-
 function listOfClients(cluster: AnyCluster): (Finding | false)[] {
   const { expiringUsers = [] } = cluster.status?.clientCertificates ?? {};
-  const { root, commands } = readRootAdvice(cluster);
+  const { words, steps: [first, ...steps] = [] } = findAdvice(cluster, 'UsersReady');
   const { total = 0, ready = 0 } = cluster.status?.clients ?? {};
   return [
     total > 0 &&
@@ -104,12 +96,12 @@ function listOfClients(cluster: AnyCluster): (Finding | false)[] {
       title: 'Client certificates',
       message: `Connected with a certificate that ends within a week, or has ended: ${expiringUsers.join(', ')}. Restart those that do not read renewed files.`,
     },
-    commands.length > 0 && {
+    first !== undefined && {
       id: 'RootPassword',
       title: "Root's password",
-      message: `${root}:`,
-      command: commands[0],
-      steps: commands.slice(1).map((command) => ({ command })),
+      message: `${words}:`,
+      command: first.command,
+      steps,
     },
   ];
 }
@@ -138,10 +130,7 @@ function listOfRuns({ status }: AnyCluster, { runs }: Related, now: number): Fin
       const about = nameWithKind(run);
       const brief = store ? { cause: `store/${store}` as const, message: `it waits for store ${store}` } : undefined;
       // The cluster's progress only quotes the restore of its first data.
-      const isQuoted = findCondition(status?.conditions, 'Progressing')?.message.startsWith(
-        `${run.kind} "${run.metadata.name}"`,
-      );
-      const tells: Cause[] = isQuoted ? ['progress'] : [];
+      const tells: Cause[] = findAdvice({ status }, 'Progressing').about === about ? ['progress'] : [];
       return { id: 'RunOpen', title: about, message, about, tells, follows: [`object/${about}`], brief };
     });
 }

@@ -4,11 +4,11 @@ import { type AnyCluster, awaitsData } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 import type { IgnoredSetting } from '../../../api/ignored-settings.ts';
 import { allowTimeFor } from '../../../base/time-for-data.ts';
-import { listAdvised, separateCommand } from '../../resources/advice.ts';
+import { findAdvice, repeatsProgress } from '../../resources/advice.ts';
 import { declaredNameOf, isLasting } from '../../resources/labels.ts';
 import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
 import { weighProgress } from '../../resources/progress-reasons.ts';
-import { isReadable, whyNotReady } from '../../resources/stores/store-readiness.ts';
+import { isReadable } from '../../resources/stores/store-readiness.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../cluster-state.ts';
 import type { Cause, Finding, Trouble } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
@@ -27,6 +27,15 @@ export const describeUnattended = (namespace: string | undefined, since: string)
   command: FIND_OPERATORS,
 });
 
+/** The words and commands of a condition. Of several commands, the last is the one that is safe without its words. */
+function readCondition(cluster: AnyCluster, { type, message }: Pick<Condition, 'type' | 'message'>) {
+  const { words, steps = [] } = findAdvice(cluster, type);
+  const last = steps.at(-1);
+  if (words === undefined || last === undefined) return { message };
+  const choices = steps.slice(0, -1).map(({ command }) => command);
+  return { message: `${words}:`, command: last.command, ...(choices.length > 0 && { choices, steps }) };
+}
+
 export function findCopy(cluster: AnyCluster): Trouble | undefined {
   const { reason, message = '' } = findCondition(cluster.status?.conditions, 'Stalled') ?? {};
   if (reason !== NAMESPACE_COPY) return undefined;
@@ -34,7 +43,7 @@ export function findCopy(cluster: AnyCluster): Trouble | undefined {
     id: 'NamespaceCopy',
     title: 'It is a duplicate from another namespace',
     command: kubectlCommand('describe', cluster.kind, namedAs(cluster)),
-    ...separateCommand(cluster, message),
+    ...readCondition(cluster, { type: 'Stalled', message }),
   };
 }
 
@@ -54,9 +63,14 @@ export function findChange(cluster: AnyCluster): Finding | undefined {
   if (ready?.status === 'True' && condition === undefined) return undefined;
   const { reason = 'New', message = '' } = condition ?? {};
   // This wait ends by itself, but a person who knows more can shorten it.
-  if (reason === 'StoreNotQuiet' && listAdvised(cluster, message).length > 0) {
+  if (reason === 'StoreNotQuiet') {
     const title = 'It waits until the old cluster is silent';
-    return { id: 'AwaitsSilence', title, ...separateCommand(cluster, message), tells: ['progress'] };
+    return {
+      id: 'AwaitsSilence',
+      title,
+      ...readCondition(cluster, { type: 'Progressing', message }),
+      tells: ['progress'],
+    };
   }
   return { id: 'Changing', title: changeTitles[reason] ?? spelledOut(reason), message };
 }
@@ -65,26 +79,29 @@ export function listSpecFindings(cluster: AnyCluster, related: Related, patience
   const { metadata, status } = cluster;
   const findWithStatus = (type: string, is: Condition['status']) =>
     status?.conditions?.find((one) => one.type === type && one.status === is);
-  const progress = findCondition(status?.conditions, 'Progressing')?.message;
   const trouble = (
     id: FindingId,
     title: string,
-    condition: Pick<Condition, 'reason' | 'message'> | undefined,
+    condition: Pick<Condition, 'type' | 'reason' | 'message'> | undefined,
     command: string,
   ): Trouble | undefined =>
     condition && {
       id,
       title,
       command,
-      ...separateCommand(cluster, condition.message),
-      tells: ['spec', `reason/${condition.reason}`, ...(condition.message === progress ? ['progress' as const] : [])],
+      ...readCondition(cluster, condition),
+      tells: [
+        'spec',
+        `reason/${condition.reason}`,
+        ...(repeatsProgress(cluster, condition.type) ? ['progress' as const] : []),
+      ],
     };
   const describe = kubectlCommand('describe', cluster.kind, namedAs(cluster));
   const edit = kubectlCommand('edit', cluster.kind, namedAs(cluster));
   const isUnseen =
     status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
   const message = 'it has no status. Check that an operator runs, and that it watches this namespace';
-  const unseen = isUnseen ? { reason: 'New', message } : undefined;
+  const unseen = isUnseen ? { type: 'Ready', reason: 'New', message } : undefined;
   const stalled = findWithStatus('Stalled', 'True');
   const waits = trouble(
     'Stalled',
@@ -124,20 +141,26 @@ function findStandstill(cluster: AnyCluster, { stores = [] }: Related, patience:
   // A restore or a compaction that holds the lock has limits of its own.
   if (change === undefined || operation?.holder !== undefined) return undefined;
   const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
-  const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
+  const {
+    type = '',
+    reason = '',
+    message = '',
+  } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
   const { limit } = weighProgress(reason);
   if (limit === 'own') return undefined;
   const limitMs = limitsMs[limit] + (limit === 'step' ? allowTimeFor(sizeBytes) : 0);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
-  const store = stores.find((one) => !isReadable(one) && message.includes(whyNotReady(one)));
+  const store = stores.find(
+    (one) => !isReadable(one) && nameWithKind(one) === findAdvice(cluster, 'Progressing').about,
+  );
   const stuck = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
   return {
     id: 'Standstill',
     title: storeTitles[reason] ?? stuck,
     command: pluginCommand('logs', namedAs(cluster)),
     ...(store && { ...blameStore(cluster, store.metadata.name), about: nameWithKind(store) }),
-    ...separateCommand(cluster, message),
-    tells: message === findCondition(conditions, 'Progressing')?.message ? ['progress'] : [],
+    ...readCondition(cluster, { type, message }),
+    tells: repeatsProgress(cluster, type) ? ['progress'] : [],
     follows: ['members', 'spec'],
   };
 }

@@ -214,12 +214,6 @@ const isInHead = (cluster: Shown, title: string, columns: number): boolean =>
 /** The trouble to mend first, with its cure. Each other one gets its title and its command. */
 function troubleLines(cluster: Shown, { screen, wholeText, toType, stepLines }: Layout, isWide: boolean): string[] {
   const { troubles } = cluster;
-  /** Each command that a message offers gets a line to be copied from. */
-  const withChoices = (words: string, [choice, ...others]: readonly string[]): string[] => {
-    if (choice === undefined) return wholeText(words);
-    const [before = '', after = ''] = words.split(` "${choice}"`);
-    return [...wholeText(before), ...toType(choice), ...withChoices(after.replace(/^\.? /, ''), others)];
-  };
   const titleLines = ({ title, isOutage }: ShownTrouble) =>
     wrapped(title, screen.columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line));
   const whole = troubles.filter((trouble, at) => isWide || at === 0 || trouble.needsWords);
@@ -228,7 +222,7 @@ function troubleLines(cluster: Shown, { screen, wholeText, toType, stepLines }: 
     ...whole.flatMap((trouble) => [
       '',
       ...(isInHead(cluster, trouble.title, screen.columns) ? [] : titleLines(trouble)),
-      ...withChoices(trouble.message, trouble.choices ?? []),
+      ...wholeText(trouble.message),
       ...(trouble.steps ?? [{ command: trouble.command }]).flatMap(stepLines),
     ]),
     ...(brief.length === 0

@@ -285,7 +285,7 @@ describe('logs', () => {
   });
 
   test('says what the user may not list', async () => {
-    expect((await typed('logs orders', asNarrow)).told).toMatch(/you may not list: events, pods, /);
+    expect((await typed('logs orders', asNarrow)).told).toMatch(/you may not list: events\.events\.k8s\.io, pods, /);
   });
 
   test.each(['--since soon', '--tail all'])('refuses %s', async (flag) => {

@@ -27,7 +27,7 @@ import {
   type Survey,
   surveyStore,
 } from '../../../rebuild/survey-store.ts';
-import { listAdvised } from '../../../resources/advice.ts';
+import { advise, findAdvice } from '../../../resources/advice.ts';
 import { automaticName, automaticRestore } from '../../../resources/first-data.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
 import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
@@ -120,10 +120,23 @@ function followRestore(waiting: Waiting): Step | undefined {
     const storeName = firstStart?.taken?.storeName ?? restore?.spec.source.moment?.storeName ?? backups.stores[0]!.name;
     const names = new Set([storeName, ...backups.stores.map(({ name }) => name)]);
     const offers = [...names].slice(0, MAX_OFFERS).map((name) => ({ storeName: name }));
-    return { ...plan, ...askPerson(waiting, 'RestoreEnded', `RaftRestore "${restoreName}" ${end}`, offers) };
+    return {
+      ...plan,
+      ...askPerson(
+        waiting,
+        'RestoreEnded',
+        `RaftRestore "${restoreName}" ${end}`,
+        offers,
+        `RaftRestore/${restoreName}`,
+      ),
+    };
   }
   const disks = findUnfinishedDisks(waiting);
-  const blocked = disks ?? { reason: 'AutoRestoring', message: `RaftRestore "${restoreName}": ${state}` };
+  const blocked = disks ?? {
+    reason: 'AutoRestoring',
+    message: `RaftRestore "${restoreName}": ${state}`,
+    advice: { about: `RaftRestore/${restoreName}` },
+  };
   const origin = !disks && isTrue(conditions, 'Verified') && toOrigin(restore, archive);
   if (!origin) return { ...plan, blocked };
   // The members start at the next reconcile, when the status has this choice.
@@ -155,7 +168,7 @@ function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): 
 function describeLooking({ cluster }: Waiting, storeName: string): Progress {
   const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
   const result = RESULTS.find((one) => one === reason);
-  if (result) return { reason: result, message, commands: listAdvised(cluster, message) };
+  if (result) return { reason: result, message, advice: findAdvice(cluster, 'Progressing') };
   return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
 }
 
@@ -166,12 +179,15 @@ function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, o
     reason === 'StoreNotListed'
       ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
       : `${cause}. No member starts until that store tells whether it has a backup, since ${field} names it`;
-  if (offers.length === 0) return { blocked: { reason, message: why } };
+  const about = reason === 'StoreNotReady' ? `RaftSnapshotStore/${name}` : undefined;
+  if (offers.length === 0)
+    return { blocked: { reason, message: why, advice: about === undefined ? undefined : { about } } };
   return askPerson(
     waiting,
     reason,
     `${why}. RaftSnapshotStore "${offers[0]!.storeName}" has one, which may be older`,
     offers,
+    about,
   );
 }
 
@@ -238,7 +254,11 @@ function orderRestore(
   const message = `RaftRestore "${automaticName(cluster)}": ${refused ?? `it begins, from RaftSnapshotStore "${chosen.storeName}"`}`;
   return {
     firstStart,
-    blocked: { reason: refused === undefined ? 'AutoRestoring' : 'Refused', message },
+    blocked: {
+      reason: refused === undefined ? 'AutoRestoring' : 'Refused',
+      message,
+      advice: { about: `RaftRestore/${automaticName(cluster)}` },
+    },
     actions: [
       { kind: 'createRestore', restore: automaticRestore(cluster, chosen.storeName) },
       ...announce(cluster, firstStart),
@@ -271,16 +291,26 @@ function findUnfinishedDisks(waiting: Waiting): Progress | undefined {
 }
 
 /** The message ends with a command. With several histories, it has one for each, and then the one that shows them. */
-function askPerson({ cluster }: Waiting, reason: ProgressReason, why: string, offers: readonly Offer[]): Step {
-  const commands = offers.map((one) => restoreLastCommand(cluster, one));
-  const compare = pluginCommand('snapshots', namedAs(cluster));
-  const how =
-    commands.length > 1
-      ? `To restore, type ${commands.map((one) => `"${one}"`).join(' or ')}. To compare them first: ${compare}`
-      : `To restore now: ${commands[0]}`;
-  const message = `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". ${how}`;
-  return {
-    asks: true,
-    blocked: { reason, message, commands: commands.length > 1 ? [...commands, compare] : commands },
-  };
+function askPerson(
+  { cluster }: Waiting,
+  reason: ProgressReason,
+  why: string,
+  offers: readonly Offer[],
+  about?: string,
+): Step {
+  const commands = offers.map((offer) => restoreLastCommand(cluster, offer));
+  const compare = { words: 'To compare them first:', command: pluginCommand('snapshots', namedAs(cluster)) };
+  const words = `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". To restore`;
+  const quoted = commands.map((command) => `"${command}"`).join(' or ');
+  const { message, advice } =
+    commands.length === 1
+      ? advise(`${words} now`, ...commands)
+      : {
+          message: `${words}, type ${quoted}. ${compare.words} ${compare.command}`,
+          advice: {
+            words: `${words}, type one of these`,
+            steps: [...commands.map((command) => ({ command })), compare],
+          },
+        };
+  return { asks: true, blocked: { reason, message, advice: { ...advice, ...(about && { about }) } } };
 }
