@@ -27,6 +27,7 @@ test('without --yes it builds the moment, checks it, and changes nothing', async
 A new machine would need the following. Save the files outside of this cluster:
     address       127.0.0.1, as the node one
     version       kubeadm and kubelet v1.29.3
+    kubelet       your own flags, as in /etc/default/kubelet. The backup has only its address
     CAs           /etc/kubernetes/pki/{ca,sa,front-proxy-ca,etcd/ca}.*
     files         /etc/kubernetes/encryption/config.yaml
 Nothing was changed. With --yes, this command stops this node's control plane, keeps the old data in /etcd, and starts it with this moment
