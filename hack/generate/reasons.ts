@@ -107,15 +107,15 @@ export const reasons: Vocabulary['reasons'] = {
     ArchiveUnreadable:
       "The Job that gives members their archive does not find it on the store's volume. Correct the key, or put the file there. The operator tries again every two minutes.",
     LookingForBackup:
-      'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/auto-restore.md). Wait.',
+      'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/rebuild.md). Wait.',
     StoreNotListed:
       'A store of the cluster has not told whether it has a backup, so no member starts. The message says why.',
     StoreNotQuiet:
-      'The cluster that wrote the backup [may still run](../recover/auto-restore.md#if-the-old-cluster-may-still-run). Wait, or type the command in the message.',
+      'The cluster that wrote the backup [may still run](../recover/rebuild.md#if-the-old-cluster-may-still-run). Wait, or type the command in the message.',
     StoreInUse: 'Another cluster with this name writes to the store. Stop it, then type the command in the message.',
     BackupFound: '`spec.autoRestore.mode` is `Confirm`, and the store has a backup. Type the command in the message.',
     BackupUnclear:
-      'The stores have rival histories, or the newest data cannot be read. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
+      'The stores have rival histories, or the newest data cannot be read. [Choose the data](../recover/rebuild.md#choosing-the-data).',
     StartedEmpty:
       'No store had a backup with this name, so `spec.autoRestore` has started the cluster empty. The message says where it looked.',
     BackupChosen:
@@ -124,7 +124,7 @@ export const reasons: Vocabulary['reasons'] = {
       '`spec.autoRestore.whenEmpty` is `Wait`, and no store has a backup. Check the name, the bucket and the prefix.',
     AutoRestoring: 'A RaftRestore verifies the data that the members will start with. Wait.',
     RestoreEnded:
-      'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/auto-restore.md#choosing-the-data).',
+      'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/rebuild.md#choosing-the-data).',
     DisksInUse:
       'An earlier cluster of this name has left [disks](../run/disks.md#creating-a-cluster-again). Delete them if you do not need their data, or choose another name.',
     EngineChanged:
@@ -177,11 +177,11 @@ export const reasons: Vocabulary['reasons'] = {
     CertManagerNotFound: '`spec.tls.mode` is `CertManager`, but cert-manager is not installed. Install it.',
     CertificatePending: 'cert-manager has not issued a certificate yet. `kubectl describe certificate` says why.',
     AuthorityInvalid:
-      'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it: the CA then [comes back from its seed](../recover/same-ca.md#a-deleted-ca), or a new one takes over.',
+      'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it: the CA then [comes back from its seed](../run/connect.md#a-deleted-ca), or a new one takes over.',
     SeedNotFound:
-      'A new cluster waits for the Secret in `spec.tls.managed.seedSecret`. Create it from the [saved CA](../recover/same-ca.md), or remove the field.',
+      'A new cluster waits for the Secret in `spec.tls.managed.seedSecret`. Create it from the [saved CA](../recover/prepare.md#keep-the-ca), or remove the field.',
     SeedInvalid:
-      'The Secret from which a new cluster [takes its CA](../recover/same-ca.md) cannot be used. Correct the key that the message names.',
+      'The Secret from which a new cluster [takes its CA](../recover/prepare.md#keep-the-ca) cannot be used. Correct the key that the message names.',
   },
   'RaftCluster: `Undersized`': {
     MemoryLow: 'Members may run out of [memory](../start/production.md#sizing) at their next start. Raise their limit.',

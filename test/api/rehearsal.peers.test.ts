@@ -23,7 +23,7 @@ test.each([{}, { heartbeat: { secretName: 'heartbeat' } }])(
     const folder = newFolder();
     const production = [cluster, store, offsite, withSpec(policy, more), compaction];
     writeFileSync(`${folder}/production.yaml`, production.map((one) => stringify(one)).join('---\n'));
-    writeFileSync(`${folder}/kustomization.yaml`, /```yaml\n(.*?)```/s.exec(read('docs/recover/rehearsal.md'))![1]!);
+    writeFileSync(`${folder}/kustomization.yaml`, /```yaml\n(.*?)```/s.exec(read('docs/recover/prepare.md'))![1]!);
     expect(parse(execFileSync(await tool('kubectl'), ['kustomize', folder], { encoding: 'utf8' }))).toEqual([
       { ...cluster, metadata: { name: 'demo', annotations: { 'raftsman.dev/skip-snapshots': 'true' } } },
       compaction,

@@ -27,7 +27,6 @@ import { testUpkeepRecipes } from './upkeep-recipes.ts';
 
 /** Twice `everySeconds`, and time for the copy. */
 const MAX_LOST_MS = 30_000;
-const regionPage = 'docs/recover/region.md';
 
 let kubectl: Kubectl;
 let firstBucket: S3Server | undefined;
@@ -150,7 +149,7 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   const start = Date.now();
   await reader.type(recipe('install-after-loss'));
   await reader.type(`kubectl create namespace ${namespace}`);
-  const [apply, wait] = commandsOf(pageOf(regionPage), 'Restore')[0]!.split(/^(?=kubectl wait)/m);
+  const [apply, wait] = recipe('rebuild-in-second-region').split(/^(?=kubectl wait)/m);
   await reader.type(apply!);
   const reason = await until('a look into the bucket', async () => {
     const cluster = (await there.get('raftcluster', 'demo'))!;
@@ -188,13 +187,13 @@ test('a rehearsal beside the running cluster has its data, and its end leaves pr
   // As for a user, the current context is production's.
   const reader = await newReader(production, secondBucket);
   addContext(reader.kubeconfig, 'rehearsal', kubeconfig());
-  const page = pageOf('docs/recover/rehearsal.md');
+  const page = pageOf('docs/recover/prepare.md');
   writeFileSync(join(reader.folder, 'kustomization.yaml'), /^```yaml\n(.*?)^```/ms.exec(page)![1]!);
   await reader.type('cp examples/production.yaml .');
-  const [keys] = commandsOf(page, '1. Use keys that can only read');
-  await reader.typeTwice(keys!.replace('READER', 'ACCESS-KEY'), () => kubectl.list('secrets'));
-  const [apply] = commandsOf(page, '2. Apply the overlay');
-  await reader.type(apply!.replace('kubectl raftsman', `${process.execPath} ${mainFile}`));
+  const keys = recipe('create-rehearsal-keys');
+  await reader.typeTwice(keys.replace('READER', 'ACCESS-KEY'), () => kubectl.list('secrets'));
+  const apply = recipe('apply-rehearsal-overlay');
+  await reader.type(apply.replace('kubectl raftsman', `${process.execPath} ${mainFile}`));
   await ready(kubectl, 'demo');
   expect((await until('the data', () => onCluster(kubectl, 'demo', readData))).items).toEqual(items);
 

@@ -15,7 +15,7 @@ import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';
 import { Kubectl, type Printed } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import { Reader, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
@@ -128,18 +128,17 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   });
   writeFileSync(join(reader.folder, 'demo-secrets.yaml'), keys);
   try {
-    const page = 'docs/recover/only-the-bucket.md';
     await reader.type(recipe('install-after-loss'));
     await reader.typeTwice(recipe('create-store-again') + recipe('apply-saved-keys'));
     const embedded = recipe('restore-from-bucket')
       .replace('kubectl raftsman', `${process.execPath} ${mainFile}`)
       .replace('CLUSTER', 'demo');
     const said = await reader.type(embedded);
-    const listed = await reader.follow(page, 'List the snapshots');
-    const [restore] = commandsOf(pageOf(page), 'With a manifest');
+    const listed = await reader.type(recipe('list-earlier-snapshots'));
+    const restore = recipe('restore-with-manifest');
     for (const name of ['demo-plain +demo', 'demo-first +demo', 'etcd-plain +demo-of-etcd', 'etcd-first +demo-of-etcd'])
       expect(listed).toMatch(new RegExp(`^${name} +True +Succeeded`, 'm'));
-    const ofEtcd = restore!.replaceAll('CLUSTER', 'demo-of-etcd').replace('replicas: 3', `replicas: 3${etcd}`);
+    const ofEtcd = restore.replaceAll('CLUSTER', 'demo-of-etcd').replace('replicas: 3', `replicas: 3${etcd}`);
     // The newest archives are encrypted. The older ones are restored by name.
     const plain = ['demo-plain', 'etcd-plain'].map((name) =>
       there.apply(

@@ -1,4 +1,4 @@
-/** The Secrets that a user has to create again before a rebuild in an empty namespace: docs/recover/secrets.md. Pure. */
+/** The Secrets that a user has to create again before a rebuild in an empty namespace: docs/recover/prepare.md. Pure. */
 import { type AnyCluster, isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
