@@ -8,14 +8,26 @@ import {
   parseJson,
 } from '../../../archives/kubernetes/object-json.ts';
 
-/** The manager of the only entry that has gained a changed field, or a later time. `before`: undefined for a new object. */
-export function findAuthor(before: KubernetesObject | undefined, after: KubernetesObject): string | undefined {
+/** For an entry's whole seconds, and for clocks that differ a little. */
+const SLACK_MS = 5_000;
+
+/**
+ * The manager of the only entry that has gained a changed field, or a later time. `before`: undefined for a new object. `madeAfter`: the
+ * change is later than this time.
+ */
+export function findAuthor(
+  before: KubernetesObject | undefined,
+  after: KubernetesObject,
+  madeAfter = 0,
+): string | undefined {
   const earlier = new Map(listEntries(before).map((entry) => [identify(entry), entry]));
   const [author, another] = listEntries(after).filter((entry) => {
     const old = earlier.get(identify(entry));
     const isLater = Date.parse(String(entry['time'])) > Date.parse(String(old?.['time']));
     return isLater || gainsChanged(old?.['fieldsV1'], entry['fieldsV1'], before, after);
   });
+  // A put-back writes an object with its old entries.
+  if (Date.parse(String(author?.['time'])) < madeAfter - SLACK_MS) return undefined;
   const manager = author?.['manager'];
   return another === undefined && typeof manager === 'string' && manager !== '' ? manager : undefined;
 }

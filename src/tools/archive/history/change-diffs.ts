@@ -59,7 +59,7 @@ export class ChangeDiffs {
   }
 
   /** After `advance`. Undefined for a write that is only counted. */
-  compare(key: string, earlier: KeptValue | undefined): ChangeDiff | undefined {
+  compare(key: string, earlier: KeptValue | undefined, madeAfter: number | undefined): ChangeDiff | undefined {
     const [before, after] = [earlier, this.#values.get(key)].map((value) => value && this.#decode(key, value.bytes));
     const [old, now] = [before, after].map((value) => (value?.stored.kind === 'object' ? value.stored : undefined));
     const change = old && now && { before: old, after: now };
@@ -72,7 +72,7 @@ export class ChangeDiffs {
         formatValueLines(after, strip, before),
       );
     const lines = show(withStatus ? (object) => object : withoutUpkeep);
-    return { lines, author: now && (old || !before) ? findAuthor(old?.object, now.object) : undefined };
+    return { lines, author: now && (old || !before) ? findAuthor(old?.object, now.object, madeAfter) : undefined };
   }
 
   #decode(key: string, bytes: Buffer): ComparedValue {

@@ -92,10 +92,11 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
     const deletedVersion = earlier?.version ?? deleted.get(key);
     if (deleted.has(key)) deleted.set(key, version);
     if (!isInSpan(revision) || !isOfKind(isDeletion)) return;
-    const diff = diffs?.compare(key, earlier);
+    const time = timeOf(revision);
+    const diff = diffs?.compare(key, earlier, time?.absentAt);
     if (diffs && !diff) return;
     const change = describeRecord(buffer, record, revision, version ?? deletedVersion, isDeletion);
-    output.add({ ...change, time: timeOf(revision), diff });
+    output.add({ ...change, time, diff });
     together.note(change);
     lastKey = key;
   });

@@ -16,6 +16,8 @@ export function adviseUndo(
   const undo = planUndo(way, change, toSourceWords(command, key), command.encryptionConfig);
   if (undo) return [undo.words, `  ${undo.command}`];
   const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
+  // Running members have no command that takes a new object back.
+  if (way.revision !== undefined && commands.length === 0) return [];
   return [...(way.doubt ? [way.doubt] : []), way.words, ...commands];
 }
 

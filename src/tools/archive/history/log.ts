@@ -29,7 +29,8 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     const dating = await dateByLease(history, times, note, signal);
     const wanted = { ...command, prefix: selection.prefix ?? '' };
     const { from, to, isShort } = spanOf(wanted, history, dating);
-    if (isShort) note(`changes until revision ${history.oldest} are compacted: an older archive may have them`);
+    const compacted = `changes until revision ${history.oldest} are compacted: an older archive may have them`;
+    if (isShort) note(compacted);
     const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
     const chooseLayout = (longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined) => {
       if (json) return jsonLayout(history);
@@ -50,10 +51,12 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
       signal,
     });
     if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, signal);
+    if (way === undefined && command.since === undefined && history.oldest > 1) note(compacted);
     if (diffs?.quiet) note(describeQuiet(diffs.quiet));
     if (json) return;
-    if (way === undefined) return io.stdout(`no such change from revision ${from} to ${to}\n`);
+    const span = from <= to ? ` from revision ${from} to ${to}` : `: the newest revision is ${history.newest}`;
+    if (way === undefined) return io.stdout(`no such change${span}\n`);
     const change = selected.of === 'objects' && selected.names.length === 1 ? diffs?.last : undefined;
-    io.stdout(`${adviseUndo(command, key, way, change).join('\n')}\n`);
+    for (const line of adviseUndo(command, key, way, change)) io.stdout(`${line}\n`);
   });
 }

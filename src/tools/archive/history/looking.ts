@@ -55,8 +55,8 @@ export async function withLooking<T>(
   });
 }
 
-export function describePast({ revision, times, key, baseKey }: HistoryAtMoment): string {
-  const reached = firstSeen(times, revision);
+export function describePast({ revision, times, foundBy = times, key, baseKey }: HistoryAtMoment): string {
+  const reached = firstSeen(foundBy, revision);
   const time = reached && timestamp(new Date(reached.time));
   const origin = baseKey ? `${baseKey} and the changes behind it` : key;
   return `revision ${revision}${time ? `, which was reached by ${time}` : ''}${origin ? `, from ${origin}` : ''}`;

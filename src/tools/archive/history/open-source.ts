@@ -48,6 +48,8 @@ interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
 
 /** A history, and the revision of a moment in it. */
 export interface HistoryAtMoment extends Omit<Opened, 'close'> {
+  /** The times by which the moment was found. They may include those of a Kubernetes' Lease, which `times` never do. */
+  readonly foundBy?: RevisionTimes;
   readonly revision: number;
 }
 
@@ -188,7 +190,7 @@ export class OpenedSource {
       );
     expectRevision(revision, history);
     notes.forEach(noteTo(this.#io));
-    return { ...opened, revision };
+    return { ...opened, revision, foundBy: times };
   }
 
   async #openNewest({ since, until }: Span = {}): Promise<Opened> {

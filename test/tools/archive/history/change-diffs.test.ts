@@ -31,6 +31,8 @@ const widget = (name: string, size: number, status = 0) =>
     spec: { size },
     status,
   });
+const gadget = (name: string, at: number) =>
+  put(`/registry/shop.test/gadgets/shop/${name}`, object({ x: 1 }, owning('maker', at, 'x')));
 
 beforeAll(async () => {
   member = await startSingle();
@@ -52,6 +54,9 @@ beforeAll(async () => {
   await widget('b', 1); // 15
   await client.deleteRange({ key: Buffer.from('/registry/shop.test/widgets/shop/b') }); // 16
   await widget('a', 3, 2); // 17
+  await gadget('new', 31); // 18
+  // A put-back writes an object with its old managedFields.
+  await gadget('put-back', 1); // 19
   await saveAs('etcdctl', member.url, file);
 });
 afterAll(async () => {
@@ -94,6 +99,22 @@ test.each([
   [30, 3],
 ])('--at second %d has no write that passed a stalled renewal', async (at, size) => {
   expect((await archive('get', file, 'widget/a', '--at', second(at), '-oyaml')).out).toContain(`size: ${size}`);
+});
+
+test('--at tells the time by which the Lease shows its revision', async () => {
+  expect((await archive('get', file, 'widget/a', '--at', second(20))).err).toContain(
+    `revision 8, which was reached by ${second(14)}`,
+  );
+});
+
+test('an object that was put back is not put down to the program that had created it', async () => {
+  const changes = await list('gadgets', '--diff');
+  expect(changes.map(({ author }: { author?: string }) => author)).toEqual(['maker', undefined]);
+});
+
+test('a list that ends with a creation announces no commands that do not follow', async () => {
+  const { out } = await archive('log', '--endpoints', member.url, 'gadget/new', '--diff');
+  expect(out).toMatch(/created by maker\n.*\+ {2}x: 1\n$/s);
 });
 
 test('the list of one object ends with the patch for its last listed change', async () => {

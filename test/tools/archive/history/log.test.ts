@@ -115,8 +115,19 @@ describe('raftsman archive log', () => {
       expect.stringContaining('until revision 3 are compacted'),
     ]);
     expect(await listed('--until=2020-01-01T00:00:00Z', '--since=6')).toEqual([[6, 6, 6, 7], '']);
-    const { out } = await archive('log', file, '--prefix=none');
-    expect(out).toBe('no such change from revision 4 to 7\n');
+  });
+
+  test('an empty list says that earlier changes are compacted, unless they were not asked for', async () => {
+    expect(await archive('log', file, '--prefix=none')).toMatchObject({
+      out: 'no such change from revision 4 to 7\n',
+      err: expect.stringContaining('until revision 3 are compacted'),
+    });
+    expect((await archive('log', file, '--prefix=none', '--since=5')).err).toBe('');
+  });
+
+  test('a span without revisions names the newest one', async () => {
+    const { out } = await archive('log', file, '--since=8');
+    expect(out).toBe('no such change: the newest revision is 7\n');
   });
 
   test('prints JSON, with Base64 for keys that are no text', async () => {
