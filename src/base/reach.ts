@@ -1,6 +1,8 @@
 /** Finds the step at which a server is out of reach: the lookup, the connection or TLS. It sends no request. */
+
 import { connect, isIP, type Socket } from 'node:net';
 import { keepAliveClock, pause } from './clock.ts';
+import { cureWords } from './cure-words.ts';
 
 /**
  * For this long, a new pod keeps trying servers that it has never reached. A network plugin admits a pod some seconds after its start, and a
@@ -57,10 +59,10 @@ function describe(step: Step, host: string, address: string, code: string | unde
   if (step === 'lookup')
     return code === 'ENOTFOUND'
       ? `the DNS does not know the name ${host}`
-      : `the name ${host} was not resolved in time: check the cluster's DNS, and that NetworkPolicies allow port 53`;
+      : `the name ${host} was not resolved in time: ${cureWords().checkDns}`;
   return code === 'ECONNREFUSED'
-    ? `the connection to ${address} was refused: no process listens there, or a NetworkPolicy forbids it`
-    : `the connection to ${address} got no answer: the host is down, or a NetworkPolicy or firewall drops it`;
+    ? `the connection to ${address} was refused: no process listens there, or a ${cureWords().refuser} forbids it`
+    : `the connection to ${address} got no answer: the host is down, or a ${cureWords().dropper} drops it`;
 }
 
 const PAUSE_MS = 500;

@@ -1,5 +1,7 @@
 /** Turns gRPC's errors into `EtcdError`s. */
+
 import type { ServiceError } from '@grpc/grpc-js';
+import { cureWords } from '../base/cure-words.ts';
 import { codeOfMessage, EtcdError, type EtcdErrorCode } from './errors.ts';
 import { lastErrorIn, refusalIn } from './security.ts';
 import { status } from './status.ts';
@@ -25,7 +27,6 @@ const plainly: readonly (readonly [RegExp, string])[] = [
   [/^Failed to connect$/, 'it was closed at once'],
   [/disconnected before secure TLS/, 'it was closed before it was secure. Members without certificates are at http://'],
   [/^Protocol error$/, 'what answers there is no member'],
-  [/ECONNREFUSED/, 'no process listens there, or a NetworkPolicy forbids it (ECONNREFUSED)'],
   [/ECONNRESET/, 'it was cut (ECONNRESET)'],
   [/ETIMEDOUT/, 'the host does not answer (ETIMEDOUT)'],
   [/EHOSTUNREACH/, 'there is no way to the host (EHOSTUNREACH)'],
@@ -34,6 +35,8 @@ const plainly: readonly (readonly [RegExp, string])[] = [
 ];
 
 function inPlainWords(why: string, endpoint: string): string {
+  if (/ECONNREFUSED/.test(why))
+    return `no process listens there, or a ${cureWords().refuser} forbids it (ECONNREFUSED)`;
   const said = plainly.find(([met]) => met.test(why))?.[1] ?? why;
   // A server that expects a TLS handshake closes the connection when it gets anything else.
   const mayBeSecure = said === 'it was closed at once' && endpoint.startsWith('http:');

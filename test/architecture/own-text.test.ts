@@ -20,7 +20,7 @@ const foreign = {
   'base/flag-errors.ts': 3,
   'engines/products/connections.ts': 4,
   'engines/unreachable.ts': 1,
-  'etcd/call-errors.ts': 1,
+  'etcd/call-errors.ts': 2,
   'kube/errors.ts': 1,
   'member/peers/tls-connections.ts': 1,
   'operator/clusters/cluster/cures.ts': 1,
@@ -31,12 +31,13 @@ const foreign = {
   'tools/archive/kubeadm/control-plane.ts': 1,
 };
 
-/** These only lay a message out, or avoid saying a code or an address twice. No wording changes what they decide. */
+/** These only lay a message out, rename a field in it, or avoid saying a code or an address twice. No wording changes what they decide. */
 const layout = {
   'engines/products/troubles.ts': 1,
   'engines/snapshot-archive.ts': 1,
   'member/storage/lineage-folders.ts': 1,
   'operator/page/browser/message-words.ts': 1,
+  'tools/archive/terminal-words.ts': 1,
   'tools/jobs/prepare/prepare-command.ts': 1,
   'tools/plugin/screen.ts': 1,
 };
@@ -49,6 +50,7 @@ const formats = {
   'operator/compaction/compaction-status.ts': 1,
   'operator/resources/replacement/question.ts': 1,
   'operator/resources/stores/store-readiness.ts': 1,
+  'operator/users/clients/client-controller.ts': 1,
   'tools/plugin/check/needed-secrets.ts': 1,
   'tools/plugin/restore/affected-clients.ts': 1,
 };
@@ -58,9 +60,7 @@ const older = {
   'archives/format/file.ts': 1,
   'archives/stores/remote-store.ts': 1,
   'operator/backups/proof/proof-by-restore.ts': 2,
-  'operator/resources/users-state.ts': 1,
   'operator/restores/recovery/recovering.ts': 2,
-  'operator/users/clients/client-controller.ts': 1,
   'tools/plugin/check/present.ts': 1,
   'tools/plugin/restore/restore.ts': 1,
   'tools/plugin/runs.ts': 1,

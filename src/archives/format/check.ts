@@ -1,3 +1,4 @@
+import { cureWords } from '../../base/cure-words.ts';
 import type { RevisionTimes } from '../../base/revision-times.ts';
 import { inBase64, inHex } from './checksum.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveSummary, type TakenFacts } from './types.ts';
@@ -28,7 +29,7 @@ export function expectArchive(
   const { product } = contents;
   throw new ArchiveError(
     'ARCHIVE_FOREIGN',
-    `the archive is whole, but it holds the state of ${product}: the engine ${engine} cannot use it. Restore it into a running ${product}, by spec.target.cluster of a RaftRestore`,
+    `the archive is whole, but it holds the state of ${product}: the engine ${engine} cannot use it${cureWords().restoreProduct(product)}`,
   );
 }
 

@@ -184,10 +184,9 @@ function unwrap(wrapped: Buffer, id: string, keys: readonly Uint8Array[]): Buffe
 /** Says what is wrong with the entry that the archive names. */
 async function refuseKeys(id: string, keys: Keys | undefined): Promise<never> {
   await findEncryptionKey(id, keys);
-  const { place } = keys!;
   throw new ArchiveError(
     'ARCHIVE_KEY_WRONG',
-    `the archive was encrypted with another key than the "${id}" in ${place}: ${adviseAddingOld(place)}`,
+    `the archive was encrypted with another key than the "${id}" in ${keys!.place}: ${adviseAddingOld(keys!)}`,
   );
 }
 

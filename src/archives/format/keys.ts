@@ -1,6 +1,8 @@
 /** Reads the keys that encrypt archives. Each is an entry of a Secret or a file in a folder, and its name is the key's id. */
+
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { cureWords } from '../../base/cure-words.ts';
 import { type Entries, findFreeId, newKeyIn } from '../../base/key-commands.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from './types.ts';
 
@@ -13,7 +15,7 @@ export const isKeyId = (id: string): boolean => /^[-._a-zA-Z0-9]{1,253}$/.test(i
 export async function findEncryptionKey(id: string, keys: Keys | undefined): Promise<Uint8Array> {
   if (keys === undefined)
     throw missingKeyError(
-      `the archive is encrypted with the key "${id}", and no keys were given: name the Secret that has it in spec.encryption of the RaftSnapshotStore, or its folder or file with --keys`,
+      `the archive is encrypted with the key "${id}", and no keys were given: name ${cureWords().encryptionKeys}`,
     );
   const held = await keys.held();
   if (held === undefined)
@@ -23,7 +25,7 @@ export async function findEncryptionKey(id: string, keys: Keys | undefined): Pro
   const value = keys.isAny ? held.values().next().value : held.get(id);
   if (value === undefined)
     throw missingKeyError(
-      `the archive is encrypted with the key "${id}", which ${keys.place} does not have (${formatIds(held)}): ${adviseAddingOld(keys.place)}`,
+      `the archive is encrypted with the key "${id}", which ${keys.place} does not have (${formatIds(held)}): ${adviseAddingOld(keys)}`,
     );
   return keyIn(value, id, keys.place, 'Use the saved key that the archive was encrypted with: no other key opens it');
 }
@@ -34,8 +36,8 @@ export async function listKeys(keys: Keys | undefined): Promise<Uint8Array[]> {
 }
 
 /** Newer archives may need each present entry, so none must be replaced. */
-export function adviseAddingOld(place: string): string {
-  const commands = place.startsWith('Secret "') ? ". The manual's page on encryption has the commands" : '';
+export function adviseAddingOld({ secretName }: Keys): string {
+  const commands = secretName === undefined ? '' : ". The manual's page on encryption has the commands";
   return `add the old key as another entry, and keep the present ones${commands}`;
 }
 
@@ -44,10 +46,10 @@ export async function keyForNew(id: string | undefined, keys: Keys): Promise<Arc
   const held = await keys.held();
   if (held === undefined)
     throw missingKeyError(
-      `${keys.place} does not exist, but new archives are to be encrypted with a key in it. ${adviseMakingKey(keys.place, undefined, id)}`,
+      `${keys.place} does not exist, but new archives are to be encrypted with a key in it. ${adviseMakingKey(keys, undefined, id)}`,
     );
   const [first, another] = held.keys();
-  if (first === undefined) throw missingKeyError(`${keys.place} has no key. ${adviseMakingKey(keys.place, [], id)}`);
+  if (first === undefined) throw missingKeyError(`${keys.place} has no key. ${adviseMakingKey(keys, [], id)}`);
   if (id === undefined && another !== undefined)
     throw missingKeyError(
       `${keys.place} has several keys (${formatIds(held)}): say in keyId which one new archives get`,
@@ -65,7 +67,7 @@ export async function keyForNew(id: string | undefined, keys: Keys): Promise<Arc
     );
   // Existing archives may need what is left of this key, so no other must take its place.
   const ids = [...held.keys()];
-  const advice = `Add another entry, and name it in keyId. ${adviseMakingKey(keys.place, ids, findFreeId(`${chosen}-new`, ids))}`;
+  const advice = `Add another entry, and name it in keyId. ${adviseMakingKey(keys, ids, findFreeId(`${chosen}-new`, ids))}`;
   return { id: chosen, key: keyIn(value, chosen, keys.place, advice) };
 }
 
@@ -113,9 +115,8 @@ function decodeText(value: Uint8Array): string {
   return new TextDecoder(encoding).decode(value);
 }
 
-function adviseMakingKey(place: string, ids: Entries, id = new Date().toISOString().slice(0, 7)): string {
-  const secret = /^Secret "(\S+)"$/.exec(place)?.[1];
-  return `To create a new one: ${secret === undefined ? `openssl rand -base64 32 > ${id}` : newKeyIn(secret, ids, id)}`;
+function adviseMakingKey({ secretName }: Keys, ids: Entries, id = new Date().toISOString().slice(0, 7)): string {
+  return `To create a new one: ${secretName === undefined ? `openssl rand -base64 32 > ${id}` : newKeyIn(secretName, ids, id)}`;
 }
 
 function missingKeyError(message: string): ArchiveError {
@@ -125,9 +126,14 @@ function missingKeyError(message: string): ArchiveError {
 /** Larger than any key, however it is written. */
 const largestKey = 4096;
 
-/** The keys in a folder, such as a mounted Secret, or the key in a file. Messages call it `place`. */
-export function keysAt(path: string, place = path): Keys {
-  return { place, held: () => heldAt(path) };
+/** The keys in a folder, or the key in a file. */
+export function keysAt(path: string): Keys {
+  return { place: path, held: () => heldAt(path) };
+}
+
+/** The keys of a Secret in Kubernetes. Its cures are commands of kubectl. */
+export function keysOfSecret(secretName: string, held: Keys['held']): Keys {
+  return { place: `Secret "${secretName}"`, secretName, held };
 }
 
 /** Like `keysAt`, for a path that the user named. A file is the key, whatever its name. */

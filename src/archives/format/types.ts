@@ -293,6 +293,8 @@ export interface ArchiveKey {
 export interface Keys {
   /** For people, such as `Secret backup-keys`. */
   readonly place: string;
+  /** Present if they come from a Secret in Kubernetes. */
+  readonly secretName?: string;
   /** The keys by their ids. Undefined if the place does not exist. Called only when a key is needed. */
   held(): Promise<ReadonlyMap<string, Uint8Array> | undefined>;
   /** There is one key, which fits any id. */

@@ -1,4 +1,5 @@
 /** Chooses the history that a user means, before any moment is looked for in it. If two fit, it refuses. Pure. */
+import { cureWords } from '../../base/cure-words.ts';
 import { givenUpBy, parseRestores, type Restores } from '../../base/given-up.ts';
 import { revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
@@ -293,7 +294,7 @@ export function describeHistories(all: Histories): string {
     MAX_LISTED,
   );
   const more = listed.length < all.length ? `; and ${all.length - listed.length} more, which a time can name` : '';
-  return `Name a history with clusterId in spec.source.moment or spec.source.newest, or with --cluster-id: ${listed.map(describeHistory).join('; ')}${more}`;
+  return `Name a history with ${cureWords().historyFields}: ${listed.map(describeHistory).join('; ')}${more}`;
 }
 
 function describeHistory(history: ClusterHistory): string {

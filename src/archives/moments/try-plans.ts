@@ -1,5 +1,6 @@
 /** Goes through the archives of a cluster that may have a moment, until one of them has it. */
 
+import { cureWords } from '../../base/cure-words.ts';
 import { BeforeFirstMoment, describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
@@ -104,7 +105,7 @@ async function expectListed(past: ClusterPast, safe: SafePoint, named: string | 
   const reach = folder && (await past.reach(folder, base ?? folder.opening));
   const listed = reach?.beyond.at(-1)?.last ?? reach?.last ?? (base ?? origin)?.revision ?? 1;
   if (listed >= safe.revision) return;
-  const older = base ? `name revision ${listed}` : 'name another history with clusterId or --cluster-id';
+  const older = base ? `name revision ${listed}` : `name another history with ${cureWords().historyField}`;
   throw momentMissing(
     `revision ${safe.revision} was archived in ${safe.folder}, but the store lists no change after revision ${listed} there. Objects were deleted, or the server ends its lists early. If the cluster still runs, take a snapshot. Otherwise, remove the delete markers in that folder, or ${older} for older data`,
   );
@@ -174,9 +175,7 @@ function explainMissing(
   refusals: readonly string[],
 ): ArchiveError {
   if (shortfall?.reason === undefined && missing === undefined)
-    return momentMissing(
-      `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
-    );
+    return momentMissing(`${refusals.join('; ')}. ${cureWords().listBackups}`);
   const { reason = missing?.reason, before = missing?.before, after }: Shortfall = shortfall ?? {};
   const others = refusals.filter((one) => one !== reason);
   return momentMissing([`${reason}. ${describeNearest({ before, after })}`, ...others].join('; '));

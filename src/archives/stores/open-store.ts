@@ -1,4 +1,5 @@
 import { byPlace } from '../../api/store.ts';
+import { cureWords } from '../../base/cure-words.ts';
 import type { TokenSource } from './access-token.ts';
 import { AzureStore } from './azure/azure.ts';
 import { GcsStore } from './gcs/gcs.ts';
@@ -74,11 +75,11 @@ function refuseExtras(name: string, value: string, extra: RegExp): void {
   if (value.includes('\ufffd'))
     throw new StoreError(
       'STORE_ACCESS_DENIED',
-      `${name} is not text: in the Secret that spec.s3.credentialsSecret names, data takes Base64, and stringData the key as it is`,
+      `${name} is not text: in ${cureWords().s3Secret}, data takes Base64, and stringData the key as it is`,
     );
   if (!value.startsWith(`${name}=`) && !extra.test(value)) return;
   throw new StoreError(
     'STORE_ACCESS_DENIED',
-    `${name} holds more than the key: put the key alone into the Secret that spec.s3.credentialsSecret names`,
+    `${name} holds more than the key: put the key alone into ${cureWords().s3Secret}`,
   );
 }

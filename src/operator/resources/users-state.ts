@@ -37,7 +37,7 @@ export function admitUnless(awaited: Readonly<Record<Awaited, boolean>>): Admiss
 }
 
 export const waitsFor = (admission: Admission, awaited: Awaited): boolean =>
-  admission.kind === 'wait' && admission.why.includes(awaited);
+  admission.kind === 'wait' && admission.why.some((reason) => reason === awaited);
 
 /** What is known of the users in one lineage. */
 export interface KnownUsers {

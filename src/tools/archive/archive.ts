@@ -14,6 +14,7 @@ import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
 import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
+import { wordCuresForTerminal } from '../../base/cure-words.ts';
 import { PutBackError } from '../put-back/put-back-way.ts';
 import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
@@ -36,6 +37,7 @@ export async function runArchive(
   io: Terminal = withLogins,
   onLoaded: () => void = () => {},
 ): Promise<number> {
+  using _words = wordCuresForTerminal();
   let command: ArchiveCommand;
   try {
     command = parseArchiveCommand(argv);

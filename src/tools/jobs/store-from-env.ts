@@ -1,7 +1,7 @@
 /** The store of a Job, as its environment describes it. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { keyForNew, keysAt } from '../../archives/format/keys.ts';
+import { keyForNew, keysAt, keysOfSecret } from '../../archives/format/keys.ts';
 import type { Keys, Packing } from '../../archives/format/types.ts';
 import { AUTHORITIES_FOLDER, authoritiesFile } from '../../archives/stores/authorities.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
@@ -31,7 +31,8 @@ export function keysFrom(env: Env): Keys | undefined {
   const { encryption } = specFrom(env);
   if (encryption === undefined) return undefined;
   const folder = env['RAFTSMAN_STORE_KEYS'] ?? join(env['RAFTSMAN_STORE_ROOT'] ?? '/', KEYS_FOLDER);
-  return keysAt(folder, `Secret "${encryption.secretName}"`);
+  const keys = keysAt(folder);
+  return encryption.secretName === undefined ? keys : keysOfSecret(encryption.secretName, keys.held);
 }
 
 /** How new archives are written to the store. */

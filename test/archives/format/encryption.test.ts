@@ -10,6 +10,7 @@ const key = { id: '2026-12', key: createHash('sha256').update('a').digest() };
 const another = { id: 'older', key: createHash('sha256').update('b').digest() };
 const keysOf = (...held: readonly { readonly id: string; readonly key: Uint8Array }[]): Keys => ({
   place: 'Secret "backup-keys"',
+  secretName: 'backup-keys',
   held: async () => new Map(held.map((one) => [one.id, one.key])),
 });
 const keys = keysOf(another, key);

@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
-import { findEncryptionKey, keyForNew, keysAt, keysNamed } from '../../../src/archives/format/keys.ts';
+import { findEncryptionKey, keyForNew, keysAt, keysNamed, keysOfSecret } from '../../../src/archives/format/keys.ts';
 import type { Keys } from '../../../src/archives/format/types.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { sampleState } from './samples.ts';
@@ -10,6 +10,7 @@ const bytes = Buffer.from(sampleState(32));
 const [base64, hex] = [bytes.toString('base64'), bytes.toString('hex')];
 const holding = (entries: Readonly<Record<string, string | Uint8Array>>): Keys => ({
   place: 'Secret "keys"',
+  secretName: 'keys',
   held: async () => new Map(Object.entries(entries).map(([id, value]) => [id, Buffer.from(value as string)])),
 });
 
@@ -79,7 +80,7 @@ test('a folder as Kubernetes mounts a Secret, and a single file of any name', as
   expect(Buffer.from(await findEncryptionKey('another', await keysNamed(join(folder, 'first')))).equals(bytes)).toBe(
     true,
   );
-  await expect(findEncryptionKey('another', keysAt(folder, 'Secret "s"'))).rejects.toThrow(
+  await expect(findEncryptionKey('another', keysOfSecret('s', keysAt(folder).held))).rejects.toThrow(
     'Secret "s" does not have (it has "first")',
   );
 });

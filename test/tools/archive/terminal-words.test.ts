@@ -1,6 +1,7 @@
-/** The code that reads stores words its cures for the operator. None of them may reach a person at a terminal. */
+/** The operator and `raftsman archive` share the code that reads stores. No cure for Kubernetes may reach a person at a terminal. */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { cureWords, wordCuresForTerminal } from '../../../src/base/cure-words.ts';
 import { reword } from '../../../src/tools/archive/terminal-words.ts';
 import { modulesBelow } from '../../architecture/modules.ts';
 
@@ -19,6 +20,12 @@ const { texts } = modulesBelow(join(import.meta.dirname, '../../../src'), [
 ]);
 // Only a command that writes can fill a volume, and its cure is in Kubernetes.
 texts.delete('archives/stores/volume/volume-errors.ts');
+texts.delete('base/cure-words.ts');
+// Only keys from a Secret in Kubernetes get this.
+texts.set(
+  'archives/format/keys.ts',
+  texts.get('archives/format/keys.ts')!.replace(/secretName === undefined \? '' : ".*"/, ''),
+);
 const forOperator = [...texts.values()].flatMap(listTexts).filter((text) => needsKubernetes.test(text));
 
 test('no shared message names a page, the plugin or a spec once it is reworded', () => {
@@ -31,9 +38,20 @@ test('the messages of restore-kubeadm need no rewording', () => {
   expect(own.filter((text) => needsKubernetes.test(text))).toEqual([]);
 });
 
-test('a store without credentials is not told to give pods an identity', () => {
-  const nameless = forOperator.filter((text) => text.startsWith('there are no credentials'));
-  expect(new Set(nameless.map(reword))).toEqual(new Set(['there are no credentials']));
+test('only the table of cures names the Secret of a store', () => {
+  expect(forOperator.filter((text) => text.includes('credentialsSecret') && !text.includes('leave out'))).toEqual([]);
+});
+
+test('cures name no pod, Secret or spec while a command at a terminal runs, and again afterwards', () => {
+  const listCures = () =>
+    Object.values(cureWords()).map((words) => (typeof words === 'string' ? words : words('Consul')));
+  const isForKubernetes = (text: string) =>
+    needsKubernetes.test(text) || /\bpods?\b|NetworkPolic|(a|the|their) Secret/.test(text);
+  {
+    using _words = wordCuresForTerminal();
+    expect(listCures().filter(isForKubernetes)).toEqual([]);
+  }
+  expect(listCures().filter(isForKubernetes).length).toBeGreaterThan(15);
 });
 
 test.each([

@@ -1,5 +1,7 @@
 /** Finds endpoint and credentials of a store in Azure: in its spec, a Secret, or the pod's workload identity. */
+
 import type { AzureSpec } from '../../../api/store-azure.ts';
+import { cureWords } from '../../../base/cure-words.ts';
 import { deniedError, KeptToken, readCredentials, type TokenSource } from '../access-token.ts';
 import type { StoreRequest } from '../http-exchange.ts';
 import { askLibrary } from '../library-token.ts';
@@ -105,10 +107,7 @@ function addSignature(sas: string): AzureAccess['authorize'] {
 function workloadIdentity(env: Environment): TokenSource {
   return async (options = {}) => {
     const { AZURE_CLIENT_ID: client, AZURE_TENANT_ID: tenant, AZURE_FEDERATED_TOKEN_FILE: file } = env;
-    if (!client || !tenant || !file)
-      throw deniedError(
-        'there are no credentials: name a Secret in spec.azure.credentialsSecret, or give the pods a workload identity, by the label azure.workload.identity/use and a ServiceAccount with azure.workload.identity/client-id',
-      );
+    if (!client || !tenant || !file) throw deniedError(`there are no credentials${cureWords().giveAzureIdentity}`);
     const host = (env['AZURE_AUTHORITY_HOST'] || 'https://login.microsoftonline.com').replace(/\/+$/, '');
     const assertion = await readCredentials(file, 'the token that AZURE_FEDERATED_TOKEN_FILE names');
     const words = {

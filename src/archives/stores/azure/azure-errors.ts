@@ -1,5 +1,7 @@
 /** Turns the errors of Azure Blob Storage into messages that say what to do. */
+
 import type { AzureSpec } from '../../../api/store-azure.ts';
+import { cureWords } from '../../../base/cure-words.ts';
 import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError } from '../store-operation.ts';
@@ -7,7 +9,7 @@ import { isBusy, parseRetryAfter } from '../store-transfer.ts';
 
 type Advice = (spec: AzureSpec, locks?: boolean) => string;
 
-const nameless = 'the server wants credentials: name their Secret in spec.azure.credentialsSecret';
+const nameless = () => `the server wants credentials${cureWords().nameAzureSecret}`;
 const role: Advice = (_, locks) =>
   locks
     ? 'the credentials do not allow this: lockDays asks for the role Storage Blob Data Owner on the container, or for the permissions racwdl and i of a SAS token'
@@ -33,10 +35,10 @@ export const known: Readonly<Record<string, readonly [StoreErrorCode, Advice]>> 
     () =>
       'the server refuses these credentials: check the key or SAS token in the Secret, whether it has expired or was renewed, and the clock of this machine',
   ],
-  NoAuthenticationInformation: ['STORE_ACCESS_DENIED', () => nameless],
+  NoAuthenticationInformation: ['STORE_ACCESS_DENIED', nameless],
   InvalidAuthenticationInfo: [
     'STORE_ACCESS_DENIED',
-    () => 'the server does not accept these credentials: check the Secret, or the identity of the pod',
+    () => `the server does not accept these credentials${cureWords().checkIdentity}`,
   ],
   AuthorizationFailure: [
     'STORE_ACCESS_DENIED',
@@ -63,7 +65,7 @@ export const known: Readonly<Record<string, readonly [StoreErrorCode, Advice]>> 
     () =>
       'the account accepts neither its key nor SAS tokens made with it: use a workload identity, or allow "storage account key access"',
   ],
-  PublicAccessNotPermitted: ['STORE_ACCESS_DENIED', () => nameless],
+  PublicAccessNotPermitted: ['STORE_ACCESS_DENIED', nameless],
   AccountIsDisabled: [
     'STORE_ACCESS_DENIED',
     () => 'the storage account is disabled: ask the administrators of the subscription',

@@ -1,5 +1,7 @@
 /** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
+
 import { createPrivateKey } from 'node:crypto';
+import { cureWords } from '../../../base/cure-words.ts';
 import { askForToken, deniedError, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
 import { askLibrary } from '../library-token.ts';
 import { type Environment, StoreError } from '../store.ts';
@@ -20,7 +22,7 @@ export function googleTokens(env: Environment): TokenSource {
       // These credentials name files to read and servers to ask. The operator must not do either because a Secret says so.
       if (file['type'] === 'external_account')
         throw deniedError(
-          'the credentials are of type external_account, which only the pods can use that have its token: leave out spec.gcs.credentialsSecret, and name the file in GOOGLE_APPLICATION_CREDENTIALS, in env of spec.podTemplate',
+          `the credentials are of type external_account, which only the pods can use that have its token: leave out spec.gcs.credentialsSecret, and name the file in GOOGLE_APPLICATION_CREDENTIALS${cureWords().inPodEnv}`,
         );
       return serviceAccount(file)(options);
     };
@@ -69,9 +71,11 @@ export function metadataServer(host: string): TokenSource {
       { ...options, idleMs: 3_000, direct: true },
     ).catch((error: unknown) => {
       // Only Google's machines can resolve this name.
-      throw error instanceof StoreError && error.lasting ? deniedError(`${nameless}: ${error.message}`, error) : error;
+      throw error instanceof StoreError && error.lasting
+        ? deniedError(`${nameless()}: ${error.message}`, error)
+        : error;
     });
-    if (answer.status === 404) throw deniedError(`${nameless}: the metadata server ${host} knows none`);
+    if (answer.status === 404) throw deniedError(`${nameless()}: the metadata server ${host} knows none`);
     return tokenIn(
       answer,
       'Google gives this pod no token; check that the Google service account of its ServiceAccount exists, and grants it the role Workload Identity User',
@@ -79,8 +83,7 @@ export function metadataServer(host: string): TokenSource {
   };
 }
 
-const nameless =
-  'there are no credentials: name a Secret in spec.gcs.credentialsSecret, or give the pods a workload identity';
+const nameless = () => `there are no credentials${cureWords().giveGcsIdentity}`;
 
 function keyIn(file: Readonly<Record<string, unknown>>): AccountKey {
   const { type, client_email: account, private_key: key, token_uri: server } = file;

@@ -1,6 +1,7 @@
 /** Turns the errors of Google Cloud Storage into messages that say what to do. */
 
 import type { GcsSpec } from '../../../api/store-gcs.ts';
+import { cureWords } from '../../../base/cure-words.ts';
 import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import { jsonOf } from '../parse-answers.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
@@ -66,7 +67,7 @@ function explainDenial(status: number, reason: string, message: string): string 
   if (/VPC Service Controls|organization.?s policy/i.test(message))
     return 'a perimeter of VPC Service Controls blocks this request: allow the project or network';
   if (status === 401 || reason === 'authError' || reason === 'required')
-    return 'the service does not accept these credentials: check the Secret, or the identity of the pod';
+    return `the service does not accept these credentials${cureWords().checkIdentity}`;
   return undefined;
 }
 

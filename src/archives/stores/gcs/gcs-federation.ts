@@ -3,6 +3,7 @@
  * Google's. A file that gcloud makes ("external_account") says where that token is and which server exchanges it. The file holds no secret.
  */
 
+import { cureWords } from '../../../base/cure-words.ts';
 import { askForToken, deniedError, readCredentials, refusalError, type TokenSource } from '../access-token.ts';
 import { askLibrary, type TokenWords } from '../library-token.ts';
 import { jsonOf } from '../parse-answers.ts';
@@ -39,7 +40,7 @@ async function givenToken(
 ): Promise<string> {
   const { file, url, headers, format } = source;
   const text = file
-    ? await readCredentials(file, `the token ${file}, which the credentials name and spec.podTemplate should mount,`)
+    ? await readCredentials(file, `the token ${file}, which the credentials name${cureWords().andMount},`)
     : url
       ? await tokenAt(url, headers, options)
       : undefined;

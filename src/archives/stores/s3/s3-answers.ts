@@ -6,33 +6,32 @@ import type { StoreErrorCode } from '../store.ts';
 
 export interface Meaning {
   readonly code: StoreErrorCode;
-  /** What the user should do. `{server}`, `{bucket}`, `{region}`, `{right}` and `{lock}` stand for those of the request. */
+  /**
+   * What the user should do. `{server}`, `{bucket}`, `{region}`, `{right}` and `{lock}` stand for those of the request. Other names in
+   * braces are in `cure-words.ts`.
+   */
   readonly advice: string;
   /** Waiting does not help. */
   readonly lasting?: boolean;
+  /** There was a connection, and it broke. */
+  readonly isBroken?: boolean;
 }
 
 const of = (code: StoreErrorCode, advice: string): Meaning => ({ code, advice });
 
-const keyUnknown = of(
-  'STORE_ACCESS_DENIED',
-  '{server} does not know the access key id: check it in the Secret that spec.s3.credentialsSecret names, and that it belongs to this server',
-);
+const keyUnknown = of('STORE_ACCESS_DENIED', '{server} does not know the access key id{checkKeyId}');
 const secretWrong = of(
   'STORE_ACCESS_DENIED',
-  'the secret access key does not belong to the access key id: check both in the Secret that spec.s3.credentialsSecret names',
+  'the secret access key does not belong to the access key id{checkBothKeys}',
 );
 const unsigned = of(
   'STORE_ACCESS_DENIED',
-  '{server} finds no credentials in the request: name them in spec.s3.credentialsSecret, and check that no proxy takes them out',
+  '{server} finds no credentials in the request: {nameKeysAnd}check that no proxy takes them out',
 );
-const expired = of(
-  'STORE_ACCESS_DENIED',
-  'the credentials have expired: renew them in the Secret that spec.s3.credentialsSecret names, or use a key that does not expire',
-);
+const expired = of('STORE_ACCESS_DENIED', 'the credentials have expired{renewKeys}');
 const tokenWrong = of(
   'STORE_ACCESS_DENIED',
-  'the session token is not valid: check the key that spec.s3.credentialsSecret.sessionTokenKey names, or leave it out for a key without one',
+  'the session token is not valid: check {sessionToken}, or leave it out for a key without one',
 );
 /** The credentials are valid but lack a right. */
 export const denied = of(
@@ -248,10 +247,7 @@ export const meanings: Readonly<Record<string, Meaning>> = {
   InsufficientStorage: full,
 
   // Errors of the SDK itself.
-  CredentialsProviderError: of(
-    'STORE_ACCESS_DENIED',
-    'there are no credentials: name a Secret in spec.s3.credentialsSecret, or give the pods of the store a cloud identity',
-  ),
+  CredentialsProviderError: of('STORE_ACCESS_DENIED', 'there are no credentials{giveS3Identity}'),
   TimeoutError: of(
     'STORE_UNREACHABLE',
     '{server} does not answer; check spec.s3.endpoint, the network and whether a proxy is needed (spec.s3.proxy)',

@@ -1,4 +1,5 @@
 import type { S3Spec } from '../../../api/store.ts';
+import { cureWords } from '../../../base/cure-words.ts';
 import { isPassing } from '../http-exchange.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
@@ -42,14 +43,15 @@ export function translateS3(cause: unknown, attempt: Attempt<S3Spec>, lock = '')
     /not authorized to perform: ([a-z0-9-]+:\w+)/.exec(failed.message ?? '')?.[1] ??
     `${rights[verb]}${locks ? ' and s3:PutObjectRetention' : ''}`;
   const demand = verb === 'write' && spec.encryption === undefined && right.startsWith(rights.write);
-  const values: Readonly<Record<string, string>> = {
+  const values: Readonly<Record<string, unknown>> = {
+    ...cureWords(),
     server: serverOf(spec),
     bucket: spec.bucket,
     region: spec.region,
     lock,
     right: demand ? `${right}, or the store spec.s3.encryption where the policy of the bucket demands it` : right,
   };
-  const filledAdvice = advice.replace(/\{(\w+)\}/g, (_, name: string) => values[name] ?? '');
+  const filledAdvice = advice.replace(/\{(\w+)\}/g, (_, name: string) => String(values[name] ?? ''));
   const { $metadata, $response } = failed;
   const isAsked = meaning === busy || isBusy($metadata?.httpStatusCode);
   const retryAfterMs = isAsked ? parseRetryAfter($response?.headers?.[comeBack]) : undefined;
@@ -80,7 +82,7 @@ export function mayHideRefusal(cause: unknown, attempt: Attempt<S3Spec>): boolea
 
 /** Whether the connection broke, and not whether there was none. */
 function isBroken(cause: unknown, { spec }: Attempt<S3Spec>): boolean {
-  return connectionMeaning(cause as S3Failure, spec)?.advice.startsWith(broken) === true;
+  return connectionMeaning(cause as S3Failure, spec)?.isBroken === true;
 }
 
 /** How AWS reports a refusal by the bucket's own policy, in contrast to a missing right. */
@@ -160,7 +162,7 @@ const untrustedWords = /self[- ]signed certificate|unable to (verify the first|g
 const connections: Readonly<Record<string, string>> = {
   ENOTFOUND: 'there is no host of this name: check spec.s3.endpoint',
   ECONNREFUSED:
-    'no server listens at {server}: check host and port in spec.s3.endpoint, and that no NetworkPolicy forbids the connection',
+    'no server listens at {server}: check host and port in spec.s3.endpoint, and that no {refuser} forbids the connection',
   ECONNRESET: broken,
   ECONNABORTED: broken,
   EPIPE: broken,
@@ -198,7 +200,7 @@ function connectionMeaning(failure: S3Failure, spec: S3Spec): Meaning | undefine
     const unnamed = code === 'EAI_AGAIN' ? `no DNS server answers for ${hostname}` : `there is no host ${hostname}`;
     if (inHost && hostname.startsWith(`${bucket}.`))
       return meaning(`${unnamed}: set spec.s3.forcePathStyle to true, or check spec.s3.endpoint`);
-    if (code === 'EAI_AGAIN') return meaning(`${unnamed}: check the DNS of this Kubernetes, and spec.s3.endpoint`);
+    if (code === 'EAI_AGAIN') return meaning(`${unnamed}: check {ownDns}, and spec.s3.endpoint`);
   }
   if (code === 'ENOTFOUND' && endpoint === undefined)
     return meaning('there is no region {region}: check spec.s3.region');
@@ -209,9 +211,11 @@ function connectionMeaning(failure: S3Failure, spec: S3Spec): Meaning | undefine
         : 'the certificate of {server} does not cover the bucket as part of the host: set spec.s3.forcePathStyle to true',
     );
   const advice = connections[code] ?? connections[name] ?? (untrustedWords.test(message) ? untrusted : undefined);
-  if (advice === broken && endpoint?.startsWith('http://'))
-    return meaning(`${broken}; if it speaks https alone, let the endpoint begin with https://`);
-  return advice === undefined ? undefined : meaning(advice);
+  if (advice !== broken) return advice === undefined ? undefined : meaning(advice);
+  const overTls = endpoint?.startsWith('http://')
+    ? '; if it speaks https alone, let the endpoint begin with https://'
+    : '';
+  return { ...meaning(`${broken}${overTls}`), isBroken: true };
 }
 
 /** The server's name for messages. */

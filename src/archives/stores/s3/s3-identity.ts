@@ -2,10 +2,12 @@
  * Finds the pod's identity for S3 if its store names no Secret. The SDK does the work. If that fails, the messages here say why, and what
  * to do.
  */
+
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { fromHttp } from '@aws-sdk/credential-provider-http';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { fromInstanceMetadata } from '@smithy/credential-provider-imds';
+import { cureWords } from '../../../base/cure-words.ts';
 import { isPassing } from '../http-exchange.ts';
 import { type Environment, StoreError } from '../store.ts';
 import { isLasting } from '../store-transfer.ts';
@@ -22,9 +24,6 @@ interface Source {
   readonly ask?: () => ReturnType<Provider>;
 }
 
-const nameless =
-  'there are no credentials: name a Secret in spec.s3.credentialsSecret, or give the pods of the store a cloud identity';
-
 /** Undefined if there is nothing left to ask. */
 function sourceIn(env: Environment): Source | undefined {
   const { AWS_ROLE_ARN: role, AWS_CONTAINER_CREDENTIALS_FULL_URI: url, AWS_EC2_METADATA_DISABLED: disabled } = env;
@@ -40,6 +39,7 @@ function sourceIn(env: Environment): Source | undefined {
       ask: fromHttp({ maxRetries: 0 }),
     };
   if (disabled && disabled !== 'false') return undefined;
+  const nameless = `there are no credentials${cureWords().giveS3Identity}`;
   return {
     away: `${nameless}; the metadata service of this machine, which may give them one, does not answer`,
     cure: nameless,

@@ -5,6 +5,7 @@ import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { expectEngine } from '../../../archives/format/check.ts';
+import { keysOfSecret } from '../../../archives/format/keys.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
 import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
 import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
@@ -84,7 +85,7 @@ export async function openWithSecrets(session: Session, name: string): Promise<{
   const held = secretName === undefined ? undefined : await readData(session, secretName);
   return {
     store: openStore(parseStoreSpec(spec), { environment, authorities: async () => authorities }),
-    keys: secretName === undefined ? undefined : { place: `Secret "${secretName}"`, held: async () => held },
+    keys: secretName === undefined ? undefined : keysOfSecret(secretName, async () => held),
   };
 }
 

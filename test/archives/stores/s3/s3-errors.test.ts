@@ -2,6 +2,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import type { S3Spec } from '../../../../src/api/store.ts';
 import { meanings } from '../../../../src/archives/stores/s3/s3-answers.ts';
 import { translateS3 } from '../../../../src/archives/stores/s3/s3-errors.ts';
+import { cureWords } from '../../../../src/base/cure-words.ts';
 import { closeStandIns, open, refuses, serve } from './s3-stand-in.ts';
 
 afterEach(closeStandIns);
@@ -30,7 +31,9 @@ test('each error code of S3 and similar servers comes with advice and with the s
       .replaceAll('{bucket}', 'snaps')
       .replaceAll('{region}', 'us-east-1')
       .replaceAll('{lock}', '')
-      .replaceAll('{right}', 's3:GetObject');
+      .replaceAll('{right}', 's3:GetObject')
+      .replace(/\{(\w+)\}/g, (_, name: 'renewKeys') => cureWords()[name]);
+    expect(told).not.toContain('undefined');
     const sentence = /^[a-z]+ /.test(told) ? told[0]!.toUpperCase() + told.slice(1) : told;
     expect(error?.message).toBe(`cannot read "${word}" in s3://snaps. ${sentence}. Details: ${word}: said of ${word}`);
   };
