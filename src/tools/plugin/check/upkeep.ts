@@ -201,7 +201,7 @@ function checkTrial(trial: Partial<StoreTrial>, isWritten: boolean): CheckFindin
       result: 'Unknown',
       message: message
         ? `ready, but not tried: ${message}`
-        : 'ready, but no operator of 0.5 or newer has tried its server',
+        : 'ready, but the operator has not tried its server',
     };
   const advice = 'use another server, or remove the cache or proxy in front of it';
   if (lists === false)
