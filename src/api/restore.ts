@@ -527,7 +527,8 @@ export const isPutBack = ({ spec: { target } }: RaftRestore): boolean =>
 /** What members start from. Undefined if the data do not come from a store. */
 export function toOrigin({ spec }: RaftRestore, archive: NonNullable<RaftRestoreStatus['archive']>) {
   const { checksum, revision, changes } = archive;
-  const [storeName, key] = [storeNameOf(archive), baseKeyOf(archive)];
+  const storeName = storeNameOf(archive);
+  const key = baseKeyOf(archive);
   if (storeName === undefined || key === undefined) return undefined;
   const { moment } = spec.source;
   const isWhole = !changes && (moment === undefined || moment.last);

@@ -48,7 +48,8 @@ export class ClockDifference {
    * say so, since one of several servers may have a wrong clock. `askedAt`: on the monotonic clock.
    */
   note(date: string | undefined, askedAt: number): void {
-    const [now, monotonic] = [this.#clock.now(), this.#clock.monotonic()];
+    const now = this.#clock.now();
+    const monotonic = this.#clock.monotonic();
     const most = now - Date.parse(date ?? '');
     if (Number.isNaN(most)) return;
     const least = most - RESOLUTION_MS - (monotonic - askedAt);

@@ -24,7 +24,8 @@ export interface KnockOptions {
 export async function knock(url: string, options: KnockOptions = {}): Promise<string | undefined> {
   const { stepMs = 4_000, triesTls = false, signal } = options;
   const { hostname, port: given, protocol } = new URL(url);
-  const [host, port] = [hostname.replace(/^\[|\]$/g, ''), Number(given || (protocol === 'https:' ? 443 : 80))];
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const port = Number(given || (protocol === 'https:' ? 443 : 80));
   const tls = triesTls && protocol === 'https:' ? await import('node:tls') : undefined;
   let step: Step = isIP(host) ? 'connection' : 'lookup';
   return new Promise((resolve) => {

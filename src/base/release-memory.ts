@@ -64,10 +64,12 @@ const collectorOf = (largestHeapBytes: number, withIdleCode: boolean): Collector
 export function watchRest({ spent, now, setFlag, collect }: Collector): () => void {
   let resting = false;
   let hasRested = false;
-  let [at, before] = [now(), spent()];
+  let at = now();
+  let before = spent();
   let busyAt = at;
   return () => {
-    const [time, total] = [now(), spent()];
+    const time = now();
+    const total = spent();
     if (total - before >= (time - at) * 1000 * restingShare) busyAt = time;
     [at, before] = [time, total];
     const rests = time - busyAt >= restAfterMs;

@@ -85,7 +85,8 @@ export function decodeTimes(value: unknown): RevisionTimes {
   if (!Array.isArray(value) || value.length % 2 !== 0) return [];
   const numbers = value as readonly unknown[];
   if (!numbers.every((one): one is number => Number.isSafeInteger(one) && (one as number) >= 0)) return [];
-  let [seconds, revision] = [0, 0];
+  let seconds = 0;
+  let revision = 0;
   return Array.from({ length: numbers.length / 2 }, (_, at) => {
     seconds += numbers[2 * at]!;
     revision += numbers[2 * at + 1]!;

@@ -32,10 +32,8 @@ export async function digestKeys(
   { maxValues = 1024, onHashed }: HashingOptions & { readonly maxValues?: number } = {},
 ): Promise<Fingerprint> {
   const at = { revision, serializable: true };
-  const [{ count, header }, { dbSizeInUse }] = [
-    await client.range({ ...everything, ...at, countOnly: true }, limits()),
-    await client.status(limits()),
-  ];
+  const { count, header } = await client.range({ ...everything, ...at, countOnly: true }, limits());
+  const { dbSizeInUse } = await client.status(limits());
   const known = revision > 0 ? revision : (header?.revision ?? 0);
   const average = Math.max(1, Math.ceil(dbSizeInUse / Math.max(1, count)));
   const valuesAtOnce = clamp(Math.floor(valuesBytes / average), 1, maxValues);

@@ -99,7 +99,8 @@ export class EtcdKeys implements LiveKeys {
 
   /** Every call here may run twice: a change has a condition that it makes false. */
   async #ask<T>(action: (client: EtcdClient, limits: EtcdCallOptions) => Promise<T>): Promise<T> {
-    const [signal, count] = [this.#signal, this.#endpoints.length];
+    const signal = this.#signal;
+    const count = this.#endpoints.length;
     const end = performance.now() + patienceMs;
     for (let tried = 1; ; tried++) {
       const turn = this.#turn;

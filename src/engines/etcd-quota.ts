@@ -41,7 +41,8 @@ export async function readAveragePut(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const read = await readMetrics(endpoint, signal, waitMs);
-  const [bytes, puts] = [read?.('etcd_debugging_mvcc_total_put_size_in_bytes'), read?.('etcd_mvcc_put_total')];
+  const bytes = read?.('etcd_debugging_mvcc_total_put_size_in_bytes');
+  const puts = read?.('etcd_mvcc_put_total');
   return bytes && puts && bytes / Math.max(puts, minPuts);
 }
 

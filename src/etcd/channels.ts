@@ -11,7 +11,8 @@ import { securityOf } from './security.ts';
  * connection. A machine that dies says nothing, and a stream has no deadline. etcd disconnects clients that ping more often than every 5
  * seconds.
  */
-const [quietMs, signMs] = [7_000, 8_000];
+const quietMs = 7_000;
+const signMs = 8_000;
 
 /**
  * gRPC has some settings per channel, so each kind of call has its own channel. `words` are short answers about members. `data` are keys,

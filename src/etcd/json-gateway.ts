@@ -99,7 +99,8 @@ export class JsonGateway {
     this.#maxMessageBytes = maxMessageBytes;
     const byMethod = new Map(routes.map((route) => [route.method.path, route]));
     for (const [path, method] of jsonPaths) {
-      const [route, json] = [byMethod.get(method), jsonMethod(method)];
+      const route = byMethod.get(method);
+      const json = jsonMethod(method);
       if (route && json) this.#served.set(path, { route, json, counts: calls.of(route.method) });
     }
   }

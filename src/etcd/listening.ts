@@ -17,7 +17,8 @@ export async function listenOn<S extends Server>(
   const isEvery = host === everyAddress[0];
   const addresses = isEvery ? everyAddress : (await lookup(host, { all: true })).map(({ address }) => address);
   const listening: S[] = [];
-  let [bound, failure] = [port, undefined as unknown];
+  let bound = port;
+  let failure = undefined as unknown;
   for (const address of addresses) {
     const server = make();
     try {

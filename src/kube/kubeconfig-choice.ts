@@ -83,7 +83,9 @@ export function choose(options: KubeconfigOptions): Choice {
 }
 
 function findPod(env: NonNullable<ConnectOptions['env']>, folder = SERVICE_ACCOUNT) {
-  const [server, tokenFile, namespaceFile] = [findPodServer(env), join(folder, 'token'), join(folder, 'namespace')];
+  const server = findPodServer(env);
+  const tokenFile = join(folder, 'token');
+  const namespaceFile = join(folder, 'namespace');
   if (server === undefined || !existsSync(tokenFile)) return undefined;
   return {
     cluster: { server, 'certificate-authority': join(folder, 'ca.crt') },

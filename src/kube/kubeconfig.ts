@@ -149,7 +149,8 @@ function readField({ source }: Choice, field: string, path: string): Buffer {
 
 function readPem(choice: Choice, field: 'certificate-authority' | 'client-certificate' | 'client-key') {
   const fields = { ...choice.cluster, ...choice.user };
-  const [path, data] = [fields[field], fields[`${field}-data`]];
+  const path = fields[field];
+  const data = fields[`${field}-data`];
   const pem = path ? readField(choice, field, path) : data ? Buffer.from(data, 'base64') : undefined;
   if (pem === undefined || pem.includes('-----BEGIN ')) return pem;
   throw new ConfigurationError(

@@ -106,7 +106,8 @@ export class EntryReader {
       if (this.#neededBytes > largestRecord) throw invalidChangesError(`an entry has ${this.#neededBytes} bytes`);
       const end = at + this.#neededBytes;
       if (end > bytes.length) break;
-      const [kind, content] = [bytes[at]!, bytes.subarray(at + headBytes, end)];
+      const kind = bytes[at]!;
+      const content = bytes.subarray(at + headBytes, end);
       if (kind >= kinds.put && kind <= kinds.furtherDeletion) changes.push(this.#readChange(kind, content));
       else this.#readPair(kind, content);
       at = end;
@@ -142,14 +143,16 @@ export class EntryReader {
   #readPair(kind: number, content: Buffer): void {
     if ((kind !== kinds.lease && kind !== kinds.time) || content.length !== pairBytes)
       throw invalidChangesError(`it has an entry of the kind ${kind} with ${content.length} bytes`);
-    const [a, b] = [content.readBigInt64BE(0), Number(content.readBigInt64BE(8))];
+    const a = content.readBigInt64BE(0);
+    const b = Number(content.readBigInt64BE(8));
     if (kind === kinds.lease) {
       if (!Number.isSafeInteger(b) || b < 0) throw invalidChangesError(`a lease has ${b} seconds`);
       this.leases.set(a, b);
       return;
     }
     const before = this.times.at(-1) ?? { time: 0, revision: 0 };
-    const [time, revision] = [before.time + Number(a), before.revision + b];
+    const time = before.time + Number(a);
+    const revision = before.revision + b;
     if (time < 0 || time > latestTime || !Number.isSafeInteger(revision) || revision < 0)
       throw invalidChangesError(`it has the time ${time} for revision ${revision}`);
     this.times.push({ time, revision });

@@ -63,7 +63,8 @@ export function parseChangeKey(key: string): ChangeName | undefined {
   const [, folder, lastDigits, firstDigits, year, month, dayAndHour, minute, seconds, random] =
     keyPattern.exec(key) ?? [];
   if (folder === undefined || random === undefined || parseFolder(folder) === undefined) return undefined;
-  const [first, last] = [Number(firstDigits), Number(lastDigits)];
+  const first = Number(firstDigits);
+  const last = Number(lastDigits);
   const safeUntil = Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${seconds}`);
   if (!Number.isSafeInteger(last + 1) || first > last + 1 || !(safeUntil >= 0)) return undefined;
   const name = { folder, first, last, safeUntil, random };

@@ -56,7 +56,8 @@ export interface ChangeBatch extends ChangesHead {
 /** Throws `ARCHIVE_CHANGES_INVALID` if a revision is missing. */
 export function writeChanges(batch: ChangeBatch, packing: Packing = {}): ArchiveWriting {
   const writer = new EntryWriter(batch.first - 1);
-  const [records, rest] = [writer.encode(batch.changes), encodeLeasesAndTimes(batch.leases, batch.times)];
+  const records = writer.encode(batch.changes);
+  const rest = encodeLeasesAndTimes(batch.leases, batch.times);
   async function* state() {
     yield records;
     yield rest;
@@ -193,7 +194,8 @@ export function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { read
       'ARCHIVE_VERSION_UNSUPPORTED',
       `these changes have version ${version} of their format, and this Raftsman reads version ${changesVersion}: use the release that wrote them, or a later one`,
     );
-  const [first, safeUntil] = [fields.safe('first'), Date.parse(fields.string('safeUntil'))];
+  const first = fields.safe('first');
+  const safeUntil = Date.parse(fields.string('safeUntil'));
   if (first < 1 || !(safeUntil >= 0)) throw invalidChangesError('meta.json has no first revision, or no safe time');
   const { clusterId, revision: last } = facts;
   const { notes } = facts.changes as Pick<ChangesHead, 'notes'>;

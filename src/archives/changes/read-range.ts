@@ -120,7 +120,8 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   }
 
   async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
-    const [after, until] = [this.#reached, this.#options.until];
+    const after = this.#reached;
+    const until = this.#options.until;
     try {
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
       // A second pod may have received the revisions before these much later than the first.

@@ -11,7 +11,8 @@ const batch = 20_000;
  * time or revision that `moment` names stays exact, and so does the revision `until`.
  */
 export function addSparsely(times: RevisionTime[], next: RevisionTime, moment: Moment, until: number): void {
-  const [before, last] = [times.at(-2), times.at(-1)];
+  const before = times.at(-2);
+  const last = times.at(-1);
   if (before !== undefined && last !== undefined && times.length > batch) {
     const apartMs = 500 * 2 ** Math.floor(times.length / batch);
     const isBetween = before.revision < last.revision && last.revision < next.revision;

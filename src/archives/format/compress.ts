@@ -8,7 +8,8 @@ const windowBytes = 32 * 1024;
 /** One thread of libuv's four stays free for files. */
 const atOnce = 3;
 /** These slices of each block are compressed first, to estimate how well it shrinks. Several, so that no single value decides. */
-const [slices, sliceBytes] = [8, 8 * 1024];
+const slices = 8;
+const sliceBytes = 8 * 1024;
 /** Saving less than 3 % is not worth the time. */
 const alike = 0.97;
 /** zlib's maximum: half a megabyte of memory for each block. */

@@ -15,7 +15,8 @@ import { adviseAddingOld, findEncryptionKey, isKeyId, keyBytes, listKeys } from 
 import { ArchiveError, type ArchiveKey, type Keys } from './types.ts';
 
 const algorithm = 'aes-256-gcm';
-const [nonceBytes, tagBytes] = [12, 16];
+const nonceBytes = 12;
+const tagBytes = 16;
 const magic = Buffer.from('raftsman-encrypted ');
 /** The first line has at most this many bytes. */
 export const lineLimit = 512;

@@ -140,7 +140,8 @@ export async function* piecesOf(
   file: FileHandle,
   pieceBytes = 1024 * 1024,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let [piece, next] = [Buffer.allocUnsafeSlow(pieceBytes), Buffer.allocUnsafeSlow(pieceBytes)];
+  let piece = Buffer.allocUnsafeSlow(pieceBytes);
+  let next = Buffer.allocUnsafeSlow(pieceBytes);
   let reading = file.read(piece, 0, pieceBytes, 0);
   for (let at = 0; ; ) {
     const { bytesRead } = await reading;

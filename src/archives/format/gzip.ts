@@ -9,7 +9,8 @@ const deflate = 8;
  * Bytes that zlib gets and returns at a time. A network delivers 64 KiB at once, but each piece costs a switch between threads. For small
  * archives, so much new memory would make V8 collect garbage more often.
  */
-const [smallPiece, largePiece] = [64 * 1024, 1024 * 1024];
+const smallPiece = 64 * 1024;
+const largePiece = 1024 * 1024;
 /** Our archives have no longer file name or comment in the header, so a longer one is refused unread. */
 const headerTextLimit = 512;
 

@@ -74,13 +74,11 @@ export async function keyForNew(id: string | undefined, keys: Keys): Promise<Arc
 function formatIds(held: ReadonlyMap<string, unknown>): string {
   const ids = [...held.keys()];
   if (ids.length === 0) return 'it has none';
-  const [shown, more] = [
-    ids
-      .slice(0, 5)
-      .map((id) => `"${id}"`)
-      .join(', '),
-    ids.length - 5,
-  ];
+  const shown = ids
+    .slice(0, 5)
+    .map((id) => `"${id}"`)
+    .join(', ');
+  const more = ids.length - 5;
   return `it has ${shown}${more > 0 ? ` and ${more} more` : ''}`;
 }
 

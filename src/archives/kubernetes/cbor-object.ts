@@ -31,7 +31,8 @@ export function cutCborEntry(map: Uint8Array, [wanted, ...below]: readonly strin
   for (let left = head.value; left > 0; left--) {
     const [name, fromValue] = decodeFirst(rest, options);
     const [, after] = decodeFirst(fromValue, options);
-    const [nameBytes, value] = [upTo(rest, fromValue), upTo(fromValue, after)];
+    const nameBytes = upTo(rest, fromValue);
+    const value = upTo(fromValue, after);
     if (toJson(name) !== wanted) entries.push(upTo(rest, after));
     else if (below.length > 0) entries.push(Buffer.concat([nameBytes, cutCborEntry(value, below)]));
     rest = after;

@@ -137,7 +137,8 @@ function readSecret(secret: Json, file: string): Json[] {
 }
 
 function readKey(provider: LocalProvider, key: Json, path: string, file: string): EncryptionKey {
-  const [name, text] = [fieldAt(key, 'name'), fieldAt(key, 'secret')];
+  const name = fieldAt(key, 'name');
+  const text = fieldAt(key, 'secret');
   if (typeof name !== 'string' || name === '') throw invalid(file, `lacks ${path}.name`);
   if (typeof text !== 'string' || text === '') throw invalid(file, `lacks ${path}.secret`);
   if (!/^[A-Za-z\d+/]+={0,2}$/.test(text.replace(/\s/g, ''))) throw invalid(file, `has no base64 at ${path}.secret`);

@@ -20,7 +20,8 @@ interface Place {
 export function decodeProtobuf(envelope: Buffer): ProtobufObject {
   const outer = splitFields(envelope);
   const head = splitFields(findContent(outer, 1));
-  const [apiVersion, kind] = [findContent(head, 1).toString(), findContent(head, 2).toString()];
+  const apiVersion = findContent(head, 1).toString();
+  const kind = findContent(head, 2).toString();
   const fields = splitFields(findContent(outer, objectField));
   const message = findMessageOfKind(apiVersion, kind);
   const place: Place = { path: '', level: 0, unknownFields: new Set() };

@@ -121,10 +121,8 @@ function findNext(all: Histories, time: number): ClusterHistory {
 
 export function refuseBetween(all: Histories, time: number): ArchiveError {
   const readable = all.filter(({ snapshots }) => snapshots.length > 0);
-  const [before, after] = [
-    readable.find(({ last }) => last.time < time),
-    readable.findLast(({ first }) => first.time > time),
-  ];
+  const before = readable.find(({ last }) => last.time < time);
+  const after = readable.findLast(({ first }) => first.time > time);
   const nearest = describeNearest({
     before: before && { ...before.last, history: before.id },
     after: after && { ...after.snapshots.at(-1)!, history: after.id },
@@ -256,7 +254,8 @@ function findCreation(all: Histories, history: ClusterHistory, hints: HistoryHin
 function findParent(all: Histories, history: ClusterHistory, hints: HistoryHints): ClusterHistory | undefined {
   const { from, restores } = history.origin ?? {};
   if (restores === undefined) {
-    const [[before], since] = [listEarlier(all, history), findCreation(all, history, hints)];
+    const [before] = listEarlier(all, history);
+    const since = findCreation(all, history, hints);
     if (before === undefined || since === undefined || before.first.time < since) return undefined;
     return history.first.revision >= before.last.revision + RAISED_BY ? before : undefined;
   }

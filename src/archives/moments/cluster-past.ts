@@ -210,7 +210,8 @@ async function readCandidate(
     };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys);
-  const [told, last] = [meta?.raftsman, meta && timesIn(meta).at(-1)];
+  const told = meta?.raftsman;
+  const last = meta && timesIn(meta).at(-1);
   if (told === undefined || !isTaken(told) || last === undefined) return undefined;
   const revisions = { revision: Math.max(last.revision, told.compactedRevision ?? 0), oldest: told.compactedRevision };
   return { key, clusterId: told.clusterId, time: last.time, keys: told.keys, ...revisions };

@@ -14,7 +14,8 @@ export async function readExaminedPast(
 ): Promise<ClusterPast> {
   const past = await readPast(store, prefix, options);
   if (options.clusterId !== undefined) return past;
-  const [histories, examined] = [[...past.histories], new Set<string>()];
+  const histories = [...past.histories];
+  const examined = new Set<string>();
   for (let next = findUnexamined(histories, examined); next; next = findUnexamined(histories, examined)) {
     examined.add(next.id);
     histories[histories.indexOf(next)] = await examine(store, next, options);

@@ -28,7 +28,8 @@ export function haveTakenTurns(all: readonly ClusterHistory[], newest: ClusterHi
   const isTurn = (at: number) => at > 0 && !canFollow(taken[at - 1], taken[at]);
   const turn = taken.findLastIndex((_, at) => isTurn(at));
   if (turn < 0) return false;
-  const [other, next] = [taken[turn - 1]!, taken[turn]!];
+  const other = taken[turn - 1]!;
+  const next = taken[turn]!;
   return taken.slice(0, turn - 1).some((one, at) => {
     const wasInterrupted = isTurn(at + 1) || (isTurn(at) && canFollow(taken[at - 1], taken[at + 1]));
     return wasInterrupted && canFollow(one, next) && (other.revision < one.revision || other.revision > next.revision);

@@ -20,7 +20,8 @@ export async function* planLast(
   reported?: SafePoint,
 ): Plans {
   const isKept = (one: Candidate) => findGivingUp(restores, one) === undefined;
-  const [kept, givenUp] = [samples.filter(isKept).slice(0, MAX_READ), samples.filter((one) => !isKept(one))];
+  const kept = samples.filter(isKept).slice(0, MAX_READ);
+  const givenUp = samples.filter((one) => !isKept(one));
   const [base] = kept;
   const notes = givenUp
     .filter(({ time }) => time >= (base?.time ?? 0))

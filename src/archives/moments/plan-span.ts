@@ -58,7 +58,8 @@ export async function planSpan(
   const { folder, snapshots } = kept[0] ?? {};
   if (!named && until === undefined && folder && snapshots?.length === 0)
     notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
-  const [{ signal }, { newestArchive: newest }] = [options, past];
+  const { signal } = options;
+  const { newestArchive: newest } = past;
   const isAlone = history === undefined || (others.length === 0 && past.histories.every((one) => !one.folder));
   if (isAlone && newest && judgeUse({ facts: await readFacts(store, newest, { signal }) }).moments !== 'No')
     return preferSound(past, { objects: [newest.key], notes });

@@ -77,7 +77,8 @@ async function readChanges(
   { keys, signal }: PastOptions,
 ): Promise<KubernetesTraits | undefined> {
   if (end.revision - after > MAX_REVISIONS) return undefined;
-  const [collector, view] = [new TraitCollector(), new RecordView()];
+  const collector = new TraitCollector();
+  const view = new RecordView();
   for await (const changes of new ChangeRange(store, folder, { after, until: end.revision, keys, signal })) {
     for (const { record, isDeletion } of changes) {
       view.read(record, 0, record.length);

@@ -26,8 +26,10 @@ export function findLag(base: RevisionTime, times: readonly RevisionTime[]): num
 /** Throws `ARCHIVE_MOMENT_MISSING` unless a time means the same revision by both clocks. `skewMs`: how far the pod's clock, which gave `times`, was ahead. */
 export function expectOneRevision(times: RevisionTimes, time: number, skewMs: number): void {
   if (skewMs === 0) return;
-  const [early, late] = [Math.min(time, time + skewMs), Math.max(time, time + skewMs)];
-  const [before, after] = [reachedAt(times, early) ?? times[0], reachedAt(times, late) ?? times[0]];
+  const early = Math.min(time, time + skewMs);
+  const late = Math.max(time, time + skewMs);
+  const before = reachedAt(times, early) ?? times[0];
+  const after = reachedAt(times, late) ?? times[0];
   if (before?.revision === after?.revision && late <= (times.at(-1)?.time ?? 0)) return;
   const other = skewMs > 0 ? "ahead of the store's" : 'behind that of the snapshot';
   throw momentMissing(

@@ -46,7 +46,9 @@ async function digestRanked(
   { folder, signal, onHashed }: DigestOptions,
   onLive?: OnLive,
 ) {
-  const [revision, keys, encoder] = [history.newest, lengths.length, new RecordEncoder()];
+  const revision = history.newest;
+  const keys = lengths.length;
+  const encoder = new RecordEncoder();
   await using piles = new Piles(lengths, folder);
   await piles.open();
   let steps = 0;

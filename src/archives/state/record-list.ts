@@ -24,7 +24,8 @@ export class RecordList {
   /** Call it in the order in which the records are wanted. */
   add(position: number, length: number): void {
     if (this.#count === this.#lengths.length) {
-      const [positions, lengths] = [this.#positions, this.#lengths];
+      const positions = this.#positions;
+      const lengths = this.#lengths;
       [this.#positions, this.#lengths] = [new Float64Array(2 * this.#count), new Uint32Array(2 * this.#count)];
       this.#positions.set(positions);
       this.#lengths.set(lengths);
@@ -64,12 +65,14 @@ export class RecordList {
 
   /** Works from the end of the file to its beginning, and yields where the records begin that it has dealt. */
   async *#deal(fd: number, piles: Piles): AsyncGenerator<{ from: number; dealtBytes: number }, void, undefined> {
-    const [positions, lengths] = [this.#positions, this.#lengths];
+    const positions = this.#positions;
+    const lengths = this.#lengths;
     // The ranks of each window are a linked list.
     const next = new Int32Array(this.#count);
     const windows = new Map<number, { first: number; from: number; end: number }>();
     for (let rank = this.#count - 1; rank >= 0; rank--) {
-      const [position, number] = [positions[rank]!, Math.floor(positions[rank]! / WINDOW_BYTES)];
+      const position = positions[rank]!;
+      const number = Math.floor(positions[rank]! / WINDOW_BYTES);
       const window = windows.get(number) ?? { first: -1, from: position, end: 0 };
       if (window.first === -1) windows.set(number, window);
       next[rank] = window.first;
@@ -77,7 +80,8 @@ export class RecordList {
       window.from = Math.min(window.from, position);
       window.end = Math.max(window.end, position + lengths[rank]!);
     }
-    let [bytes, dealtBytes] = [Buffer.of(), 0];
+    let bytes = Buffer.of();
+    let dealtBytes = 0;
     for (const { first, from, end } of [...windows.values()].sort((a, b) => b.from - a.from)) {
       if (bytes.length < end - from) bytes = Buffer.allocUnsafeSlow(2 * (end - from));
       readWhole(fd, bytes.subarray(0, end - from), from);

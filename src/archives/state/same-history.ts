@@ -34,7 +34,8 @@ export function compareHistories(
   const expected = new Map(overlap.map((change) => [readKey(change), change]));
   // An equal revision is proof enough, and saves a look at each key of the state.
   const versions = new Map<string, Numbers | undefined>(isCompared ? [] : next.map((one) => [readKey(one), undefined]));
-  let [count, isEqual] = [0, true];
+  let count = 0;
+  let isEqual = true;
   const note: OnChange = (buffer, record, revision, isDeletion, readValue) => {
     if (isCompared && revision !== newest) return;
     const key = buffer.toString('latin1', record.keyAt, record.keyEnd);

@@ -56,7 +56,8 @@ export class KeptToken {
   async #renewed(kept: Kept | undefined, options: StoreCallOptions | undefined): Promise<Kept> {
     try {
       const { value, lifetime } = await this.#source(options);
-      const [now, lifeMs] = [this.#now(), lifetime * 1000];
+      const now = this.#now();
+      const lifeMs = lifetime * 1000;
       return { value, renewAt: now + Math.max(lifeMs - spareMs, lifeMs / 2), until: now + lifeMs };
     } catch (error) {
       const isAway = error instanceof StoreError && error.code === 'STORE_UNREACHABLE';

@@ -100,7 +100,8 @@ export async function measureChanges(
   options: StoreCallOptions,
 ): Promise<{ readonly bytes: number; readonly objects: number } | undefined> {
   const root = changesRoot(namespace);
-  let [bytes, objects] = [0, 0];
+  let bytes = 0;
+  let objects = 0;
   try {
     for await (const { key, sizeBytes } of listOnce(store, root, options)) {
       objects += 1;

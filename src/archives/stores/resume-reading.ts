@@ -53,7 +53,9 @@ export async function beginReading(
 export async function* readOn(first: Read, { what, field, start, again }: Reading): AsyncGenerator<Uint8Array> {
   const end = start + (first.sizeBytes ?? 0);
   let read = first;
-  let [at, since, tries] = [start, start, 1];
+  let at = start;
+  let since = start;
+  let tries = 1;
   for (;;) {
     try {
       for await (const chunk of read.chunks) {

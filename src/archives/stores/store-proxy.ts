@@ -20,7 +20,8 @@ export function proxyFrom(
   // Upper case wins, as for the API server, and as in Go's programs.
   const of = (name: string) => environment[name] || environment[name.toLowerCase()];
   const none = [...(of('NO_PROXY') ?? '').split(','), 'localhost', '127.0.0.0/8', '::1'];
-  const [HTTP_PROXY, HTTPS_PROXY] = [of('HTTP_PROXY'), of('HTTPS_PROXY')];
+  const HTTP_PROXY = of('HTTP_PROXY');
+  const HTTPS_PROXY = of('HTTPS_PROXY');
   if (!HTTP_PROXY && !HTTPS_PROXY) return undefined;
   return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: parseExceptions(none, host) };
 }

@@ -84,7 +84,8 @@ function* repeatContent(sizeBytes: number): Generator<Uint8Array> {
 
 async function observe(trial: Trial): Promise<TrialResult> {
   const { store, prefix, signal } = trial;
-  const [first, second] = [`${prefix}a`, `${prefix}b`];
+  const first = `${prefix}a`;
+  const second = `${prefix}b`;
   const list = (after?: string) =>
     Readable.from(store.list(prefix, { after, signal }))
       .map(({ key }) => key)

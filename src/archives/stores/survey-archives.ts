@@ -54,7 +54,10 @@ export async function survey(
   { prefix = '', only = () => true, max, group = () => '', signal }: SurveyOptions,
 ): Promise<StoreHoldings> {
   const groups = new Map<string, HeldArchive[]>();
-  let [objects, count, bytes, others] = [0, 0, 0, 0];
+  let objects = 0;
+  let count = 0;
+  let bytes = 0;
+  let others = 0;
   for await (const object of listOnce(store, prefix, { signal })) {
     objects += 1;
     if (isKeyOfFacts(object.key) || isKeyOfChanges(object.key)) continue;

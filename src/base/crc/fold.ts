@@ -68,8 +68,12 @@ const unsigned = (value: number): number[] => (value < 128 ? [value] : [(value &
  * It uses no vector instructions, since the default processors of some virtual machines lack them.
  */
 function machineOf(offsets: readonly number[]): Machine {
-  const [i32, nothing, end] = [0x7f, 0x40, 0x0b];
-  const [length, into, at] = [0, 1, 2];
+  const i32 = 0x7f;
+  const nothing = 0x40;
+  const end = 0x0b;
+  const length = 0;
+  const into = 1;
+  const at = 2;
   const get = (local: number) => [0x20, local];
   const step = (local: number) => [...get(local), 0x41, wordBytes, 0x6a, 0x21, local];
   const load = (local: number, offset: number) => [...get(local), 0x29, 3, ...unsigned(offset)];

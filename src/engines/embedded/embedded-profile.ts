@@ -100,7 +100,8 @@ export const embeddedProfile: EngineProfile = {
 };
 
 /** The first file of a new log, and what a member keeps free for its log (`logReserveBytes`). */
-const [logBytes, reserveBytes] = [3 << 20, 81 << 20];
+const logBytes = 3 << 20;
+const reserveBytes = 81 << 20;
 
 /**
  * The new data are one snapshot. A member takes writes only while it has room for another one, and for its reserve. Before that, the archive

@@ -164,7 +164,8 @@ export function restoredVersion(archived: string): string | undefined {
  * restore, which may skip one.
  */
 export function cannotRestore(archived: string, target: string): string | undefined {
-  const [from, to] = [parseVersion(archived), parseVersion(target)];
+  const from = parseVersion(archived);
+  const to = parseVersion(target);
   if (from === undefined || to === undefined) return undefined;
   const first = parseVersion('3.6.0')!;
   const asks = compareMinors(to, first) < 0 ? first : to;

@@ -11,7 +11,8 @@ const BULK_BYTES = 8 << 20;
 const PERIOD_MS = 2_000;
 const ROOM_BYTES = 64 << 20;
 /** A large heap would get less room than V8 gives it under writes, so it is left alone. V8 itself never allows more than the upper bound. */
-const [MIN_PERCENT, MAX_PERCENT] = [50, 300];
+const MIN_PERCENT = 50;
+const MAX_PERCENT = 300;
 
 export interface Heap {
   usedBytes(): number;
@@ -21,7 +22,8 @@ export interface Heap {
 
 /** Returns a function to call with the size of each message. */
 export function watchBulkTraffic(heap: Heap): (bytes: number) => void {
-  let [counted, isBulk] = [0, false];
+  let counted = 0;
+  let isBulk = false;
   let period: NodeJS.Timeout | undefined;
   const endPeriod = (): void => {
     if (counted < BULK_BYTES) {

@@ -25,7 +25,8 @@ function growTree(): Int16Array {
   const order = lengths
     .map((length, byte) => ({ length, byte }))
     .sort((a, b) => a.length - b.length || a.byte - b.byte);
-  let [code, before] = [0, 0];
+  let code = 0;
+  let before = 0;
   for (const { length, byte } of order) {
     code <<= length - before;
     before = length;
@@ -51,7 +52,8 @@ export function decodeHuffman(bytes: Uint8Array): string | undefined {
   let text = '';
   let knot = 0;
   /** Bits since the last decoded byte, and whether all of them are 1, as the padding at the end must be. */
-  let [bits, areOnes] = [0, true];
+  let bits = 0;
+  let areOnes = true;
   for (const byte of bytes) {
     for (let at = 7; at >= 0; at--) {
       const bit = (byte >>> at) & 1;

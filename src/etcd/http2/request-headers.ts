@@ -46,7 +46,8 @@ export function readRequestHeaders(fields: readonly Header[]): RequestHeaders | 
     if (before === undefined) headers.set(name, value);
     else if (!singleValued.has(name)) headers.set(name, `${before}${name === 'cookie' ? '; ' : ', '}${value}`);
   }
-  const [method, path] = [pseudo.get(':method'), pseudo.get(':path')];
+  const method = pseudo.get(':method');
+  const path = pseudo.get(':path');
   if (method === undefined || !pseudo.has(':scheme') || !path) return undefined;
   const contentLength = headers.get('content-length');
   if (contentLength !== undefined && !/^\d{1,15}$/.test(contentLength)) return undefined;

@@ -116,7 +116,8 @@ export class Http2Stream implements SendingStream {
       return;
     }
     const stream = this.id;
-    const [headers, trailers] = [writer.hpack.grpcHeaders(), writer.hpack.grpcOkTrailers()];
+    const headers = writer.hpack.grpcHeaders();
+    const trailers = writer.hpack.grpcOkTrailers();
     let at = writer.buffer.reserve(3 * frameHeaderBytes + headers.length + length + trailers.length);
     const { slab } = writer.buffer;
     at = writeFrameHeader(slab, at, {

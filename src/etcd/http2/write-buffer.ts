@@ -76,7 +76,8 @@ export class WriteBuffer {
     this.#isScheduled = false;
     if (this.#deferred.length > 0) this.#writeDeferred();
     this.#endChunk();
-    const [chunks, listeners] = [this.#chunks, this.#flushListeners];
+    const chunks = this.#chunks;
+    const listeners = this.#flushListeners;
     if (chunks.length === 0) return;
     const wasFull = this.isFull;
     this.#chunks = [];

@@ -39,7 +39,8 @@ export class UnaryResponse {
 
   /** To be called at the end of the stream. */
   message(): Buffer | CallError {
-    const [http, grpc] = [this.#headers.get(':status'), this.#headers.get('grpc-status')];
+    const http = this.#headers.get(':status');
+    const grpc = this.#headers.get('grpc-status');
     if (grpc === undefined && http !== '200')
       return new CallError(statusOfHttp[http ?? ''] ?? status.UNKNOWN, `Received HTTP status code ${http}`);
     if (grpc !== '0') {

@@ -15,7 +15,9 @@ const tag = { key: 10, createRevision: 16, modRevision: 24, version: 32, value: 
  * Work is counted in bytes, and a step takes about a millisecond. Writing a change costs `bytesPerChange` and its value, counting it only
  * `bytesPerLook`.
  */
-const [bytesPerStep, bytesPerChange, bytesPerLook] = [65_536, 64, 16];
+const bytesPerStep = 65_536;
+const bytesPerChange = 64;
+const bytesPerLook = 16;
 
 /** The most bytes that `writeRecordKey` writes. */
 export const headRoom = (change: Change): number => bucketKeyBytes + fieldOverhead + change.key.length;
@@ -77,7 +79,8 @@ export function* fillBucket(
   hasContent: boolean,
 ): Generator<Load | undefined, number> {
   const reader = new SlabReader();
-  let [newest, work] = [0, 0];
+  let newest = 0;
+  let work = 0;
   for (const change of changesOf(view)) {
     work += hasContent ? bytesPerChange + change.size : bytesPerLook;
     if (work > bytesPerStep) {

@@ -98,7 +98,8 @@ const repackBytesPerStep = 262_144;
 
 /** The index of the first element for which `reaches` holds, as it does for all after it. The length if there is none. */
 function firstFrom<T>(sorted: readonly T[], reaches: (one: T) => boolean): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (reaches(sorted[middle]!)) high = middle;
@@ -274,7 +275,8 @@ export class History {
    */
   *moveValues(view: HistoryView, file: SnapshotFile, offset: number, which: MovedValues): Generator<undefined, void> {
     const places = new SnapshotSlabs(file);
-    let [end, count] = [offset, 0];
+    let end = offset;
+    let count = 0;
     for (const change of changesOf(view)) {
       if (++count % segmentLength === 0) yield undefined;
       end += this.#weigh(change);

@@ -49,7 +49,8 @@ export class PageCounts {
 
   /** That number, if a mark tells it. */
   recall({ from, to, revision }: Span, page: readonly Change[]): number | undefined {
-    const [last, compactRevision] = [page.at(-1)!.key, this.#compactRevision()];
+    const last = page.at(-1)!.key;
+    const compactRevision = this.#compactRevision();
     const [nearest] = this.#marks
       .filter((mark) => mark.to === to && mark.from >= from && mark.from <= last && mark.revision >= compactRevision)
       .sort((a, b) => Math.abs(a.revision - revision) - Math.abs(b.revision - revision));
@@ -61,7 +62,8 @@ export class PageCounts {
   /** Corrects the mark's count by the changes between the two revisions. Undefined if they are more than its keys. */
   #countAt(mark: Mark, revision: number): number | undefined {
     if (revision === mark.revision) return mark.count;
-    const [earlier, later] = [Math.min(revision, mark.revision), Math.max(revision, mark.revision)];
+    const earlier = Math.min(revision, mark.revision);
+    const later = Math.max(revision, mark.revision);
     const { changes, isLast } = this.#history.since(earlier + 1, mark.count, Number.POSITIVE_INFINITY);
     if (!isLast && changes.at(-1)!.modRevision < later) return undefined;
     let added = 0;

@@ -56,7 +56,8 @@ export class Renewal {
 
   /** The parts that have become known since the last call. */
   take(): { readonly head: readonly Uint8Array[]; readonly tail: readonly Uint8Array[] } {
-    const [head, tail] = [this.#head, this.#tail];
+    const head = this.#head;
+    const tail = this.#tail;
     this.#head = this.#tail = [];
     return { head, tail };
   }

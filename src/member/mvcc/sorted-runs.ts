@@ -16,7 +16,8 @@ export class SortedRuns<T> {
 
   /** Takes the array over. */
   *add(items: T[]): Generator<undefined, void> {
-    const [runs, compare] = [this.#runs, this.#compare];
+    const runs = this.#runs;
+    const compare = this.#compare;
     const last = runs[0]?.length === this.#keep ? runs[0].at(-1) : undefined;
     const run = (last === undefined ? items : items.filter((one) => compare(one, last) < 0)).sort(compare);
     if (run.length > this.#keep) run.length = this.#keep;
@@ -30,7 +31,8 @@ export class SortedRuns<T> {
   }
 
   *#mergeLast(): Generator<undefined, void> {
-    const [[left, right], compare] = [this.#runs.splice(-2) as [T[], T[]], this.#compare];
+    const [left, right] = this.#runs.splice(-2) as [T[], T[]];
+    const compare = this.#compare;
     const length = Math.min(this.#keep, left.length + right.length);
     let merged: T[];
     // Keys are often written in their order.

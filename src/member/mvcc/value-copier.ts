@@ -14,7 +14,8 @@ const LANES = 4;
 /** For a read up to this size, a trip to another thread costs more than the bytes do. So such reads share a trip. */
 const MAX_SHORT_BYTES = 32_768;
 /** Fewer short reads are not worth the memory of a thread. More would keep other answers waiting. */
-const [MIN_GATHERED, MAX_GATHERED] = [16, 512];
+const MIN_GATHERED = 16;
+const MAX_GATHERED = 512;
 
 interface Copy {
   readonly from: number;

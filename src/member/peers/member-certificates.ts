@@ -194,13 +194,15 @@ export async function openCertificates(
     if (files?.selfSigned) await makeOwn(files, files.selfSigned, log);
     return files && ReloadingCertificates.open(files, log);
   };
-  const [client, peer] = [await open(clientTls), await open(peerTls)];
+  const client = await open(clientTls);
+  const peer = await open(peerTls);
   return { client, peer };
 }
 
 /** Makes a self-signed certificate, unless there is one that is still valid: clients that know it go on with it. */
 async function makeOwn({ use, certFile, keyFile }: TlsFiles, own: SelfSigned, log: Log): Promise<void> {
-  const [certificatePath, keyPath] = [certFile!, keyFile!];
+  const certificatePath = certFile!;
+  const keyPath = keyFile!;
   let there: string | undefined;
   try {
     there = await readFile(certificatePath, 'utf8');

@@ -216,13 +216,15 @@ export class PeerTransport {
   }
 
   #linked(id: MemberId): Party | undefined {
-    const [welcome, address] = [this.#welcomes.get(id), this.#links.get(id)?.lanes.address];
+    const welcome = this.#welcomes.get(id);
+    const address = this.#links.get(id)?.lanes.address;
     return welcome && address !== undefined ? { address, process: welcome.process } : undefined;
   }
 
   #askUrl(id: MemberId, givenUp: AbortSignal): Promise<Party> {
     const { urls = [], strictLookups } = this.#links.get(id) ?? {};
-    const [meeting, { certificates }] = [this.#meeting(id, 'probe'), this.#self];
+    const meeting = this.#meeting(id, 'probe');
+    const { certificates } = this.#self;
     return Promise.any(
       urls.map(async (url) => {
         const { channel, welcome } = await dial(url, meeting, probeWithinMs, certificates, strictLookups, givenUp);
@@ -353,7 +355,8 @@ export class PeerTransport {
 
   /** Dials again if the link leads to another process than the peer's URL does: to one that has vanished, or to a copy. */
   #leaveOtherProcess(id: MemberId, atUrl: Party): void {
-    const [linked, urls] = [this.#linked(id), this.#links.get(id)?.urls];
+    const linked = this.#linked(id);
+    const urls = this.#links.get(id)?.urls;
     if (!linked || !urls || compareParties(linked, atUrl) === 'same') return;
     this.#unlink(id);
     this.#link(id, urls);

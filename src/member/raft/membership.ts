@@ -65,7 +65,8 @@ function withSuffrages(before: Configuration, changes: readonly MemberChange[]):
 
 /** Compares ids as the numbers that they stand for. */
 export function compareIds(a: MemberId, b: MemberId): number {
-  const [left, right] = [a.padStart(16, '0'), b.padStart(16, '0')];
+  const left = a.padStart(16, '0');
+  const right = b.padStart(16, '0');
   return left < right ? -1 : left > right ? 1 : 0;
 }
 

@@ -55,7 +55,8 @@ export function restore(restored: RestoredState): { log: Log; term: Term; vote: 
   const { hardState, snapshot, entries } = restored;
   const invalid = (message: string) => new RaftError('RAFT_STATE_INVALID', message);
   for (let k = 1; k < entries.length; k++) {
-    const [before, entry] = [entries[k - 1]!, entries[k]!];
+    const before = entries[k - 1]!;
+    const entry = entries[k]!;
     if (entry.index !== before.index + 1) throw invalid(`entry ${entry.index} follows entry ${before.index}`);
     if (entry.term < before.term) throw invalid(`entry ${entry.index} has a lower term than the one before it`);
   }

@@ -6,6 +6,7 @@ import type { MemberDriver } from '../run/member-driver.ts';
 export function headersOf(
   driver: Pick<MemberDriver, 'clusterId' | 'memberId' | 'term'>,
 ): (revision: number) => ResponseHeader {
-  const [clusterId, memberId] = [decimalId(driver.clusterId), decimalId(driver.memberId)];
+  const clusterId = decimalId(driver.clusterId);
+  const memberId = decimalId(driver.memberId);
   return (revision) => ({ clusterId, memberId, revision, raftTerm: driver.term() });
 }

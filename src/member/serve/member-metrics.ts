@@ -76,7 +76,8 @@ export class NodeMetrics {
   observe(observed: Observed): void {
     const { driver, keyValues, transport, membership, quota, diskSpace, certificates, clients, services } = observed;
     const registers = [this.registry];
-    const [counter, gauge] = [countersOf(this.registry), gaugesOf(this.registry)];
+    const counter = countersOf(this.registry);
+    const gauge = gaugesOf(this.registry);
     const { counters, snapshots } = driver;
     const applying = new Histogram({
       name: 'etcd_disk_backend_commit_duration_seconds',
@@ -218,7 +219,8 @@ export class NodeMetrics {
 
 /** Metrics of watches, leases and users. */
 function serviceMetrics(registry: Registry, { leases, watches }: Services, keyValues: KeyValues): void {
-  const [counter, gauge] = [countersOf(registry), gaugesOf(registry)];
+  const counter = countersOf(registry);
+  const gauge = gaugesOf(registry);
   const { counters } = leases;
   counter('etcd_debugging_lease_granted_total', 'Leases granted.', () => counters.granted);
   counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', () => counters.revoked);

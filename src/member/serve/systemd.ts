@@ -1,7 +1,8 @@
 /** Tells systemd that the process serves, for units of `Type=notify`, such as etcd's own. */
 import { closeSync, writeSync } from 'node:fs';
 
-const [AF_UNIX, SOCK_DGRAM] = [1, 2];
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
 const longestPath = 107;
 
 /**

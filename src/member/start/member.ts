@@ -278,9 +278,13 @@ export class RunningMember {
     const { keyValues, isNew } = this.#opened;
     const { listenClientUrls, listenPeerUrls, listenMetricsUrls, name } = this.#options;
     const membership = this.#membership;
-    const [quota, diskSpace, certificates] = [this.#quota, this.#diskSpace, this.#certificates];
+    const quota = this.#quota;
+    const diskSpace = this.#diskSpace;
+    const certificates = this.#certificates;
     const clients = { refusedConnections: 0, refusedCertificates: 0 };
-    const [driver, transport, services] = [this.#driver, this.#transport, this.#services];
+    const driver = this.#driver;
+    const transport = this.#transport;
+    const services = this.#services;
     metrics.observe({
       driver,
       keyValues,

@@ -76,11 +76,9 @@ const kinds = {
 
 /** As `Users.encode` writes them. */
 async function usersIn(bolt: Bolt): Promise<Uint8Array | undefined> {
-  const [auth, users, roles] = [
-    await bolt.bucket('auth'),
-    await bolt.bucket('authUsers'),
-    await bolt.bucket('authRoles'),
-  ];
+  const auth = await bolt.bucket('auth');
+  const users = await bolt.bucket('authUsers');
+  const roles = await bolt.bucket('authRoles');
   const revision = await auth?.get('authRevision');
   if (!auth || revision?.length !== 8) return undefined;
   const state = {

@@ -227,7 +227,8 @@ function withRootPassword(sections: Restored['sections'], hash: string): Restore
  */
 function* blocksOf({ header, slices }: Snapshot): Generator<Uint8Array> {
   const size = Math.min(blockBytes, header.sizeBytes);
-  let [block, next] = [new Uint8Array(size), new Uint8Array(size)];
+  let block = new Uint8Array(size);
+  let next = new Uint8Array(size);
   let filled = 0;
   for (const slice of slices(true)) {
     if (filled + slice.length > size) {

@@ -54,7 +54,8 @@ export async function seed(
   const { members, level } = genesis;
   const { attachment } = new KeyValues({ genesis: members, level, isShut }).snapshot().header;
   const folder = await openSnapshotFolder({ folder: snapshots, retain: 1, now: Date.now });
-  const [index, term] = [asIndex(last.index), asTerm(last.term)];
+  const index = asIndex(last.index);
+  const term = asTerm(last.term);
   const meta = { index, term, configuration, configurationIndex: asIndex(0) };
   const sink = await folder.create({ version: 1, ...meta });
   try {

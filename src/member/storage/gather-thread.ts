@@ -18,7 +18,10 @@ const memory = new Uint8Array(workerData as SharedArrayBuffer);
 
 /** Ends early if the disk is needed, which works faster on several reads at once. */
 function readPieces({ fd, places }: GatherTask): number {
-  let [count, at, slowReads, before] = [0, 0, 0, performance.now()];
+  let count = 0;
+  let at = 0;
+  let slowReads = 0;
+  let before = performance.now();
   for (; 2 * count < places.length && !needsDisk(slowReads, count); count++) {
     const length = places[2 * count + 1]!;
     if (readSync(fd, memory, at, length, places[2 * count]!) < length) break;

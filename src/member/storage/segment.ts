@@ -45,7 +45,8 @@ export const segmentName = (segment: { number: number; firstIndex: number }): st
 export function segmentAt(folder: string, name: string): Segment | undefined {
   const match = namePattern.exec(name);
   if (!match) return undefined;
-  const [number, firstIndex] = [Number.parseInt(match[1]!, 16), Number.parseInt(match[2]!, 16)];
+  const number = Number.parseInt(match[1]!, 16);
+  const firstIndex = Number.parseInt(match[2]!, 16);
   return { number, firstIndex, path: join(folder, name) };
 }
 

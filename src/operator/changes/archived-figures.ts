@@ -123,7 +123,8 @@ function readFigures(report: ClusterReport): Figures {
     newest.until = formatTime(report.safeUntil);
   }
   const undated = report.undated?.slice(-MAX_GAPS).flatMap((one) => {
-    const [from, until] = [formatTime(one.from), formatTime(one.until, Math.ceil)];
+    const from = formatTime(one.from);
+    const until = formatTime(one.until, Math.ceil);
     return from && until ? [{ from, until }] : [];
   });
   const { clusterId, beginning = 1 } = parseFolder(report.folder ?? '') ?? {};
@@ -141,7 +142,8 @@ function readFigures(report: ClusterReport): Figures {
 
 function readEarlier(report: ClusterReport | undefined): ChangesStatus['earlier'] {
   const periods = (report?.earlier ?? []).slice(-MAX_EARLIER_PERIODS).flatMap((one) => {
-    const [from, until] = [formatTime(one.from, Math.ceil), formatTime(one.until)];
+    const from = formatTime(one.from, Math.ceil);
+    const until = formatTime(one.until);
     return from && until && from <= until ? [{ from, until }] : [];
   });
   return periods.length === 0 ? undefined : periods;

@@ -8,7 +8,8 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 import { BASE } from '../resources/labels.ts';
 import { isSound } from '../resources/restorable.ts';
 
-const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
+const MIN_PAUSE_MS = MINUTE_MS;
+const MAX_PAUSE_MS = 60 * MINUTE_MS;
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
 /** The same for a pod that is told of it, or whose need is younger than the archive. */

@@ -45,6 +45,7 @@ export const explainNoMoment = ({ safeUntil, archivedRevision, needsSnapshot }: 
 
 /** `revisions 13 to 40`: those that cannot be restored. */
 export function formatMissing({ afterRevision, nextRevision }: GapRow): string {
-  const [first, last] = [afterRevision + 1, nextRevision - 1];
+  const first = afterRevision + 1;
+  const last = nextRevision - 1;
   return first >= last ? `revision ${first}` : `revisions ${first} to ${last}`;
 }

@@ -39,7 +39,9 @@ export function describeLackingKeys(
   const lacking = recent.length > 0 ? recent : open;
   const [newest] = lacking;
   if (newest === undefined) return undefined;
-  const [id, reason, ids] = [idOf(newest), reasonOf(newest), [...new Set(lacking.map(idOf))]];
+  const id = idOf(newest);
+  const reason = reasonOf(newest);
+  const ids = [...new Set(lacking.map(idOf))];
   const named = `${ids.length === 1 ? 'key' : 'keys'} ${ids.slice(0, MAX_NAMED).join(', ')}${ids.length > MAX_NAMED ? ' and more' : ''}`;
   const title = `${lacking.length === 1 ? '1 archive lacks' : `${lacking.length} archives lack`} the encryption ${named}`;
   const count = lacking.filter((one) => idOf(one) === id).length;

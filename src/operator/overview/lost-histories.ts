@@ -61,7 +61,8 @@ export function listLostHistories(
       const own = lost.filter(({ status }) => status!.clusterId === clusterId);
       const followed = own.find(({ spec }) => spec.storeName === changesStore);
       const newest = followed ?? own[0]!;
-      const [{ storeName: store }, { keys }] = [newest.spec, newest.status!];
+      const { storeName: store } = newest.spec;
+      const { keys } = newest.status!;
       // All keys may have been written after the last snapshot.
       if (keys === 0 && !followed) return [];
       const time = formatUtc(new Date(takenAt(newest)).toISOString());

@@ -229,7 +229,8 @@ function judgeAlarm(cluster: AnyCluster, command: string): Trouble | undefined {
 export function findDifferenceTrouble(cluster: AnyCluster): Trouble | undefined {
   const { message } = findDifference(cluster) ?? {};
   if (message === undefined) return undefined;
-  const [named, odd] = [namedAs(cluster), listOddMembers(cluster)];
+  const named = namedAs(cluster);
+  const odd = listOddMembers(cluster);
   if (odd[0] !== undefined) {
     const title = `The data of ${odd.join(' and ')} differ`;
     return { id: 'DataDiffer', title, message, command: pluginCommand('replace', named, odd[0]) };

@@ -53,7 +53,8 @@ export function describeRestoredData(
 
 /** The one time that screens give for the data of a restore. For the last moment, no write before it is missing. */
 export function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]): string | undefined {
-  const [key, time] = [status?.archive?.key, status?.moment?.time];
+  const key = status?.archive?.key;
+  const time = status?.moment?.time;
   if (spec.source.moment || key === undefined) return time ?? spec.source.moment?.time;
   const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((one) => one.status?.key === key);
   const taken = snapshot && takenAt(snapshot);

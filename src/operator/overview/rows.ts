@@ -161,7 +161,8 @@ export function policyRow(policy: Policy): PolicyRow {
   if (policy.kind === 'RaftCompactionPolicy') {
     const { clusterName, nearQuota } = policy.spec;
     const near = fillNearQuota(policy.spec);
-    const [usual, urgent] = [describeKept(policy.spec), describeKept(near)];
+    const usual = describeKept(policy.spec);
+    const urgent = describeKept(near);
     const keeps = nearQuota
       ? `${usual}, ${urgent === usual ? 'also' : `or ${urgent}`} at ${near.percent} % of the quota`
       : usual;

@@ -39,7 +39,8 @@ export async function samplesFrom(address: string, cluster: Named, from: number,
 
 /** A Prometheus that does not honour labels, such as OpenShift's, renames `namespace`. */
 function seriesOf(metric: string, { namespace, name }: Named): string {
-  const [where, cluster] = [JSON.stringify(namespace), `raftcluster=${JSON.stringify(name)}`];
+  const where = JSON.stringify(namespace);
+  const cluster = `raftcluster=${JSON.stringify(name)}`;
   return `${metric}{${cluster},namespace=${where},exported_namespace=""} or ${metric}{${cluster},exported_namespace=${where}}`;
 }
 

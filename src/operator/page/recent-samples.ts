@@ -48,7 +48,8 @@ export class RecentSamples {
     const { words = new Uint32Array(), leaders = [] } = this.#series.get(key) ?? {};
     const samples: Sample[] = [];
     for (let at = firstIn(words, now); at < words.length; at += WORDS) {
-      const [time, sizeBytes] = [words[at]! * SAMPLE_MS, scaleExcess(known(words[at + 1]), 1024)];
+      const time = words[at]! * SAMPLE_MS;
+      const sizeBytes = scaleExcess(known(words[at + 1]), 1024);
       samples.push({ time, sizeBytes, lag: known(words[at + 2]), leader: leaders[words[at + 3]!] });
     }
     return samples;

@@ -38,7 +38,8 @@ export interface Sources {
 
 export type Query = Partial<Record<'rows' | 'namespace' | 'state' | 'for', string>>;
 
-const [USUAL_ROWS, MAX_ROWS] = [100, 5_000];
+const USUAL_ROWS = 100;
+const MAX_ROWS = 5_000;
 const MAX_SEARCHED = 200;
 const NO_CLUSTER = 'There is no such RaftCluster, or you may not see it.';
 

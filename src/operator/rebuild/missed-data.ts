@@ -96,7 +96,8 @@ export function watchForMissedData(surveyor: Surveyor, restores: readonly RaftRe
 function noteAnswers({ stores }: FirstStart, surveys: readonly Survey[]): FirstStart['stores'] {
   const byName = new Map(stores.map((one) => [one.name, one]));
   for (const survey of surveys) {
-    const [{ name }, answer] = [survey, noteAnswer(survey)];
+    const { name } = survey;
+    const answer = noteAnswer(survey);
     if (answer) byName.set(name, { name, ...byName.get(name), ...answer });
   }
   return [...byName.values()].slice(-MAX_ASKED_STORES);

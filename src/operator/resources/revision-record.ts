@@ -37,6 +37,7 @@ export function encodeRecord(cluster: Live<AnyCluster>, { times, clusterId, sinc
 export function decodeRecord(cluster: Live<AnyCluster>, map: Live<ConfigMap> | undefined): RevisionRecord | undefined {
   if (map === undefined || !isRecordOf(cluster, map)) return undefined;
   const { 'cluster-id': clusterId, since: sinceText = '', times: list = '' } = map.data ?? {};
-  const [since, times] = [Date.parse(sinceText), decodeTimes(list.split(',').map(Number))];
+  const since = Date.parse(sinceText);
+  const times = decodeTimes(list.split(',').map(Number));
   return clusterId === undefined || Number.isNaN(since) || times.length === 0 ? undefined : { times, clusterId, since };
 }

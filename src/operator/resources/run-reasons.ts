@@ -14,12 +14,10 @@ export interface RunWeight {
 const works: RunWeight = { state: 'works', limit: 'step' };
 const ended: RunWeight = { state: 'ended', limit: 'none' };
 const waits = (limit: RunWeight['limit']): RunWeight => ({ state: 'waits', limit });
-const [forPerson, forObject, forStep, forTransfer] = [
-  waits('none'),
-  waits('settling'),
-  waits('step'),
-  waits('transfer'),
-];
+const forPerson = waits('none');
+const forObject = waits('settling');
+const forStep = waits('step');
+const forTransfer = waits('transfer');
 
 const runWeights = {
   Running: works,

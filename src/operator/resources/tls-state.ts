@@ -89,7 +89,8 @@ export class TlsStates {
     if (podEnded(pod) || pod.metadata.deletionTimestamp !== undefined) return undefined;
     const state = this.of(cluster);
     if (state?.kind !== 'off') return state?.credentials && endpointOf(cluster, pod, state.credentials);
-    const [endpoint, user] = [endpointOf(cluster, pod), this.rootOf(cluster)];
+    const endpoint = endpointOf(cluster, pod);
+    const user = this.rootOf(cluster);
     return endpoint && user ? { ...endpoint, user } : endpoint;
   }
 }

@@ -27,7 +27,8 @@ export function partOf<All extends KubeObject, Some extends All>(
     },
     subscribe: (listener) =>
       cache.subscribe((before, after) => {
-        const [was, is] = [only(before), only(after)];
+        const was = only(before);
+        const is = only(after);
         if (was ?? is) listener(was, is);
       }),
   };

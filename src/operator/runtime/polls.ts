@@ -12,7 +12,9 @@ import { same } from './manifests.ts';
  * Regular polls are limited to a hundred a second: if there are more than some hundred questions, each is asked less often, but often
  * enough to keep its connection. A question that is asked more than once a second waits for something, and keeps its pace.
  */
-const [EACH_MS, RAREST_MS, HASTY_MS] = [10, 20_000, 1_000];
+const EACH_MS = 10;
+const RAREST_MS = 20_000;
+const HASTY_MS = 1_000;
 
 /** One unanswered poll may be chance. A member that missed two hangs or is cut off, whatever its pod's condition says. */
 export const SILENT_AFTER = 2;

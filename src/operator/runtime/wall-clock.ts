@@ -30,7 +30,8 @@ function everyMinute(tick: () => void): () => void {
     running = start();
     tick();
   }
-  let [running, cancelCheck] = [start(), planCheck()];
+  let running = start();
+  let cancelCheck = planCheck();
   return () => {
     cancelCheck();
     running.task.destroy();

@@ -189,7 +189,8 @@ export function readAuthority(secret: Secret): AuthorityState {
     return { certificate, key };
   };
   const both = (kind: (typeof kinds)[number]): Authorities | undefined => {
-    const [client, peer] = [read(kind, 'client'), read(kind, 'peer')];
+    const client = read(kind, 'client');
+    const peer = read(kind, 'peer');
     if (client && peer) return { client, peer };
     if (client || peer) throw new Error(`${keyName(kind, client ? 'peer' : 'client', 'crt')} is missing`);
     return undefined;

@@ -130,7 +130,8 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
     now: Date,
     signal: AbortSignal,
   ): Promise<void> {
-    const [name, seedName] = [secretNames.authority(cluster.metadata.name), secretNames.seed(cluster.metadata.name)];
+    const name = secretNames.authority(cluster.metadata.name);
+    const seedName = secretNames.seed(cluster.metadata.name);
     // A cache that is behind must not cost the cluster its CA.
     const seed = await deps.client.find<Secret>(secrets, refOf(keyBeside(cluster, seedName)), { signal });
     const found = planReturn({ cluster, seed, server, peer, now: now.getTime() });

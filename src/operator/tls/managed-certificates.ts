@@ -182,6 +182,7 @@ function orphansOf({ server, peer }: ManagedInput['secrets']): { orphans?: Autho
       return undefined;
     }
   };
-  const [client, peers] = [trusted(server), trusted(peer)];
+  const client = trusted(server);
+  const peers = trusted(peer);
   return client && peers ? { orphans: { client: { certificate: client }, peer: { certificate: peers } } } : {};
 }

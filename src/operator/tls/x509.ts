@@ -59,7 +59,8 @@ export interface Lifetime {
   readonly notAfter: number;
 }
 
-const [commonNameId, organizationId] = ['2.5.4.3', '2.5.4.10'];
+const commonNameId = '2.5.4.3';
+const organizationId = '2.5.4.10';
 const ecdsaWithSha256 = '1.2.840.10045.4.3.2';
 const usageIds = { server: id_kp_serverAuth, client: id_kp_clientAuth } as const;
 

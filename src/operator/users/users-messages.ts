@@ -116,12 +116,15 @@ export interface Roster {
 }
 
 /** A message names at most this many users, each with at most this many characters. */
-const [MAX_NAMED, LONGEST_NAME] = [10, 64];
+const MAX_NAMED = 10;
+const LONGEST_NAME = 64;
 
 /** What a restore has done to the users, as phrases in which "it" is the restore. */
 export function describeUserChanges(before: Roster, after: Roster): string[] {
-  const [had, has] = [new Set(before.names), new Set(after.names)];
-  const [back, gone] = [after.names.filter((name) => !had.has(name)), before.names.filter((name) => !has.has(name))];
+  const had = new Set(before.names);
+  const has = new Set(after.names);
+  const back = after.names.filter((name) => !had.has(name));
+  const gone = before.names.filter((name) => !has.has(name));
   return [
     ...(before.areOn === after.areOn ? [] : [`it turns authentication ${after.areOn ? 'on' : 'off'}`]),
     ...(back.length === 0 ? [] : [`it brings back ${nameUsers(back)}`]),

@@ -173,7 +173,8 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
 
   /** Tells a restore what it has done to the users. After this, the lineage inherits nothing more. */
   async compareRosters(): Promise<Found> {
-    const [memory, asked] = [this.#memory, this.#asked];
+    const memory = this.#memory;
+    const asked = this.#asked;
     const before = memory.inherited?.roster;
     if (before) this.#deps.users.set(asked.cluster, { changes: describeUserChanges(before, await readRoster(asked)) });
     memory.inherited = memory.roster = undefined;
@@ -191,7 +192,8 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
 
   /** A restore may have taken the lock while the operator waited for the members. */
   #expectTurn(allowed: readonly Turn[] = ['free', 'opening']): void {
-    const [{ views }, { cluster }] = [this.#deps, this.#given];
+    const { views } = this.#deps;
+    const { cluster } = this.#given;
     if (!allowed.includes(turnOf(views.clusters.get(keyOf(cluster)) ?? cluster, views)))
       throw new EngineError('ENGINE_BUSY', 'users are not changed while the data of the cluster are replaced');
   }

@@ -73,7 +73,8 @@ export async function follow(options: FollowOptions): Promise<Following> {
     const keeping = new Keeping({ prefix, home, copies, heldFolders, log });
     const follower = new Follower({ cluster, home, keeping, spool, clock, shared, stop, giveUp: giveUp.signal, log });
     const ended = Promise.all([follower.run(), keeping.run(stop)]).then(([isStored]) => (isStored ? [] : [name]));
-    let [snapshotsStamp, stampedAt] = ['', Number.NEGATIVE_INFINITY];
+    let snapshotsStamp = '';
+    let stampedAt = Number.NEGATIVE_INFINITY;
     const report = (stamps?: URLSearchParams) => {
       const stamp = stamps?.get(name)?.slice(0, MAX_STAMP_LENGTH) ?? snapshotsStamp;
       if (stamp !== snapshotsStamp && performance.now() - stampedAt >= STAMP_EVERY_MS) {

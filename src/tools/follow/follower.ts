@@ -194,7 +194,8 @@ export class Follower {
       this.#noteGap(ledger.revision, first.revision, 'a snapshot costs the members less than catching up');
       ledger.skipTo(first.revision - 1);
     }
-    const [{ clusterId, folder }, inFragments] = [ledger, this.#needsFragments];
+    const { clusterId, folder } = ledger;
+    const inFragments = this.#needsFragments;
     const watch = await feed.watch(ledger.revision, { clusterId, inFragments, isFromNow, timeoutMs: this.#callMs });
     log.info('following', { endpoint: endpoint.url, folder, afterRevision: ledger.revision, inFragments });
     this.#trouble = undefined;
@@ -284,7 +285,8 @@ export class Follower {
   }
 
   async #readSame(feed: ChangeFeed, ledger: Ledger): Promise<Reading> {
-    const [began, received] = [now(), ledger.revision];
+    const began = now();
+    const received = ledger.revision;
     const { clusterId, revision } = await this.#readPosition(feed);
     if (clusterId !== ledger.clusterId || revision < received) throw otherHistoryError();
     this.#seenRevision = Math.max(revision, ledger.revision);

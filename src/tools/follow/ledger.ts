@@ -110,7 +110,8 @@ export class Ledger {
    */
   cut(markerMs: number): Cut | undefined {
     const { clusterId, folder, revision: last, safe, notes } = this;
-    const [changes, times] = [this.#changes, this.#times];
+    const changes = this.#changes;
+    const times = this.#times;
     const isMarkerDue = safe?.revision === last && (this.#toldAt === undefined || safe.at - this.#toldAt > markerMs);
     if (changes.length === 0 && !isMarkerDue) return undefined;
     [this.#changes, this.#times, this.bytes] = [[], [], 0];

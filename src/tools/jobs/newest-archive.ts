@@ -115,7 +115,9 @@ class Search {
 
   /** Whether the list and the facts already rule the archive out. Throws if it may be the right one, but is in cold storage. */
   #skipsUnread(known: KnownArchive): boolean {
-    const [{ proven }, { held, facts }, { whole, fault, why }] = [this.#wanted, known, judgeUse(known)];
+    const { proven } = this.#wanted;
+    const { held, facts } = known;
+    const { whole, fault, why } = judgeUse(known);
     if ((facts || held.isCold) && held.takenAt.getTime() > this.latest) return true;
     if (facts && this.skipsGivenUp(held.key, facts)) return true;
     // Without revisions, nothing but its facts tells whose archive it is.
@@ -154,7 +156,8 @@ class Search {
   }
 
   describeSkipped(): string[] {
-    const [outvoted, unproven] = [this.#outvoted, this.#unproven];
+    const outvoted = this.#outvoted;
+    const unproven = this.#unproven;
     return [
       ...(this.#chosen[0]?.notes ?? []),
       ...describeGivenUp(this.#givenUp),

@@ -37,7 +37,8 @@ export async function followServerTime(env: Env, log: Log, signal: AbortSignal, 
     isKnown = true;
   };
   const countWanted = () => (difference.isInDoubt ? MAX_SAMPLES : difference.aheadMs === 0 ? 1 : SAMPLES);
-  let [failures, dueAt] = [0, 0];
+  let failures = 0;
+  let dueAt = 0;
   let lastError: unknown;
   const compare = async () => {
     try {

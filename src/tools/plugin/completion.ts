@@ -29,7 +29,8 @@ import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
 
 /** The last line tells the shell whether to offer the names of files. */
-const [WITH_FILES, WITHOUT_FILES] = [':0', ':4'];
+const WITH_FILES = ':0';
+const WITHOUT_FILES = ':4';
 const TIMEOUT_MS = 3_000;
 
 export async function complete(argv: readonly string[], screen: Screen): Promise<number> {

@@ -31,7 +31,8 @@ export function forwardPort(
   const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true, signal, env: process.env });
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   return new Promise((resolve, reject) => {
-    let [output, complaint] = ['', ''];
+    let output = '';
+    let complaint = '';
     child.stdout.on('data', (chunk) => {
       output = (output + chunk).slice(-200);
       const port = /127\.0\.0\.1:(\d+) ->/.exec(output)?.[1];

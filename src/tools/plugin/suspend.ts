@@ -17,7 +17,8 @@ export async function suspendOrResume(
   const suspend = verb === 'suspend';
   const compacts = word.includes('/') && spellsKind(word.split('/')[0]!, raftCompactionPolicy);
   const spelled = compacts ? raftCompactionPolicy : raftSnapshotPolicy;
-  const [type, ref] = [spelled as ResourceType<Policy>, session.ref(parseObjectName(word, spelled))];
+  const type = spelled as ResourceType<Policy>;
+  const ref = session.ref(parseObjectName(word, spelled));
   const { kind } = spelled;
   const policy = await client.find(type, ref);
   if (!policy) throw new Failure(notFound(kind, ref, await session.visible(type)));

@@ -26,7 +26,9 @@ export interface BackendFacts {
 /** Throws `ARCHIVE_SOURCE_INVALID` if the file is not an etcd backend. */
 export async function factsIn(read: ReadAt): Promise<BackendFacts> {
   const bolt = await Bolt.open(read);
-  const [meta, keys, members] = [await bolt.bucket('meta'), await bolt.bucket('key'), await bolt.bucket('members')];
+  const meta = await bolt.bucket('meta');
+  const keys = await bolt.bucket('key');
+  const members = await bolt.bucket('members');
   if (!meta || !keys) {
     const names = (await bolt.bucketNames()).join(', ');
     throw notBackendError(`it has no buckets of the names meta and key${names === '' ? '' : `, but ${names}`}`);

@@ -76,7 +76,8 @@ export function* readRecords(
       const overflow = page.readUInt32LE(12);
       if (overflow > 0) page = read(depth, position, (overflow + 1) * pageSize);
     }
-    const [kind, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
+    const kind = page.readUInt16LE(8);
+    const count = page.readUInt16LE(10);
     if (kind !== leafPage && (kind !== branchPage || count === 0))
       throw new CorruptBoltError(`the page of a tree at byte ${position} is neither branch nor leaf`);
     if (pageHeader + count * elementBytes > page.length)
@@ -84,7 +85,8 @@ export function* readRecords(
     for (let at = 0; at < count; at++) {
       const base = pageHeader + at * elementBytes;
       const fields = kind === leafPage ? base + 4 : base;
-      const [keyAt, keyLength] = [base + page.readUInt32LE(fields), page.readUInt32LE(fields + 4)];
+      const keyAt = base + page.readUInt32LE(fields);
+      const keyLength = page.readUInt32LE(fields + 4);
       const valueAt = keyAt + keyLength;
       const valueLength = kind === leafPage ? page.readUInt32LE(base + 12) : 0;
       const isTombstone = keyLength === revisionBytes + 1 && page[valueAt - 1] === tombstone;

@@ -90,14 +90,17 @@ export class TreeWriter {
   }
 
   #endLeaf(): void {
-    const [entries, count] = [this.#entries, this.#entries.length / 3];
+    const entries = this.#entries;
+    const count = this.#entries.length / 3;
     const { number, content } = this.#newPage(leafPage, count, count * elementBytes + this.#used);
     if (content !== undefined) {
       let at = count * elementBytes;
       this.#bytes.copy(content, at, 0, this.#used);
       for (let entry = 0; entry < count; entry++) {
         const element = entry * elementBytes;
-        const [flags, keyLength, valueLength] = [entries[3 * entry]!, entries[3 * entry + 1]!, entries[3 * entry + 2]!];
+        const flags = entries[3 * entry]!;
+        const keyLength = entries[3 * entry + 1]!;
+        const valueLength = entries[3 * entry + 2]!;
         content.writeUInt32LE(flags, element);
         // Counted from the element itself.
         content.writeUInt32LE(at - element, element + 4);

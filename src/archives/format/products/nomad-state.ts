@@ -62,7 +62,8 @@ const BUILT_IN = /^(aead\b|$)/;
 
 function noteRootKey(key: PackedValue, known: StateFacts): StateFacts {
   const { keyIds = [], kms = [], isInKeystore = false } = known.keyring ?? {};
-  const [keyId, state] = [key.field('KeyID').text, key.field('State').text];
+  const keyId = key.field('KeyID').text;
+  const state = key.field('State').text;
   const providers = key.field('WrappedKeys').items.map((wrapped) => wrapped.field('ProviderID').text);
   const isNeeded = providers.length === 0 ? state === 'active' : state !== 'deprecated';
   if (!isNeeded || !/^[\w-]{1,64}$/.test(keyId) || keyIds.length === MAX_KEYS) return known;

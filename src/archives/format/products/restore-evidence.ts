@@ -9,10 +9,12 @@ export interface Evidence {
 }
 
 export function weighEvidence(archive: EntrySet, before: EntrySet, held: EntrySet): Evidence {
-  const [toGo, toCome] = [before.without(archive), archive.without(before)];
+  const toGo = before.without(archive);
+  const toCome = archive.without(before);
   const areAllGone = (entries: EntrySet) => entries.without(held).size === entries.size;
   const hasOneCome = (entries: EntrySet) => entries.without(held).size < entries.size;
-  const [stampedToGo, stampedToCome] = [toGo.onlyStamped(), toCome.onlyStamped()];
+  const stampedToGo = toGo.onlyStamped();
+  const stampedToCome = toCome.onlyStamped();
   if (stampedToGo.size + stampedToCome.size > 0) {
     const isApplied = areAllGone(stampedToGo) && (stampedToCome.size === 0 || hasOneCome(stampedToCome));
     return { isApplied, isProven: true };

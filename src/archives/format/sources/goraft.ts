@@ -165,7 +165,8 @@ function describe(rest: Uint8Array) {
     throw new ArchiveError('ARCHIVE_SOURCE_INVALID', `not JSON: ${(cause as Error).message}`, { cause });
   }
   const fields = new JsonFields(parsed, 'what follows its checksum', unreadableError);
-  const [index, term] = [fields.uint64('lastIndex'), fields.uint64('lastTerm')];
+  const index = fields.uint64('lastIndex');
+  const term = fields.uint64('lastTerm');
   // goraft takes no snapshot before something is committed (GR-23); a cluster that has held no election yet has term 0.
   if (index === 0n) throw unreadableError('lastIndex is 0: there is no snapshot of an empty log');
   if (!fields.has('state')) throw unreadableError('it has no "state"');

@@ -90,7 +90,9 @@ export async function digestFile(
     });
     await inTurns(reading, signal);
     const room = options.sortingRoom ?? findSortingRoom(sizeBytes, folder);
-    let [list, buffer, count] = [new RecordList(), Buffer.allocUnsafeSlow(64 * 1024), 0];
+    let list = new RecordList();
+    let buffer = Buffer.allocUnsafeSlow(64 * 1024);
+    let count = 0;
     for (const { position, length } of order.places()) {
       if (++count % 64 === 0 && performance.now() > until) await turn();
       if (length === 0) continue;

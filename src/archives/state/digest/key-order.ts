@@ -51,7 +51,8 @@ export class KeyOrder {
     const waiting: Run[] = [];
     const put = (run: Run) => {
       if (!run.next()) return;
-      let [low, high] = [0, waiting.length];
+      let low = 0;
+      let high = waiting.length;
       while (low < high) {
         const middle = (low + high) >>> 1;
         if (run.compare(waiting[middle]!) > 0) high = middle;
@@ -129,7 +130,8 @@ class Run implements RecordPlace {
     if (!this.#has(headBytes)) return false;
     const size = this.#buffer.readUInt32LE(this.#at);
     this.#has(headBytes + size);
-    const [buffer, at] = [this.#buffer, this.#at];
+    const buffer = this.#buffer;
+    const at = this.#at;
     this.length = buffer.readUInt32LE(at + 4);
     this.position = buffer.readDoubleLE(at + 8);
     this.key = buffer.subarray(at + headBytes, at + headBytes + size);

@@ -26,7 +26,8 @@ interface Part {
 }
 
 /** How many bytes and keys are held at a time: 32 MiB, with the numbers that belong to each key. */
-export const [maxBytes, maxKeys] = [20 * 1024 * 1024, 400_000];
+export const maxBytes = 20 * 1024 * 1024;
+export const maxKeys = 400_000;
 
 export class KeySort {
   readonly #bytes: Buffer;
@@ -52,7 +53,8 @@ export class KeySort {
 
   /** False when there is no room for it. */
   add(buffer: Buffer, keyAt: number, keyEnd: number, position: number, length: number): boolean {
-    const [number, start] = [this.#count, this.#starts[this.#count]!];
+    const number = this.#count;
+    const start = this.#starts[this.#count]!;
     const end = start + keyEnd - keyAt;
     if (number === this.#order.length || end > this.#bytes.length) return false;
     buffer.copy(this.#bytes, start, keyAt, keyEnd);
@@ -89,13 +91,18 @@ export class KeySort {
   }
 
   #isEqual(a: number, b: number): boolean {
-    const [bytes, starts] = [this.#bytes, this.#starts];
-    const [from, to, start, end] = [starts[a]!, starts[a + 1]!, starts[b]!, starts[b + 1]!];
+    const bytes = this.#bytes;
+    const starts = this.#starts;
+    const from = starts[a]!;
+    const to = starts[a + 1]!;
+    const start = starts[b]!;
+    const end = starts[b + 1]!;
     return to - from === end - start && bytes.compare(bytes, start, end, from, to) === 0;
   }
 
   #sort(): void {
-    const [words, order] = [this.#words, this.#order];
+    const words = this.#words;
+    const order = this.#order;
     // Keys from `low` to below `high` are the same in their first `depth` bytes.
     const parts: Part[] = [{ low: 0, high: this.#count, depth: 0 }];
     for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
@@ -107,9 +114,12 @@ export class KeySort {
       }
       // Random, so that no order of keys is slow.
       const pivot = words[low + Math.floor(Math.random() * (high - low))]!;
-      let [less, at, more] = [low, low, high];
+      let less = low;
+      let at = low;
+      let more = high;
       while (at < more) {
-        const [word, number] = [words[at]!, order[at]!];
+        const word = words[at]!;
+        const number = order[at]!;
         const to = word < pivot ? less++ : word > pivot ? --more : at;
         if (to !== at) {
           words[at] = words[to]!;
@@ -125,15 +135,20 @@ export class KeySort {
   }
 
   #insert({ low, high, depth }: Part): void {
-    const [bytes, starts, words, order] = [this.#bytes, this.#starts, this.#words, this.#order];
+    const bytes = this.#bytes;
+    const starts = this.#starts;
+    const words = this.#words;
+    const order = this.#order;
     for (let at = low + 1; at < high; at++) {
-      const [word, number] = [words[at]!, order[at]!];
+      const word = words[at]!;
+      const number = order[at]!;
       let hole = at;
       for (; hole > low && words[hole - 1]! >= word; hole--) {
         const other = order[hole - 1]!;
         if (words[hole - 1] === word) {
           if (word % ends !== goesOn) break;
-          const [from, to] = [starts[other]! + depth, starts[other + 1]!];
+          const from = starts[other]! + depth;
+          const to = starts[other + 1]!;
           if (bytes.compare(bytes, starts[number]! + depth, starts[number + 1]!, from, to) <= 0) break;
         }
         words[hole] = words[hole - 1]!;

@@ -45,7 +45,9 @@ const magic = 'RAFTSMAN';
 export const preambleBytes = 21;
 export const headerLengthAt = 17;
 const newestFormat = 2;
-export const [recordMarker, trailerMarker, sectionMarker] = [1, 2, 3];
+export const recordMarker = 1;
+export const trailerMarker = 2;
+export const sectionMarker = 3;
 
 /** Thrown when a part is not complete yet. */
 const incomplete = Symbol('incomplete');
@@ -156,7 +158,9 @@ export class StateReader {
     const key = this.#text();
     const version = this.#varint();
     if (version[0] === 0) return { revision, sub, modRevision, key };
-    const [createRevision, lease, value] = [this.#varint(), this.#varint(), this.#text()];
+    const createRevision = this.#varint();
+    const lease = this.#varint();
+    const value = this.#text();
     return { revision, sub, modRevision, key, put: { version, createRevision, lease, value } };
   }
 
@@ -167,7 +171,8 @@ export class StateReader {
   }
 
   #number(): number {
-    let [value, scale] = [0, 1];
+    let value = 0;
+    let scale = 1;
     for (const byte of this.#varint()) {
       value += (byte & 0x7f) * scale;
       scale *= 128;

@@ -44,7 +44,8 @@ async function rewrite(
   const writer = new BoltWriter(target);
   for await (const { key } of bolt.buckets()) {
     const name = Buffer.from(key).toString();
-    const [bucket, tree] = [(await bolt.bucket(name))!, writer.bucket(name)];
+    const bucket = (await bolt.bucket(name))!;
+    const tree = writer.bucket(name);
     if (name !== 'key') {
       for await (const entry of bucket.entries(MAX_LEASE_PAGES)) tree.add(...entry);
       continue;

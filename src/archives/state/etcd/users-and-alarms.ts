@@ -24,7 +24,9 @@ export function readHeldFacts(read: ReadAt): Promise<HeldFacts> {
 
 async function heldIn(read: ReadAt): Promise<HeldFacts> {
   const bolt = await Bolt.open(read);
-  const [meta, alarms, enabled] = [await bolt.bucket('meta'), await bolt.bucket('alarm'), await bolt.bucket('auth')];
+  const meta = await bolt.bucket('meta');
+  const alarms = await bolt.bucket('alarm');
+  const enabled = await bolt.bucket('auth');
   const version = Buffer.from((await meta?.get('storageVersion')) ?? []).toString();
   const isEnabled = (await enabled?.get('authEnabled'))?.[0] === 1;
   return {

@@ -35,7 +35,8 @@ export async function examineForeign(
 ): Promise<ForeignSnapshot> {
   const { form, file, isCopied, folder, digest, signal, onProgress } = examination;
   const packed = form.unpack && createHash('sha256');
-  let [sizeBytes, stateBytes] = [0, 0];
+  let sizeBytes = 0;
+  let stateBytes = 0;
   async function* counted(): AsyncGenerator<Uint8Array, void, undefined> {
     try {
       for await (const chunk of source) {

@@ -8,7 +8,10 @@ const headerBytes = 30;
 const deflate = 8;
 /** How many bytes of the end are kept. They have to hold the list of files and the record after it; with one file, both are short. */
 const tailBytes = 4096;
-const [endRecord, endBytes, locatorRecord, wideEndBytes] = [0x06054b50, 22, 0x07064b50, 76];
+const endRecord = 0x06054b50;
+const endBytes = 22;
+const locatorRecord = 0x07064b50;
+const wideEndBytes = 76;
 
 export function zipBeginning(head: Buffer, options: ZlibOptions): Buffer {
   return inflateRawSync(head.subarray(headerBytes + namesIn(head)), options);

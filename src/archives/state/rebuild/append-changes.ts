@@ -67,7 +67,9 @@ export async function appendChanges(
   let { revision } = end;
   // The state's own last revision is whole.
   let nextSub = Number.NaN;
-  let [count, addedKeys, waitingBytes] = [0, 0, 0];
+  let count = 0;
+  let addedKeys = 0;
+  let waitingBytes = 0;
   for await (const piece of changes) {
     signal?.throwIfAborted();
     for (const change of piece) {

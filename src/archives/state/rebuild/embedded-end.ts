@@ -76,7 +76,8 @@ export async function openEmbeddedEnd(file: FileHandle, onChange: OnChange, sign
       waiting.addTrailer(records);
       await flush();
       const bodyBytes = recordsEnd - recordsAt + added.bytes;
-      const [keys, compactRevision] = [header.keys + addedKeys, isCompacted ? revision : header.compactRevision];
+      const keys = header.keys + addedKeys;
+      const compactRevision = isCompacted ? revision : header.compactRevision;
       const newHead = encodeHead(
         head,
         { ...header, revision, compactRevision, keys, records },

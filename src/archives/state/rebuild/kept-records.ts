@@ -93,7 +93,9 @@ export class RecordChooser implements AsyncDisposable {
     moment: number,
     signal?: AbortSignal,
   ): Promise<KeptRecords> {
-    const [order, inState, fields] = [this.#order, this.#count, new RecordView()];
+    const order = this.#order;
+    const inState = this.#count;
+    const fields = new RecordView();
     for await (const piece of changes)
       for (const change of piece) if (change.revision <= moment) this.#add(change, fields);
     const kept = new Positions(this.#count, 1);
@@ -125,7 +127,8 @@ export class RecordChooser implements AsyncDisposable {
   }
 
   #add({ record, isDeletion }: ChangeEntry, fields: RecordView): void {
-    const [keeping, number] = [this.#keeping, this.#count++];
+    const keeping = this.#keeping;
+    const number = this.#count++;
     fields.read(record, 0, record.length);
     const { keyAt, keyEnd, valueAt, valueEnd, createRevision } = fields;
     if (keeping.what === 'keys') {

@@ -93,7 +93,9 @@ export const encodeRangeFields = (header: ResponseHeader | undefined, more = fal
 
 async function fill(bytes: Buffer, parts: readonly Part[], caller: Caller): Promise<void> {
   const values = new ValueCopier(bytes);
-  let [at, count, pausedAt] = [0, 0, 0];
+  let at = 0;
+  let count = 0;
+  let pausedAt = 0;
   for (const part of parts) {
     if (!('records' in part)) {
       bytes.set(part, at);

@@ -57,7 +57,8 @@ export function writeRecord(
 
 /** The length of the field that begins at `at`, its own tag and length included. */
 export function fieldLength(bytes: Uint8Array, at: number): number {
-  let [length, end] = [0, at + 1];
+  let length = 0;
+  let end = at + 1;
   for (let factor = 1; ; factor *= 128) {
     const byte = bytes[end++]!;
     length += (byte & 127) * factor;

@@ -92,7 +92,8 @@ export function fragmentsOf(events: Events, limit: number): Events[] {
   const { bytes, count } = events;
   if (count < 2 || bytes.length < limit) return [events];
   const parts: Events[] = [];
-  let [from, inside] = [0, 0];
+  let from = 0;
+  let inside = 0;
   for (let at = 0; at < bytes.length; ) {
     const length = fieldLength(bytes, at);
     if (inside > 0 && at + length - from >= limit) {

@@ -63,7 +63,8 @@ export function heartbeatController({
     }
     let attempt = attempts.get(key);
     if (attempt?.secretName !== secretName || attempt.nextAt <= clock.monotonic()) {
-      const [began, ref] = [clock.monotonic(), { namespace: policy.metadata.namespace, name: secretName }];
+      const began = clock.monotonic();
+      const ref = { namespace: policy.metadata.namespace, name: secretName };
       // Read each time: if the API server is gone, the caches still say that all is well.
       const result = await client.find(secrets, ref, { signal }).then(
         (secret) =>

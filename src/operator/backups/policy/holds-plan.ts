@@ -62,7 +62,8 @@ export function planHolds(observed: Observed, expired: ReadonlySet<string>, copy
 
 function planPatch(snapshot: Live<RaftSnapshot>, drop: KeyDrop | undefined): PolicyAction[] {
   const { name, uid, unknownFields } = snapshot.metadata;
-  const [recorded, isMarked] = [readHold(snapshot), snapshot.spec.held === true];
+  const recorded = readHold(snapshot);
+  const isMarked = snapshot.spec.held === true;
   // Older CRDs have dropped spec.held. Kubernetes forgets that only if the field is set again before it is removed.
   const wanted = drop ?? (unknownFields !== undefined && !isMarked ? recorded : undefined);
   if (same(wanted, recorded) && isMarked === (wanted !== undefined)) return [];
@@ -97,7 +98,8 @@ function announceChange(
 ): PolicyAction[] {
   const [was, is] = [before.status?.conditions, conditions].map((all) => findCondition(all, KEYS_DROPPED)?.message);
   if (was === is) return [];
-  const [open, mistake] = [listReportedDrops(after).at(-1), describeBadAcceptance(after)];
+  const open = listReportedDrops(after).at(-1);
+  const mistake = describeBadAcceptance(after);
   if (open)
     return mistake
       ? [warn('InvalidAnnotation', `${mistake}. To accept the drop: ${formatAcceptance(after, open)}`)]

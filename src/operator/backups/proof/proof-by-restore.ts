@@ -71,7 +71,8 @@ function wouldTimeOutAgain({ restore, target }: ProofObserved, lateMs: number): 
  * since.
  */
 function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): number {
-  const [made, wanted] = [Date.parse(metadata.creationTimestamp), Date.parse(tried)];
+  const made = Date.parse(metadata.creationTimestamp);
+  const wanted = Date.parse(tried);
   return wanted > now.getTime() ? made : Math.max(made, wanted);
 }
 

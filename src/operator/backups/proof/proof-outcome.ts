@@ -51,7 +51,8 @@ type Facts = Pick<RaftSnapshotStatus & ArchiveResult, keyof typeof facts>;
 /** Each recorded fact that differs in the archive, as a phrase. A fact that one of the two lacks is no difference. */
 export function listDifferences(recorded: Partial<Facts>, found: Partial<Facts>): readonly string[] {
   return (Object.keys(facts) as (keyof Facts)[]).flatMap((fact) => {
-    const [was, is] = [recorded[fact], found[fact]];
+    const was = recorded[fact];
+    const is = found[fact];
     return was === undefined || is === undefined || was === is ? [] : [`${facts[fact]} is ${is}, not ${was}`];
   });
 }

@@ -50,7 +50,8 @@ export class Departed {
     this.close = deps.views.snapshots.cache.subscribe((snapshot, _after, isWitnessed) => {
       const task = snapshot && isWitnessed && chooseTask(snapshot, deps);
       if (!task) return;
-      const [key, ending] = [keyOf(snapshot), askEnding(deps.client, snapshot.metadata.namespace)];
+      const key = keyOf(snapshot);
+      const ending = askEnding(deps.client, snapshot.metadata.namespace);
       this.#left.set(key, [...(this.#left.get(key) ?? []), { snapshot, task, ending }]);
     });
   }
@@ -59,7 +60,8 @@ export class Departed {
   async tend(key: Key, log: Log): Promise<ReconcileResult> {
     const [first, ...others] = this.#left.get(key) ?? [];
     if (!first) return {};
-    const [{ snapshot, task }, ending] = [first, await first.ending];
+    const { snapshot, task } = first;
+    const ending = await first.ending;
     const { client, views, settings } = this.#deps;
     const next = (): ReconcileResult => {
       if (others.length > 0) this.#left.set(key, others);
@@ -108,7 +110,8 @@ function chooseTask(snapshot: Live<RaftSnapshot>, { settings, views }: Dependenc
   const { metadata, spec, status } = snapshot;
   if (spec.deletionPolicy !== 'Delete' || isMarkedMissing(snapshot)) return undefined;
   if (isDoubted(views.stores.get(keyBeside(snapshot, spec.storeName)), snapshot)) return undefined;
-  const [isHeld, hasIt] = [isHeldBack(snapshot, settings), hasFinalizer(snapshot, ARCHIVE_FINALIZER)];
+  const isHeld = isHeldBack(snapshot, settings);
+  const hasIt = hasFinalizer(snapshot, ARCHIVE_FINALIZER);
   // A user who removes the finalizer before the deletion keeps the archive too.
   const isKept = isArchiveKept(snapshot) || (isHeld && !hasIt && metadata.deletionTimestamp === undefined);
   if (isKept) return status?.sizeBytes === undefined || status.kept ? undefined : 'keep';

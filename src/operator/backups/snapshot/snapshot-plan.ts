@@ -230,7 +230,8 @@ function prepareCopy(observed: SnapshotObserved, now: Date): Work {
   const found = storeOf(observed);
   // A person who has only the credentials of the bucket must not be able to read the archive.
   if (!found.reason && source.source.spec.encryption && !found.store.spec.encryption) {
-    const [near, away] = [source.source.metadata.name, found.store.metadata.name];
+    const near = source.source.metadata.name;
+    const away = found.store.metadata.name;
     return {
       failure: `archives in RaftSnapshotStore "${near}" are encrypted, but RaftSnapshotStore "${away}" does not encrypt: set its spec.encryption`,
     };

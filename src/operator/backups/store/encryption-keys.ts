@@ -28,7 +28,8 @@ export async function lackingKey(
   store: Live<RaftSnapshotStore>,
   signal: AbortSignal,
 ): Promise<Extract<StoreFinding, { readonly kind: 'refused' }> | undefined> {
-  const [{ namespace = '' }, { encryption }] = [store.metadata, store.spec];
+  const { namespace = '' } = store.metadata;
+  const { encryption } = store.spec;
   if (!encryption) return undefined;
   const { secretName: name, keyId } = encryption;
   const secret = await readKeys(client, store, signal);

@@ -79,7 +79,8 @@ export async function createRecords(
   while (left.length > 0)
     await Promise.all(
       left.splice(0, atOnce).map(async (record) => {
-        const [{ metadata }, key] = [record, provenOutcome(record)?.key ?? ''];
+        const { metadata } = record;
+        const key = provenOutcome(record)?.key ?? '';
         const held = isHeldBack(record, settings) ? { ...metadata, finalizers: [ARCHIVE_FINALIZER] } : metadata;
         try {
           views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, { ...record, metadata: held }));

@@ -143,7 +143,8 @@ export class KeyChecks {
   /** Writes the last result, and what the store's annotation makes of it. */
   async report(key: Key, now: Date): Promise<void> {
     const { client, views, events } = this.#deps;
-    const [followed, store] = [this.#followed.get(key), views.stores.get(key)];
+    const followed = this.#followed.get(key);
+    const store = views.stores.get(key);
     if (!followed?.needsTrial || !store) return;
     const last = this.#polls.answer(key, 'keys')?.value ?? followed.byJob;
     const { version, hasSecret, archives } = followed;

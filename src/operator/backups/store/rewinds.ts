@@ -61,7 +61,8 @@ export class Rewinds {
   async keepLedger(store: Store): Promise<Store> {
     if (store.spec.readOnly) return store;
     const { views, clock } = this.#deps;
-    const [key, watched] = [keyOf(store), this.#follow(store)];
+    const key = keyOf(store);
+    const watched = this.#follow(store);
     if (watched.isUnsettled) {
       if (await this.#isCacheAhead(store)) return store;
       watched.isUnsettled = false;
@@ -84,7 +85,8 @@ export class Rewinds {
 
   async settle(store: Store, { sightings, contents, lookedAt }: Ready, log: Log): Promise<Settled> {
     const { views, settings } = this.#deps;
-    const [watched, ledger] = [this.#watched.get(keyOf(store)), store.status?.records];
+    const watched = this.#watched.get(keyOf(store));
+    const ledger = store.status?.records;
     const { recent = [], recentLeft, earlier = [] } = contents ?? {};
     const untouched = { store, returned: [], dropped: new Set<string>() };
     if (!watched || watched.isUnsettled || !ledger || store.spec.readOnly) return untouched;
@@ -117,7 +119,9 @@ export class Rewinds {
   }
 
   #follow(store: Store): Watched {
-    const [key, { uid }, ledger] = [keyOf(store), store.metadata, store.status?.records];
+    const key = keyOf(store);
+    const { uid } = store.metadata;
+    const ledger = store.status?.records;
     const before = this.#watched.get(key);
     const isSame = before?.uid === uid;
     const isUnsettled = isSame && before.ledger !== undefined && (!ledger || hasGoneBack(before.ledger, ledger));

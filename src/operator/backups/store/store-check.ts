@@ -166,7 +166,8 @@ export function readCheck(job: Live<Job>, state: JobState, location: string): St
 
 /** The Job's own arguments tell which archives it has looked for: the snapshots may be others by now. */
 function readSightings(job: Live<Job>, packed = ''): Sightings | undefined {
-  const [keys, presence] = [unpackKeys(readFlag(job, ARCHIVES_FLAG)), unpackPresence(packed)];
+  const keys = unpackKeys(readFlag(job, ARCHIVES_FLAG));
+  const presence = unpackPresence(packed);
   return keys.length === presence.length ? { keys, presence } : undefined;
 }
 

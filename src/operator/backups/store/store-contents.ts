@@ -118,7 +118,8 @@ export class ContentsPolls {
     signal: AbortSignal,
   ): Promise<number | undefined> {
     const { namespace = '', generation } = store.metadata;
-    const [last, now] = [this.#changes.get(keyOf(store)), this.#deps.clock.monotonic()];
+    const last = this.#changes.get(keyOf(store));
+    const now = this.#deps.clock.monotonic();
     if (last && last.generation === generation && now < last.dueAt) return last.bytes;
     const { bytes, objects = 0 } = (await measureChanges(opened, namespace, { signal })) ?? {};
     this.#changes.set(keyOf(store), { generation, bytes, dueAt: now + Math.floor(objects / PAGE_SIZE) * PER_PAGE_MS });

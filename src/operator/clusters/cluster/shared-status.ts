@@ -175,7 +175,8 @@ function reportTroubles(
   const events: EventInput[] = [];
   const now = (type: string) => findCondition(after.conditions, type);
   const was = (type: string) => findCondition(before?.conditions, type);
-  const [degraded, progressing] = [now('Degraded'), now('Progressing')];
+  const degraded = now('Degraded');
+  const progressing = now('Progressing');
   const wakes = [undefined, 'Hibernated'].includes(was('Degraded')?.reason);
   const loss = after.quorumLoss;
   // Its message has the cure, so the conditions add no events of their own.

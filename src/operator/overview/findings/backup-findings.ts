@@ -97,7 +97,8 @@ function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['pol
   const { status, reason, message } = backedUp;
   // A policy needs a moment to see that the cluster has formed.
   if (status !== 'False' || reason === 'ClusterNotReady') return undefined;
-  const [named, hasOne] = [namedAs(cluster), cluster.status?.lastSnapshot !== undefined];
+  const named = namedAs(cluster);
+  const hasOne = cluster.status?.lastSnapshot !== undefined;
   const policies = all.filter((one) => one.kind === 'RaftSnapshotPolicy');
   const quoted = policies.flatMap((policy): Cause[] => {
     const trouble = policy.spec.suspend ? undefined : troubleOf(policy);

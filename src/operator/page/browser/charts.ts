@@ -6,7 +6,8 @@ import { spanWords } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
 import { remark, type Shown } from './parts.ts';
 
-const [WIDTH, HEIGHT] = [600, 100];
+const WIDTH = 600;
+const HEIGHT = 100;
 
 /** A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing. */
 const HARMLESS_LAG = 100;
@@ -56,7 +57,8 @@ function curve(
   const max = Math.max(0, ...values.filter((value) => value !== undefined));
   const top = limit > 0 ? Math.max(limit, max) : Math.max(2 * max, minHeight);
   const y = (value: number) => (HEIGHT - 2 - (value / top) * (HEIGHT - 16)).toFixed(1);
-  let [line, area] = ['', ''];
+  let line = '';
+  let area = '';
   for (const [at, { left, right }] of stretches.entries()) {
     const value = values[at];
     if (value === undefined) continue;

@@ -283,7 +283,8 @@ function members(rows: readonly MemberRow[]): Shown {
 function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRow, now: number): Shown {
   const { policy, store, anyMomentSince, archivedRevision, gapCount = 0, gaps } = changes;
   const open = findOpenGap(changes);
-  const [end, last] = [findLastMoment(changes), open?.afterRevision ?? archivedRevision];
+  const end = findLastMoment(changes);
+  const last = open?.afterRevision ?? archivedRevision;
   const exact = (time: string | undefined) =>
     time === undefined ? none : html`<time datetime=${time}>${formatUtc(time)}</time>`;
   if (anyMomentSince === undefined)

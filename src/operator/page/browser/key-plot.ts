@@ -8,7 +8,9 @@ import type { Shown } from './parts.ts';
 /** The line that names falls and restores, in pixels from the top. */
 export const HEADING_Y = 14;
 /** Numbers need room above the highest count, and below zero. */
-const [HIGHEST_Y, ZERO_Y, HEIGHT] = [42, 122, 136];
+const HIGHEST_Y = 42;
+const ZERO_Y = 122;
+const HEIGHT = 136;
 /** A snapshot that lacks more than this share of the keys of the one before stands out. */
 const FALL_SHARE = 0.25;
 

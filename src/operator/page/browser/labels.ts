@@ -15,7 +15,8 @@ export interface Label {
 }
 
 /** Enough for bold digits of 12 pixels in a wide font, such as DejaVu Sans. */
-const [LETTER_WIDTH, LINE_HEIGHT] = [8.4, 16];
+const LETTER_WIDTH = 8.4;
+const LINE_HEIGHT = 16;
 
 export const halfWidth = (text: string): number => (text.length * LETTER_WIDTH) / 2;
 

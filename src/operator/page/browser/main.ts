@@ -8,7 +8,8 @@ import { Feed, type FeedFailure, token } from './feed.ts';
 import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';
 import { command, empty, type Shown, setContext } from './parts.ts';
 
-const [LIST_MS, HISTORY_MS] = [2_000, 15_000];
+const LIST_MS = 2_000;
+const HISTORY_MS = 15_000;
 const TYPING_MS = 150;
 
 /** A part of the page with an address of its own. */

@@ -46,7 +46,8 @@ interface Picker {
 
 export function pointPicker(cluster: ClusterDetails, choice: Choice, scale: Scale, now: number): Picker {
   const points = new RestorePoints(cluster);
-  const [first, last] = [points.marks[0], points.marks.at(-1)];
+  const first = points.marks[0];
+  const last = points.marks.at(-1);
   if (!first || !last) return { track: (drawing) => drawing, result: nothing };
   const chosen = choice.point && points.has(choice.point) ? choice.point : undefined;
   const choose = (event: Event, point: Point | undefined) => {

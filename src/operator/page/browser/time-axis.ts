@@ -1,7 +1,8 @@
 /** Where a time lies on the timeline, and which round times its axis names. Pure. */
 import { DAY_MS, MINUTE_MS } from '../../../base/time-units.ts';
 
-const [NOW_PERCENT, PAST_PERCENT] = [88, 82];
+const NOW_PERCENT = 88;
+const PAST_PERCENT = 82;
 /** Up to this age, the scale is about linear. No axis is shorter. */
 const LINEAR_MS = 10 * MINUTE_MS;
 
@@ -35,7 +36,8 @@ const dayFormat = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric'
 export function listTicks({ toPercent }: Scale, now: number): Tick[] {
   const back = (count: number, find: (steps: number) => number) => Array.from({ length: count }, (_, at) => find(at));
   const multiples = (count: number, step: number) => back(count, (steps) => now - (now % step) - steps * step);
-  const [year, month] = [new Date(now).getUTCFullYear(), new Date(now).getUTCMonth()];
+  const year = new Date(now).getUTCFullYear();
+  const month = new Date(now).getUTCMonth();
   const years = back(10, (steps) => Date.UTC(year - steps));
   const days = [...back(12, (steps) => Date.UTC(year, month - steps)), ...multiples(14, DAY_MS)];
   // A clock time of an earlier day would not say which day that is.

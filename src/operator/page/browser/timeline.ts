@@ -74,7 +74,8 @@ export function timeline(cluster: ClusterDetails, choice: Choice, now: number): 
   const periods = changes ? listPeriods(changes, now) : [];
   const times = [...snapshots.map(({ time }) => Date.parse(time)), ...periods.map(({ fromMs }) => now - fromMs)];
   if (times.length === 0) return nothing;
-  const [scale, width] = [scaleFor(times, now), estimateWidth()];
+  const scale = scaleFor(times, now);
+  const width = estimateWidth();
   const toX = (time: string | number) => (scale.toPercent(new Date(time).getTime()) * width) / 100;
   const restores = cluster.restores.filter(({ outcome, time }) => outcome === 'Succeeded' && toX(time) > 0);
   const plot = keyPlot(cluster, toX);

@@ -36,7 +36,8 @@ export function withAnswer(all: readonly Heard[], one: Heard): readonly Heard[] 
 
 /** A member is never behind what it has reported before, whichever RaftCluster it answered. Undefined: not known yet. */
 export function areSame(own: readonly Heard[], others: readonly Heard[]): boolean | undefined {
-  const [first, last] = [own[0]?.at ?? 0, own.at(-1)?.at ?? 0];
+  const first = own[0]?.at ?? 0;
+  const last = own.at(-1)?.at ?? 0;
   if (last - first > SILENT_MS && others.every(({ at }) => at < first)) return false;
   const common = others.find(({ memberId }) => own.some((one) => one.memberId === memberId));
   // Each RaftCluster may reach other members of one cluster.

@@ -67,7 +67,8 @@ const FOLDER = '/tmp';
 const BULK_VERBS: readonly Verb[] = ['save', 'verify', 'find', 'moment'];
 const LOGIN_TOKEN = 'login-token';
 /** Where a Job has the program of a server, and what unseals it. */
-const [PROGRAM, UNSEAL] = [`${FOLDER}/server`, '/unseal'];
+const PROGRAM = `${FOLDER}/server`;
+const UNSEAL = '/unseal';
 /** Where a Job has the volume of a member. */
 const ASIDE = '/member';
 

@@ -128,7 +128,8 @@ export class OwnedJobs<T extends Owner> {
     perform: (action: A, current: Live<T>) => Promise<Live<T>>,
   ): Promise<ReconcileResult> {
     const { index, names, isDone } = this.#options;
-    const [key, { name }] = [keyOf(owner), owner.metadata];
+    const key = keyOf(owner);
+    const { name } = owner.metadata;
     let current = owner;
     try {
       await deleteLeftWork(this.#deps, index, key, [`${name}-`, ...names.map((nameOf) => nameOf(name))], signal);

@@ -38,7 +38,8 @@ export interface Goal {
 function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
   const { restore, target, undone } = observed;
   const { keptAside = [], pastRestores = [] } = target.status ?? {};
-  const [name, cluster] = [`RaftRestore "${undoOf}"`, `RaftCluster "${target.metadata.name}"`];
+  const name = `RaftRestore "${undoOf}"`;
+  const cluster = `RaftCluster "${target.metadata.name}"`;
   const refuse = (message: string): Obstacle => ({ reason: 'NothingToUndo', message, isFinal: true });
   if (undone && undone.status?.completionTime === undefined)
     return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };

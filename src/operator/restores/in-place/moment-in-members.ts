@@ -33,8 +33,10 @@ export function findMomentInMembers(observed: ExistingObserved, moment: MomentSp
     const message = `spec.source.moment.storeName: the data of RaftCluster "${moment.clusterName}" can only come from an archive. Name the RaftSnapshotStore with its archives in another RaftRestore. Nothing was changed`;
     return planEnd(observed, 'Rejected', message, now);
   }
-  const [first, again] = [jobNames.verify(name), jobNames.verifyAgain(name)];
-  const [kept, keptAgain] = [`${first}-3`, `${first}-4`];
+  const first = jobNames.verify(name);
+  const again = jobNames.verifyAgain(name);
+  const kept = `${first}-3`;
+  const keptAgain = `${first}-4`;
   const aside = asideToRead(observed);
   const reportSearch = (message: string) =>
     planProgress(observed, 'Verifying', message, now, { started: true, ...readSoFar(observed.progress) });

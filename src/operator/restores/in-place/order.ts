@@ -68,7 +68,8 @@ export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | unde
 /** Asks the user, if the restore may not be what they want any more. */
 export function questionOf(observed: WithCluster): Obstacle | undefined {
   const { restore, target } = observed;
-  const [ofOrder, isLost] = [doubtOf(observed), hasLostAllData(target)];
+  const ofOrder = doubtOf(observed);
+  const isLost = hasLostAllData(target);
   const doubt = [ofOrder, doubtOfDisks(observed)].filter(Boolean).join('. Also, ') || undefined;
   // An answer from before the loss does not accept it.
   const facts = [restore.metadata.uid, target.metadata.uid, target.status?.lineage, ...(isLost ? [REBUILD] : [])];

@@ -132,7 +132,8 @@ function awaitMembers(
   const { metadata, status } = target;
   // With that reason, the cluster still quotes this restore.
   const conditions = status?.conditions?.filter(({ reason }) => reason !== 'AutoRestoring');
-  const [ready, progressing] = [findCondition(conditions, 'Ready'), findCondition(conditions, 'Progressing')];
+  const ready = findCondition(conditions, 'Ready');
+  const progressing = findCondition(conditions, 'Progressing');
   const words = [ready?.message ?? 'its members are being created'];
   // What keeps the cluster from being changed is not always what its members wait for.
   const held = progressing?.status === 'False' && progressing.reason !== 'UpToDate' ? progressing.message : undefined;

@@ -9,7 +9,8 @@ type Seal = NonNullable<ArchiveResult['seal']>;
  */
 export function describeUnsealing(isOpenBao: boolean, archived: Seal = {}, present: Seal = archived): string {
   const [name, command] = isOpenBao ? ['OpenBao', 'bao operator unseal'] : ['Vault', 'vault operator unseal'];
-  const [type, presentType] = [archived.type ?? 'shamir', present.type ?? 'shamir'];
+  const type = archived.type ?? 'shamir';
+  const presentType = present.type ?? 'shamir';
   const other = `Other keys have sealed the archive than this ${name} has`;
   if (type !== 'shamir') {
     const block = `the seal "${type}" block of the day of the snapshot`;

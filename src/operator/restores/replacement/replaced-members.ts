@@ -188,7 +188,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             (await engine.fingerprint(endpoint, revision, await awaitAnswer(engine, endpoint, signal))).hash,
         })),
       );
-      const [statuses, data] = [statusPolls.answers(key), hashes.answers(key)];
+      const statuses = statusPolls.answers(key);
+      const data = hashes.answers(key);
       return {
         members: pods.map((pod): ReplacedMember => {
           const { name } = pod.metadata;

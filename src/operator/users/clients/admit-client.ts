@@ -95,7 +95,8 @@ export function treatClient(client: RaftClient, cluster: AnyCluster, users: read
   if (cluster.metadata.unknownFields !== undefined || isExternal(cluster)) return stays;
   // A tenant can write the managedFields of its RaftClient. That must not keep the cluster's owner from ending its rights.
   if (refusal?.reason === 'NotAllowed') return refused;
-  const [limit, excess] = [allowedRights(client, cluster), findExcess(client, cluster)];
+  const limit = allowedRights(client, cluster);
+  const excess = findExcess(client, cluster);
   return {
     ...stays,
     ...(limit && { limit }),

@@ -90,7 +90,9 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       const message = `spec.cluster.namespace: the operator of this namespace does not manage "${namespace}". One operator must manage both: see the chart's watchNamespaces`;
       return { state: 'Stalled', reason: 'NamespaceNotWatched', message, requeueAfterMs: RECHECK_MS };
     }
-    const [found, cluster, there] = [anyCluster(views, key), views.clusters.get(key), declared.secretOf(client)];
+    const found = anyCluster(views, key);
+    const cluster = views.clusters.get(key);
+    const there = declared.secretOf(client);
     const held = cluster && declared.in(cluster);
     const { secret, why, shortfall } = (found && treatClient(client, found, held?.names ?? [])) ?? {};
     if (why && there && secret === 'losesCertificate') return refuse(there, why, context);

@@ -69,7 +69,9 @@ export class DeclaredUsers {
   }
 
   #passwordOf(client: Live<RaftClient>): string {
-    const [key, { uid }, stored] = [keyOf(client), client.metadata, this.#storedPassword(client)];
+    const key = keyOf(client);
+    const { uid } = client.metadata;
+    const stored = this.#storedPassword(client);
     if (stored !== undefined) this.#fresh.delete(key);
     else if (this.#fresh.get(key)?.uid !== uid) this.#fresh.set(key, { uid, password: newPassword() });
     return stored ?? this.#fresh.get(key)!.password;
@@ -173,7 +175,8 @@ export class DeclaredUsers {
 }
 
 async function removeOthers(asked: Asked, held: Held, { users, spared }: Wanted, mayChange: () => void): Promise<void> {
-  const [wanted, present] = [new Set(users.map(({ user }) => user.name)), new Set(held.names)];
+  const wanted = new Set(users.map(({ user }) => user.name));
+  const present = new Set(held.names);
   for (const name of held.declared.keys()) if (!wanted.has(name) || !present.has(name)) held.declared.delete(name);
   for (const name of held.refused.keys()) if (!wanted.has(name)) held.refused.delete(name);
   const kept = new Set([...wanted, ...spared]);

@@ -51,7 +51,8 @@ export function assessFolder(
   originTime?: number,
 ): Assessment {
   const runs = findRuns(folders.get(folder) ?? []);
-  const [firstRun, lastRun] = [runs[0], runs.at(-1)];
+  const firstRun = runs[0];
+  const lastRun = runs.at(-1);
   if (firstRun === undefined || lastRun === undefined) return { gaps: [] };
   const bases = selectBases(folder, folders, allBases, originTime).filter(
     ({ revision }) => revision >= firstRun.first - 1,

@@ -120,7 +120,8 @@ export class CopyKeeper {
     this.#waiting = [];
     this.#comparedAt = now();
     await store.check({ signal, first: true, within: prefix.slice(0, prefix.indexOf('/') + 1) });
-    const [home, copy] = [await this.#home.list(signal), await this.#keeper.list(signal)];
+    const home = await this.#home.list(signal);
+    const copy = await this.#keeper.list(signal);
     const own = { ...home, objects: this.#home.withoutForeign(home.objects) };
     const missing = planCopies(own, { ...copy, keepDays, bases: await this.#keeper.bases.list(signal) }, now());
     this.#reached = new Map();
@@ -133,7 +134,8 @@ export class CopyKeeper {
 
   /** Before the changes of a folder: without its origin, a restore may take a snapshot of another history for them. */
   async #copyOrigins(signal: AbortSignal): Promise<void> {
-    const [{ store }, { prefix }] = [this.#copy, this.#options];
+    const { store } = this.#copy;
+    const { prefix } = this.#options;
     this.#areOriginsDue = false;
     const origins = await readOrigins(this.#homeStore, prefix, { signal });
     if (origins.size === 0) return;

@@ -221,7 +221,8 @@ export class Keeping {
 
   /** Some servers end a list after a thousand deleted objects. Only a newer snapshot lets a restore begin behind those. */
   async #listAsRestore(signal: AbortSignal): Promise<void> {
-    const [folder, { home, log }] = [this.#folder, this.#options];
+    const folder = this.#folder;
+    const { home, log } = this.#options;
     if (folder === undefined || this.#ownBases.length === 0) return;
     const revision = Math.max(...this.#noted.map(({ last }) => last));
     const base = Math.max(...this.#ownBases.map((one) => one.revision));

@@ -120,7 +120,8 @@ class Search {
   }
 
   async #findIn(history: StateHistory, subject: string): Promise<FoundRevision | undefined> {
-    const [moment, times] = [this.#moment, this.#times];
+    const moment = this.#moment;
+    const times = this.#times;
     try {
       const { revision, notes = [] } = await this.#find(history, times, moment, this.#signal);
       // A history that could not be read may have a newer deletion of the key.

@@ -241,7 +241,9 @@ export class LogReader {
 
   /** `folder` is named where the log has no file. */
   end(folder: string): EtcdLog {
-    const [end, metadata, last] = [this.#end, this.#metadata, this.#last];
+    const end = this.#end;
+    const metadata = this.#metadata;
+    const last = this.#last;
     if (end === undefined || metadata === undefined)
       throw new DamagedLog({ file: end?.file ?? folder, at: 0 }, 'it has no first record');
     const snapshot = this.#snapshots.filter(({ index }) => index <= last.index).at(-1);

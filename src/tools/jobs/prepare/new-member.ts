@@ -58,7 +58,8 @@ export async function makeMember<T>(
   const cluster = membersOf(member);
   const self = cluster.members.find(({ name }) => name === member.name);
   if (self === undefined) throw new Error(`${member.name} is none of the members ${member.initialCluster}`);
-  const [snapshots, logs] = [join(folder, 'member', 'snap'), join(folder, 'member', 'wal')];
+  const snapshots = join(folder, 'member', 'snap');
+  const logs = join(folder, 'member', 'wal');
   for (const each of [snapshots, logs]) await mkdir(each, { recursive: true, mode: 0o700 });
   const database = await open(join(snapshots, 'db'), 'wx+', 0o600);
   let result: T;

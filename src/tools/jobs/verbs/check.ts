@@ -32,7 +32,8 @@ export const run: RunVerb = (job) =>
       if (keyTrial) return { key: '', keyTrial, lacksKey };
       throw new StoreError('STORE_KEY_ABSENT', lacksKey);
     }
-    const [store, since] = [given['recent-of'], timeOf(given['recent-since'])];
+    const store = given['recent-of'];
+    const since = timeOf(given['recent-since']);
     const result = await check({
       ...work,
       prefix,

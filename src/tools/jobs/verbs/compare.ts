@@ -41,7 +41,8 @@ function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 
   const { key, signal, log, expected } = work;
   const { engine } = expected;
   return withServers(engine, given, async (servers): Promise<ArchiveResult> => {
-    const [wanted, old] = [new EntrySet(), new EntrySet()];
+    const wanted = new EntrySet();
+    const old = new EntrySet();
     const archive = await readExpected(work, { onEntry: wanted.add });
     const earlier = before && (await readExpected({ ...work, ...before, expected: { engine } }, { onEntry: old.add }));
     const keyring = archive.contents?.keyring;
@@ -96,7 +97,8 @@ function findDifferences(
   archive: ArchiveSummary,
   now: ArchiveSummary,
 ): Pick<ProductComparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
-  const [then, today] = [archive.contents, now.contents];
+  const then = archive.contents;
+  const today = now.contents;
   const idsOf = ({ meta }: ArchiveSummary) => meta.configuration.servers.map(({ id }) => id);
   const hasOtherKeys = then?.product === 'Vault' && then.seal?.rootKey !== today?.seal?.rootKey;
   const isOfAnother =

@@ -28,7 +28,8 @@ export interface CopyWork extends ArchiveWork {
 export const run: RunVerb = (job) => {
   const { given, env, log } = job;
   const { from = '', checksum, size } = given;
-  const [sourceEnv, targetEnv] = [environmentOf(env, 'source'), environmentOf(env, 'target')];
+  const sourceEnv = environmentOf(env, 'source');
+  const targetEnv = environmentOf(env, 'target');
   return withStore({ ...job, env: targetEnv }, (target) =>
     withStore({ ...job, env: sourceEnv }, async (source) => {
       const expected = { checksum, sizeBytes: size === undefined ? undefined : Number(size) };

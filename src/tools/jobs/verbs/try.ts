@@ -38,7 +38,8 @@ async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Pro
   const wanted = new EntrySet();
   const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
   const folder = await mkdtemp(join(tmpdir(), 'raftsman-server-'));
-  let [held, counts] = [new EntrySet(), [] as number[]];
+  let held = new EntrySet();
+  let counts = [] as number[];
   const reading = () => {
     [held, counts] = [new EntrySet(), names.map(() => 0)];
     return (entry: ProductEntry) => {

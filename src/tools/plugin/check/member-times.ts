@@ -113,7 +113,8 @@ function parseMemberTimes(name: string, earlier: string, later: string): Measure
   const startedAt = 1000 * Number(/^process_start_time_seconds (\S+)/m.exec(later)?.[1]);
   if (!before || !syncs || !startedAt) throw new Error(`the answer of ${name} has no times`);
   const parseTrips = (metrics: string) => parseHistograms(metrics, 'etcd_network_peer_round_trip_time_seconds', 'To');
-  const [oldTrips, roundTrips] = [parseTrips(earlier), parseTrips(later)];
+  const oldTrips = parseTrips(earlier);
+  const roundTrips = parseTrips(later);
   return {
     name,
     startedAt,

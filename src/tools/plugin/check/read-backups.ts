@@ -15,7 +15,8 @@ export async function readBackups(
   stores: readonly { readonly name: string }[],
 ): Promise<Pick<CheckFacts, 'backups' | 'whyUnread'>> {
   const signal = AbortSignal.any([session.signal, AbortSignal.timeout(TIMEOUT_MS)]);
-  const [backups, whyUnread] = [new Map<string, FoundBackups>(), new Map<string, string>()];
+  const backups = new Map<string, FoundBackups>();
+  const whyUnread = new Map<string, string>();
   const read = async ({ name }: { readonly name: string }) => {
     try {
       const { store, keys } = await openWithSecrets(session, name);

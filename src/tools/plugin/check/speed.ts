@@ -121,7 +121,8 @@ export function checkNetwork(facts: CheckFacts, { spec: { engine }, status }: Ra
     listMeasured(facts)
       .flatMap((member) =>
         [...member[by]].flatMap(([id, all]) => {
-          const [to, count] = [findName(id), countSamples(all)];
+          const to = findName(id);
+          const count = countSamples(all);
           const trips = engine.type === 'Etcd' ? dropFailedProbes(all) : all;
           const ms = countSamples(trips) === 0 ? 0 : estimateQuantileMs(trips, 0.5);
           const took = `took ${formatMs(ms)} ${by === 'roundTrips' ? formatPeriod(member, facts.now) : 'just now'}`;

@@ -47,7 +47,8 @@ const nameBucket = ({ spec }: RaftSnapshotStore): string =>
 /** `Unclear`: the buckets have the same name, and their two addresses may lead to one server. */
 export function compareBuckets(a: RaftSnapshotStore, b: RaftSnapshotStore): 'Same' | 'Unclear' | 'Different' {
   if (nameBucket(a) !== nameBucket(b)) return 'Different';
-  const [one, other] = [locateStore(a), locateStore(b)];
+  const one = locateStore(a);
+  const other = locateStore(b);
   if (one.id === other.id) return 'Same';
   return one.site === 'Cloud' && other.site === 'Cloud' ? 'Different' : 'Unclear';
 }

@@ -12,7 +12,8 @@ export function checkUsersSeed({ ca }: Pick<CheckFacts, 'ca'>, cluster: RaftClus
   const isNamed = managed.seedSecret !== undefined;
   const seed = isNamed ? ca?.given : ca?.copy;
   if (!isNamed && (seed === undefined || isOwnSeed(cluster, seed))) return undefined;
-  const [seedName, inUse] = [seedNameOf(cluster), secretNames.authority(name)];
+  const seedName = seedNameOf(cluster);
+  const inUse = secretNames.authority(name);
   if (ca === undefined) return { result: 'Unknown', message: `Secrets ${seedName} and ${inUse} were not read` };
   if (ca.authority === undefined) {
     const message = `Secret ${seedName} ${seed ? 'cannot be compared' : 'does not exist'}, and the cluster has no CA yet`;

@@ -112,7 +112,8 @@ async function* withValues(changes: readonly PlannedChange[], source: KeyState):
 }
 
 async function* toBatches(all: AsyncIterable<Pending>): AsyncGenerator<readonly Pending[]> {
-  let [part, bytes] = [[] as Pending[], 0];
+  let part = [] as Pending[];
+  let bytes = 0;
   for await (const one of all) {
     const size = measureRequest(one.planned);
     if (part.length === batch.keys || (part.length > 0 && bytes + size > batch.bytes)) {
@@ -131,7 +132,8 @@ async function* withRoom(
   allBytes: number,
   live: LiveKeys,
 ): AsyncGenerator<readonly Pending[]> {
-  let [sent, askAt] = [0, 0];
+  let sent = 0;
+  let askAt = 0;
   for await (const part of batches) {
     if (sent >= askAt) {
       await expectRoom(Math.min(allBytes - sent, 2 * roomEveryBytes), live);

@@ -87,7 +87,8 @@ export class LiveObjects {
   async #readForms(resource: string, asked: readonly ObjectFacts[]): Promise<LiveForms> {
     const askedEncryptions = [...new Set(asked.map(({ encryption }) => encryption))];
     const askedVersions = [...new Set(asked.filter(isAlpha).map(({ version }) => version!))];
-    const [encryptions, versions] = [new Set<string>(), new Set<string>()];
+    const encryptions = new Set<string>();
+    const versions = new Set<string>();
     let count = 0;
     for await (const { content, encryption, version } of this.#readResource(resource)) {
       if (content === 'damaged') continue;

@@ -220,7 +220,8 @@ const readOwnWork = ({ status }: KubernetesObject): Details => ({
 const sliceControllers = ['endpointslice-controller.k8s.io', 'endpointslicemirroring-controller.k8s.io'];
 
 function toBackends(service: unknown): Backend[] {
-  const [namespace, name] = [textAt(service, 'namespace'), textAt(service, 'name')];
+  const namespace = textAt(service, 'namespace');
+  const name = textAt(service, 'name');
   return service ? [{ namespace: namespace ?? '', name: name ?? '' }] : [];
 }
 

@@ -234,7 +234,8 @@ export function findOutdatedMark(cluster: RaftCluster, born: Born | undefined, d
   const isTooLarge = sizes.every((size) => isAboveSpec(cluster, size));
   const isTakenBack = isTooLarge && disk.metadata.annotations?.[GROWN] === formatGrowth(cluster, requestOf(disk));
   if (mark === undefined && !isTakenBack && !hasStorageChanged(cluster, born)) return undefined;
-  const [wanted, own] = [cluster.spec.storage.storageClassName, disk.spec.storageClassName];
+  const wanted = cluster.spec.storage.storageClassName;
+  const own = disk.spec.storageClassName;
   if (wanted !== undefined && own !== wanted) return 'class';
   // The operator may not list StorageClasses to find the default. So the disks of the class that spec had named go.
   const wasNamed = mark === 'named-class' || (own !== undefined && own === born?.storageClassName);

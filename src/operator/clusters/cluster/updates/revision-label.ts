@@ -33,7 +33,8 @@ export function isOfOtherRevision(pod: Live<Pod>, statefulSet: Live<StatefulSet>
 export function planRevisionLabels(pods: readonly Live<Pod>[], statefulSet: Live<StatefulSet> | undefined): LabelPod[] {
   const present = presentRevision(statefulSet);
   return pods.flatMap((pod) => {
-    const [{ name, uid, labels }, original] = [pod.metadata, madeFrom(pod)];
+    const { name, uid, labels } = pod.metadata;
+    const original = madeFrom(pod);
     if (present === undefined || original === undefined || labels?.[REVISION] === present || !podReady(pod)) return [];
     return {
       kind: 'labelPod',
