@@ -16,6 +16,8 @@ export interface ObjectChange {
   readonly after: DecodedObject;
 }
 
+export type ShownChange = ObjectChange | 'encrypted';
+
 interface Operation {
   readonly op: 'test' | 'add' | 'remove' | 'replace';
   readonly path: string;
@@ -25,8 +27,9 @@ interface Operation {
 /** `obstacle`: why there is no such command, as the beginning of a sentence. Undefined: the change has nothing to undo. */
 export function formatUndoPatch(
   { resource, name, namespace }: ObjectKey,
-  change: ObjectChange,
+  change: ShownChange,
 ): { readonly command: string } | { readonly obstacle: string } | undefined {
+  if (change === 'encrypted') return { obstacle: 'The object is encrypted' };
   const { apiVersion, metadata } = change.after.object;
   if (isSecret(change.after.object)) return { obstacle: "A patch would show the Secret's values" };
   if (findCleaningObstacle(change.before) ?? findCleaningObstacle(change.after))
@@ -38,6 +41,8 @@ export function formatUndoPatch(
     '',
   );
   if (operations.length === 0) return undefined;
+  if (operations.some(({ op, value }) => op === 'test' && hasNullItem(value)))
+    return { obstacle: 'The API server cannot test a list that has null in it' };
   const patch = escapeInJson(formatJson([{ op: 'test', path: '/metadata/uid', value: metadata.uid }, ...operations]));
   if (patch.length > MAX_PATCH_LENGTH) return { obstacle: 'A patch would be too long' };
   const [version, group] = apiVersion.split('/').reverse();
@@ -82,6 +87,10 @@ function listWrites(before: unknown, after: unknown, path: string): Operation[] 
     listWrites(fieldAt(before, name), fieldAt(after, name), joinPath(path, name)),
   );
 }
+
+const hasNullItem = (value: unknown): boolean =>
+  (Array.isArray(value) && value.includes(null)) ||
+  (typeof value === 'object' && Object.values(value ?? {}).some(hasNullItem));
 
 const listNames = (...objects: readonly object[]): string[] => [...new Set(objects.flatMap(Object.keys))].sort();
 
