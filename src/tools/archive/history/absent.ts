@@ -1,6 +1,7 @@
 /** Says why `get` or `log` has found nothing, and where to look instead. */
 import { findObject } from '../../../archives/kubernetes/find-object.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
+import { inTurns } from '../../../archives/state/digest/digest-file.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import type { HistoryAtMoment } from './open-source.ts';
@@ -27,13 +28,27 @@ export async function expectNamed(
   throw new Error(`${absent}, but at another one. Use --at`);
 }
 
-/** Throws, with the nearest names, if the history has no such object at all. An empty list would say that it has not changed. */
+/**
+ * An empty list would say that the objects have not changed, although the history may have none of them. For one name, this throws with the
+ * nearest ones. Kinds and namespaces may rightly have no objects, so for these it only tells.
+ */
 export async function expectKnownObjects(
   history: ChangeHistory,
   selected: Selected,
+  tell: (text: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  if (selected.of === 'keys' || selected.names.length !== 1) return;
+  if (selected.of === 'keys') return;
+  if (selected.names.length !== 1) {
+    let hasAny = false;
+    const changes = history.changes((buffer, { keyAt, keyEnd }) => {
+      hasAny ||= selected.isWanted(buffer.toString('latin1', keyAt, keyEnd));
+    });
+    await inTurns(changes, signal);
+    if (!hasAny)
+      tell('there are no such objects at any revision: check the kind and the namespace. One object is KIND/NAME');
+    return;
+  }
   const { namespaces = [], etcdPrefix } = selected.selector;
   const namespace = namespaces.length === 1 ? namespaces[0] : undefined;
   await findObject(history, selected.names[0]!, { namespace, etcdPrefix, signal });

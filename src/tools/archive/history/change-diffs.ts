@@ -2,14 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listLostFields, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
-import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import type { ChangeDiff } from '../change-lines.ts';
 import { findAuthor } from './change-author.ts';
 import { diffLines, outlineChanges } from './line-diff.ts';
 import { describeLack, formatKey } from './shown-value.ts';
-import type { ObjectChange } from './undo-patch.ts';
-import { type ComparedValue, formatValueLines } from './value-lines.ts';
+import type { ObjectChange, ShownChange } from './undo-patch.ts';
+import { type ComparedValue, formatBothValues } from './value-lines.ts';
 
 const MAX_NOTES = 10;
 
@@ -29,8 +28,8 @@ interface KeptValue {
 export class ChangeDiffs {
   /** The number of writes that changed only the ignored fields. */
   quiet = 0;
-  /** The last change that `compare` has given, if it led from one readable object to another. */
-  last: ObjectChange | undefined;
+  /** The last change that `compare` has given, if it led from one readable object to another, or is encrypted. */
+  last: ShownChange | undefined;
   readonly #options: DiffOptions;
   /** In the first reading: the keys that were created within the span, and exist. */
   readonly #young = new Set<string>();
@@ -65,13 +64,10 @@ export class ChangeDiffs {
     const change = old && now && { before: old, after: now };
     const { withStatus } = this.#options;
     if (change && !withStatus && isUpkeep(change)) return void this.quiet++;
-    this.last = change;
-    const show = (strip: (object: KubernetesObject) => KubernetesObject) =>
-      ((old ?? now) ? outlineChanges : diffLines)(
-        formatValueLines(before, strip),
-        formatValueLines(after, strip, before),
-      );
-    const lines = show(withStatus ? (object) => object : withoutUpkeep);
+    const isEncrypted = [before, after].some((value) => value?.stored.kind === 'encrypted');
+    this.last = isEncrypted ? 'encrypted' : change;
+    const texts = formatBothValues(before, after, withStatus ? (object) => object : withoutUpkeep);
+    const lines = ((old ?? now) ? outlineChanges : diffLines)(...texts);
     return { lines, author: now && (old || !before) ? findAuthor(old?.object, now.object, madeAfter) : undefined };
   }
 

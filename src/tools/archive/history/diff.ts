@@ -20,7 +20,7 @@ import {
   type ObjectName,
   toTextField,
 } from './shown-value.ts';
-import { type ComparedValue, formatValueLines } from './value-lines.ts';
+import { type ComparedValue, formatBothValues } from './value-lines.ts';
 
 export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
@@ -127,10 +127,7 @@ async function printLines(looking: Looking, from: View, to: View, differences: r
       selected.of === 'keys' ? formatKey(key) : formatObjectName(nameObject(selected.kubernetes, key, stored));
     const lack = describeLack(stored) ?? (before && describeLack(before.stored));
     if (lack !== undefined) looking.note(`${name} ${lack}`);
-    const lines = diffLines(
-      formatValueLines(before, withoutManagedFields),
-      formatValueLines(after, withoutManagedFields, before),
-    );
+    const lines = diffLines(...formatBothValues(before, after, withoutManagedFields));
     const head = [
       `--- ${name}${what === 'added' ? ' did not exist' : ''} at revision ${from.past.revision}`,
       `+++ ${name}${what === 'deleted' ? ' did not exist' : ''} at revision ${to.past.revision}`,

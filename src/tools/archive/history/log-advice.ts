@@ -4,17 +4,17 @@ import { formatKindAndName } from '../../put-back/name-list.ts';
 import type { LogCommand } from '../history-flags.ts';
 import type { WayBack } from './list-changes.ts';
 import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-command.ts';
-import { formatUndoPatch, type ObjectChange } from './undo-patch.ts';
+import { formatUndoPatch, type ShownChange } from './undo-patch.ts';
 
 /** The last lines of the list. `change`: the last one, if the user has named its object alone, and has seen its lines. */
 export function adviseUndo(
   command: LogCommand,
   key: string | undefined,
   way: WayBack,
-  change: ObjectChange | undefined,
+  change: ShownChange | undefined,
 ): string[] {
   const undo = planUndo(way, change, toSourceWords(command, key), command.encryptionConfig);
-  if (undo) return [undo.words, `  ${undo.command}`];
+  if (undo) return [undo.words, ...(undo.command === undefined ? [] : [`  ${undo.command}`])];
   const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
   // Running members have no command that takes a new object back.
   if (way.revision !== undefined && commands.length === 0) return [];
@@ -24,15 +24,21 @@ export function adviseUndo(
 /** Undefined unless an object was changed. `source`: the words with which `archive get` reads that history. `where`: in which Kubernetes. */
 export function planUndo(
   way: WayBack,
-  change: ObjectChange | undefined,
+  change: ShownChange | undefined,
   source: readonly string[],
   encryptionConfig: string | undefined,
   where = '',
-): { readonly words: string; readonly command: string } | undefined {
-  const patch = way.object && change && way.what === 'changed' ? formatUndoPatch(way.object, change) : undefined;
-  if (patch === undefined) return undefined;
+): { readonly words: string; readonly command?: string } | undefined {
+  if (way.object === undefined || change === undefined || way.what !== 'changed') return undefined;
+  const patch = formatUndoPatch(way.object, change);
+  if (patch === undefined)
+    return {
+      words:
+        'The last write has changed only what Kubernetes keeps. To undo the last other change, leave out --with-status.',
+    };
   if ('command' in patch) return { words: `To undo this change${where}:`, command: patch.command };
-  const flags = toFlags({ at: way.revision, 'encryption-config': encryptionConfig });
+  const keyFile = change === 'encrypted' ? 'FILE' : encryptionConfig;
+  const flags = toFlags({ at: way.revision, 'encryption-config': keyFile });
   const get = formatCommand(['raftsman', 'archive', 'get', ...source, ...toSelectorWords(way), ...flags, '--clean']);
   return {
     words: `${patch.obstacle}. This replaces the whole object${where}, so it also takes back all later changes:`,

@@ -31,6 +31,11 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     const { from, to, isShort } = spanOf(wanted, history, dating);
     const compacted = `changes until revision ${history.oldest} are compacted: an older archive may have them`;
     if (isShort) note(compacted);
+    const hasTime = [command.since, command.until].some((bound) => bound && 'time' in bound);
+    if (hasTime && dating.times.length <= 1)
+      note(
+        'this source has no times for its changes, so the list may have some from outside that span. Name revisions instead',
+      );
     const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
     const chooseLayout = (longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined) => {
       if (json) return jsonLayout(history);
@@ -50,7 +55,7 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
       write: io.stdout,
       signal,
     });
-    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, signal);
+    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, note, signal);
     if (way === undefined && command.since === undefined && history.oldest > 1) note(compacted);
     if (diffs?.quiet) note(describeQuiet(diffs.quiet));
     if (json) return;

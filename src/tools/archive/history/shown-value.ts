@@ -59,13 +59,19 @@ export function toTextField(name: string, bytes: Buffer): Record<string, string>
 /** `kubectl apply` keeps the whole manifest in it, with the values. */
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 
+const secretFields = ['data', 'stringData'];
+
 export const isSecret = ({ apiVersion, kind }: KubernetesObject): boolean => kind === 'Secret' && apiVersion === 'v1';
 
 /**
  * A Secret without its values, and any other object as it is. Values that differ from those in `earlier` are marked. The marks are not
- * Base64, so an API server refuses such a Secret.
+ * Base64, so an API server refuses such a Secret. An annotation that is a copy in `earlier` or `later` is hidden too: it may be out of date here.
  */
-export function hideSecret(object: KubernetesObject, earlier?: KubernetesObject): KubernetesObject {
+export function hideSecret(
+  object: KubernetesObject,
+  earlier?: KubernetesObject,
+  later?: KubernetesObject,
+): KubernetesObject {
   if (!isSecret(object)) return object;
   const hide = (values: unknown, before: unknown, isHidden = (_name: string) => true) => {
     if (!isJsonObject(values)) return values && '(hidden)';
@@ -77,13 +83,10 @@ export function hideSecret(object: KubernetesObject, earlier?: KubernetesObject)
       Object.entries(values).map(([name, value]) => [name, isHidden(name) ? mark(name) : value]),
     );
   };
-  const fields = ['data', 'stringData'].filter((field) => field in object);
+  const fields = secretFields.filter((field) => field in object);
   const { annotations } = object.metadata;
-  // Controllers, such as kapp and OpenShift's for tokens, copy values into annotations of their own. Those are JSON, or the value itself.
-  const values = fields.flatMap((field) => Object.values(object[field] ?? {})).filter((one) => typeof one === 'string');
-  const copies = values.flatMap((one) => (one === '' ? [] : [one, Buffer.from(one, 'base64').toString()]));
-  const hasValue = (name: string) =>
-    name === lastApplied || /"(data|stringData)"/.test(annotations![name]!) || copies.includes(annotations![name]!);
+  const copies = [object, earlier, later].flatMap((version) => (version ? listCopies(version) : []));
+  const hasValue = (name: string) => name === lastApplied || copies.includes(name);
   return {
     ...object,
     ...Object.fromEntries(fields.map((field) => [field, hide(object[field], earlier?.[field])])),
@@ -94,6 +97,17 @@ export function hideSecret(object: KubernetesObject, earlier?: KubernetesObject)
       }),
     },
   };
+}
+
+/** Controllers, such as kapp and OpenShift's for tokens, copy values into annotations of their own. Those are JSON, or the value itself. */
+function listCopies(secret: KubernetesObject): string[] {
+  const values = secretFields
+    .flatMap((field) => Object.values(secret[field] ?? {}))
+    .filter((one) => typeof one === 'string');
+  const copies = values.flatMap((one) => (one === '' ? [] : [one, Buffer.from(one, 'base64').toString()]));
+  return Object.entries(secret.metadata.annotations ?? {})
+    .filter(([, text]) => /"(data|stringData)"/.test(text) || copies.includes(text))
+    .map(([name]) => name);
 }
 
 /** The fields of a key's entry that stand for its value. A value that may be a Secret's is never shown as bytes. */

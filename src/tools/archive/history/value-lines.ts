@@ -11,18 +11,29 @@ export interface ComparedValue {
   readonly plain: Buffer | undefined;
 }
 
-/** `strip` leaves fields of an object out. `earlier`: a Secret's values that differ from these are marked. */
-export function formatValueLines(
-  value: ComparedValue | undefined,
-  strip: (object: KubernetesObject) => KubernetesObject,
-  earlier?: ComparedValue,
-): string[] {
+type Reshape = (object: KubernetesObject) => KubernetesObject;
+
+/** The lines of both values. `strip` leaves fields of an object out. A Secret's values that have changed are marked. */
+export function formatBothValues(
+  before: ComparedValue | undefined,
+  after: ComparedValue | undefined,
+  strip: Reshape,
+): [string[], string[]] {
+  const [earlier, later] = [before, after].map((value) =>
+    value?.stored.kind === 'object' ? value.stored.object : undefined,
+  );
+  return [
+    formatLines(before, (object) => strip(hideSecret(object, undefined, later))),
+    formatLines(after, (object) => strip(hideSecret(object, earlier))),
+  ];
+}
+
+function formatLines(value: ComparedValue | undefined, reshape: Reshape): string[] {
   if (value === undefined) return [];
   const { stored, plain } = value;
   if (plain !== undefined) return plain.length === 0 ? [] : escapeBytes(plain).replace(/\n$/, '').split('\n');
   if (stored.kind !== 'object') return [`(${formatState(stored)})`];
-  const hidden = hideSecret(stored.object, earlier?.stored.kind === 'object' ? earlier.stored.object : undefined);
-  return escapeControls(formatYaml(strip(hidden)))
+  return escapeControls(formatYaml(reshape(stored.object)))
     .trimEnd()
     .split('\n');
 }

@@ -9,8 +9,8 @@ import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.t
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../../archive/history/list-changes.ts';
 import { planUndo } from '../../archive/history/log-advice.ts';
 import { HistorySelection } from '../../archive/history/selection.ts';
-import { toFlags } from '../../archive/history/typed-command.ts';
-import type { ObjectChange } from '../../archive/history/undo-patch.ts';
+import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
+import type { ShownChange } from '../../archive/history/undo-patch.ts';
 import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
 import { UsageError } from '../flags/flag.ts';
 import { parseBound } from '../flags/moment-words.ts';
@@ -37,7 +37,8 @@ export async function changes(session: Session, { words: [name = '', ...words], 
   try {
     const history = decryptHistory(whole.history, decryption);
     const selected = await new HistorySelection(selection, signal).in(history);
-    const diffs = diff && new ChangeDiffs({ ...diff, decryption, note: (text) => screen.tell(`Note: ${text}.`) });
+    const note = (text: string) => screen.tell(`Note: ${text}.`);
+    const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
     const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
     const way = await listChanges(wanted, {
       ...whole,
@@ -49,7 +50,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
       write: (text) => screen.write(text),
       signal,
     });
-    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, signal);
+    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, note, signal);
     if (diffs?.quiet) screen.tell(describeQuiet(diffs.quiet));
     const { from, to } = await explainList(session, name, wanted, whole, way);
     if (flags.output) return;
@@ -102,7 +103,7 @@ function adviseObjectUndo(
   name: string,
   { cluster, changesStore }: WholeHistory,
   way: WayBack,
-  change: ObjectChange | undefined,
+  change: ShownChange | undefined,
 ): boolean {
   if (way.object === undefined || way.what !== 'changed') return false;
   const endpoints = cluster && isExternal(cluster) ? cluster.spec.external.endpoints.join(',') : 'URL';
@@ -113,10 +114,12 @@ function adviseObjectUndo(
   );
   const where = `, in the Kubernetes whose data ${name} holds`;
   const undo = planUndo(way, change, source, flags['encryption-config'], where);
-  if (undo) screen.tellForElsewhere(undo.words, undo.command);
+  if (undo?.command !== undefined) screen.tellForElsewhere(undo.words, undo.command);
+  else if (undo) screen.tell(undo.words);
   else if (change === undefined && !flags['with-status']) {
-    const since = `--since ${(way.revision ?? 0) + 1}`;
-    const command = pluginCommand('changes', { namespace, name }, `${formatObject(way.object)} ${since} --diff`);
+    // The same span, since the last write alone is often one of the status, which a diff only counts.
+    const words = formatCommand([...toFlags({ since: flags.since, until: flags.until }), '--diff']);
+    const command = pluginCommand('changes', { namespace, name }, `${formatObject(way.object)} ${words}`);
     screen.tell(
       'To see what has changed in the last of these objects, and how to undo that:',
       command + formatHistoryFlags(flags),

@@ -161,13 +161,20 @@ test('the plugin selects and compares in the same way, and its patch has no --co
   await type('kubectl create configmap app --from-literal=a=1; kubectl patch configmap/app -p \'{"data":{"a":"2"}}\'');
   const plugin = (line: string) =>
     launchWith(cluster.kubeconfig, [...line.split(' '), `--context=${cluster.context}`]).ended;
-  const { stderr: hint } = await plugin('changes theirs configmaps --in default');
-  const { stdout, stderr } = await plugin(/kubectl raftsman (changes .* --diff)/.exec(hint)![1]!);
+  const followHint = async (line: string) =>
+    plugin(/kubectl raftsman (changes .* --diff)/.exec((await plugin(line)).stderr)![1]!);
+  const { resourceVersion } = (await read('configmap/app')).metadata;
+  const { stdout, stderr } = await followHint(`changes theirs configmaps --in default --since ${resourceVersion}`);
   expect(stdout).toMatch(/^revision \d+ {2}changed by kubectl-patch\n data:\n- {2}a: "1"\n\+ {2}a: "2"\n$/);
   const [, undo = ''] = /in the Kubernetes whose data theirs holds:\n(.*)\n$/.exec(stderr) ?? [];
   expect(undo).not.toContain('--context');
   await type(undo);
   expect((await read('configmap/app')).data).toEqual({ a: '1' });
+  // The last write of a Deployment is nearly always one of its status.
+  await apply(deployment('hinted'));
+  await type('kubectl scale deployment/hinted --replicas=3');
+  await type('kubectl wait deployment/hinted --for=jsonpath={.status.replicas}=3 --timeout=2m');
+  expect((await followHint('changes theirs deployment/hinted --in default')).stdout).toContain('+  replicas: 3');
   expect(await plugin('changes theirs configmap/apq --in default')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('Did you mean configmap/app'),

@@ -114,7 +114,10 @@ describe('raftsman archive log', () => {
       [4, 5, 6, 6, 6, 7],
       expect.stringContaining('until revision 3 are compacted'),
     ]);
-    expect(await listed('--until=2020-01-01T00:00:00Z', '--since=6')).toEqual([[6, 6, 6, 7], '']);
+    expect(await listed('--until=2020-01-01T00:00:00Z', '--since=6')).toEqual([
+      [6, 6, 6, 7],
+      expect.stringContaining('no times'),
+    ]);
   });
 
   test('an empty list says that earlier changes are compacted, unless they were not asked for', async () => {
