@@ -45,6 +45,9 @@ export function formatUndoPatch(
     return { obstacle: 'The API server cannot test a list that has null in it' };
   const patch = escapeInJson(formatJson([{ op: 'test', path: '/metadata/uid', value: metadata.uid }, ...operations]));
   if (patch.length > MAX_PATCH_LENGTH) return { obstacle: 'A patch would be too long' };
+  // The plugin also runs on Node.js 20, whose JSON rounds integers beyond 2^53.
+  if (!('rawJSON' in JSON) && /[:,[]-?\d{16}/.test(patch))
+    return { obstacle: 'This version of Node.js may round a large number in a patch' };
   const [version, group] = apiVersion.split('/').reverse();
   const kind = [pluralOfKey({ resource }), ...(group === undefined ? [] : [version, group])].join('.');
   const where = namespace === undefined ? [] : ['-n', namespace];

@@ -207,3 +207,27 @@ test.each([
     { obstacle: expect.stringContaining(obstacle) },
   );
 });
+
+test('a large integer is exact in a patch, and Node.js 20, which rounds it, prints no patch', () => {
+  const decoded = (size: number | bigint) => ({
+    object: { apiVersion: 'shop.test/v1', kind: 'Widget', metadata: { name: 'a' }, spec: { size } },
+    unknownFields: [],
+    isKindKnown: true,
+  });
+  const undo = (size: number | bigint) =>
+    formatUndoPatch({ resource: 'shop.test/widgets', name: 'a' }, {
+      before: decoded(size),
+      after: decoded(1),
+    } as never);
+  expect(undo(9007199254740993n)).toEqual({ command: expect.stringContaining(':9007199254740993}') });
+  const rawJSON = Object.getOwnPropertyDescriptor(JSON, 'rawJSON')!;
+  Reflect.deleteProperty(JSON, 'rawJSON');
+  try {
+    expect([undo(2 ** 53), undo(2)]).toEqual([
+      { obstacle: expect.stringContaining('round') },
+      { command: expect.stringContaining(':2}') },
+    ]);
+  } finally {
+    Object.defineProperty(JSON, 'rawJSON', rawJSON);
+  }
+});
