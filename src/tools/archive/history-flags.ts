@@ -144,7 +144,8 @@ export function parseDiff(values: FlagValues, words: readonly string[], now: num
   const selecting = parseSelecting('diff', values, words);
   if (values.since === undefined)
     throw new UsageError('diff needs --since, the moment to compare with, such as --since 2h');
-  const [since, until] = [parseWhen('since', values, now), parseWhen('until', values, now)];
+  const since = parseWhen('since', values, now);
+  const until = parseWhen('until', values, now);
   return { verb: 'diff', ...selecting, since, until, output: parseOutput(values.output, ['yaml', 'json']) };
 }
 

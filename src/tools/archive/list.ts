@@ -219,7 +219,8 @@ ${doubt}`;
 function adviseLost(name: string, histories: readonly ClusterHistory[]): string {
   const lost = findLostHistory(histories);
   if (lost === undefined) return '';
-  const [[namespace, cluster], { id, kubernetes }] = [name.split('/'), lost];
+  const [namespace, cluster] = name.split('/');
+  const { id, kubernetes } = lost;
   const withoutKubernetes = kubernetes
     ? `If that Kubernetes is down:\n  raftsman archive export --store FILE --cluster ${name} --cluster-id ${id} --raise-revision --to snapshot.db\n`
     : '';

@@ -125,7 +125,8 @@ function readVault(variables: Variables, urls: readonly string[]): Partial<Serve
   if (variables.readFlag('SRV_LOOKUP') && urls.some((url) => new URL(url).port === ''))
     throw refuse(`${variables.name('SRV_LOOKUP')} is not supported: unset it, and put host and port into the address`);
   const proxy = variables.find('PROXY_ADDR', 'HTTP_PROXY');
-  const [namespace, mfa] = [variables.find('NAMESPACE'), variables.find('MFA')];
+  const namespace = variables.find('NAMESPACE');
+  const mfa = variables.find('MFA');
   return {
     skipsVerify: variables.readFlag('SKIP_VERIFY'),
     ...(proxy && { proxyEnv: { HTTP_PROXY: checkProxy(proxy), HTTPS_PROXY: proxy.value } }),

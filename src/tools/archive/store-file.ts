@@ -96,7 +96,8 @@ function specIn(manifest: string, store: Json): StoreSpec {
   try {
     const spec = parseStoreSpec(store['spec']);
     // `parseStoreSpec` drops `credentialsSecret`, which says here where credentials are. So the place is checked once more, with it.
-    const [kind, place] = [placeOf(spec), fields(store['spec'])];
+    const kind = placeOf(spec);
+    const place = fields(store['spec']);
     const fault = faultIn(places[kind], place[kind], `spec.${kind}`);
     if (fault !== undefined) throw new StoreError('STORE_SPEC_INVALID', fault);
     return spec;

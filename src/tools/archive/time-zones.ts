@@ -79,7 +79,8 @@ export function findTimes(shown: number, zone: Zone): number[] {
 
 /** `2026-12-22 21:20:28 Europe/Berlin = 20:20:28 UTC`. UTC has a date of its own if that differs. */
 export function formatTime(time: number, zone: Zone = machineZone()): string {
-  const [local, universal] = [formatClock(time, zone), formatClock(time, utc)];
+  const local = formatClock(time, zone);
+  const universal = formatClock(time, utc);
   if (zone.name === utc.name) return `${universal} UTC`;
   const isSameDay = local.slice(0, 10) === universal.slice(0, 10);
   return `${local} ${zone.name} = ${isSameDay ? universal.slice(11) : universal} UTC`;

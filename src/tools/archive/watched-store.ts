@@ -49,7 +49,8 @@ const endpointOf = ({ s3, azure, gcs }: StoreSpec): string | undefined => (s3 ??
 
 function createWatch(location: string, surroundings: Surroundings) {
   const endpoint = endpointOf(surroundings.spec);
-  let [hasAnswered, hasNoted] = [false, false];
+  let hasAnswered = false;
+  let hasNoted = false;
   const noteSilence = () => {
     if (!hasNoted) surroundings.note(`waiting for an answer from ${location}${endpoint ? ` at ${endpoint}` : ''}`);
     hasNoted = true;

@@ -62,7 +62,8 @@ export async function describeEmpty(
   const empty = `no such ${of} at revision ${past.revision}`;
   const deletions = await findEarlierDeletions(past, isWanted, signal);
   if (deletions.length === 0) return empty;
-  const [first, last] = [deletions[0]!, deletions.at(-1)!];
+  const first = deletions[0]!;
+  const last = deletions.at(-1)!;
   const when = first === last ? `at revision ${first}` : `from revision ${first} to ${last}`;
   return `${empty}. ${deletions.length === 1 ? '1 was' : `${deletions.length} were`} deleted ${when}: use --at with an earlier one`;
 }

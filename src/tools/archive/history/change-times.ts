@@ -51,7 +51,9 @@ export function makeRenewalLookup(times: RevisionTimes, renewals: RevisionTimes)
 
 /** A time at which the cluster had no later revision than this sample. A sample shows the last answer of a member, which has an age. */
 function findCurrentTime(times: RevisionTimes, at: number): number {
-  const [previous, sample, next] = [times[at - 1], times[at]!, times[at + 1]!];
+  const previous = times[at - 1];
+  const sample = times[at]!;
+  const next = times[at + 1]!;
   // Only the operator, whose times are whole seconds, samples one answer repeatedly. Older samples are thinned, and hide whether it did.
   const mayBeRepeated = sample.time % 1000 === 0 && (previous === undefined || !followsPromptly(previous, sample));
   const ageMs = (next.time - sample.time) * (mayBeRepeated ? SAMPLES_A_POLL : 1);
@@ -71,7 +73,9 @@ interface Backlog {
 
 /** The backlog that the sample `at` belongs to, given that of the sample before it. */
 function trackBacklog(times: RevisionTimes, at: number, backlog: Backlog | undefined): Backlog | undefined {
-  const [previous, sample, next] = [times[at - 1], times[at]!, times[at + 1]];
+  const previous = times[at - 1];
+  const sample = times[at]!;
+  const next = times[at + 1];
   // A second sample of a revision says that it was still the newest.
   if (previous === undefined || previous.revision === sample.revision) return undefined;
   const pauseMs = sample.time - previous.time;

@@ -24,13 +24,15 @@ export async function compareMoments(from: Side, to: Side, signal?: AbortSignal)
     hash: createHash('sha256').update(readValue()).digest('base64'),
   });
   const read = ({ history, revision, isWanted }: Side) => mapKeysAt(history, revision, isWanted, take, signal);
-  const [earlier, later] = [await read(from), await read(to)];
+  const earlier = await read(from);
+  const later = await read(to);
   const keys = [...new Set([...earlier.keys(), ...later.keys()])];
   return keys
     .filter((key) => earlier.get(key)?.hash !== later.get(key)?.hash)
     .sort()
     .map((key) => {
-      const [before, after] = [earlier.get(key)?.listed, later.get(key)?.listed];
+      const before = earlier.get(key)?.listed;
+      const after = later.get(key)?.listed;
       return { what: before === undefined ? 'added' : after === undefined ? 'deleted' : 'changed', key, before, after };
     });
 }

@@ -24,8 +24,10 @@ import { type ComparedValue, formatBothValues } from './value-lines.ts';
 
 export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
-    const [from, to] = [await looking.open(command.since), await looking.open(command.until)];
-    const [since, until] = [from.past.revision, to.past.revision];
+    const from = await looking.open(command.since);
+    const to = await looking.open(command.until);
+    const since = from.past.revision;
+    const until = to.past.revision;
     if (command.until !== undefined && since > until)
       throw new UsageError(`--since is revision ${since}, which is after revision ${until} of --until: swap them`);
     const toSide = ({ past, selected }: View) => ({ ...past, history: past.decrypted, isWanted: selected.isWanted });
@@ -118,9 +120,11 @@ async function printLines(looking: Looking, from: View, to: View, differences: r
       looking,
       (stored, _key, value): ComparedValue => ({ stored, plain: stored.kind === 'other' ? value : undefined }),
     );
-  const [earlier, later] = [await read(from, 'before'), await read(to, 'after')];
+  const earlier = await read(from, 'before');
+  const later = await read(to, 'after');
   for (const { what, key } of differences) {
-    const [before, after] = [earlier.get(key), later.get(key)];
+    const before = earlier.get(key);
+    const after = later.get(key);
     const { stored } = (after ?? before)!;
     const { selected } = after ? to : from;
     const name =

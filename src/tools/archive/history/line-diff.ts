@@ -19,7 +19,8 @@ export function diffLines(from: readonly string[], to: readonly string[]): strin
   const hunks: { first: number; end: number }[] = [];
   for (const [at, { text }] of lines.entries()) {
     if (text.startsWith(' ')) continue;
-    const [first, end] = [Math.max(0, at - context), at + context + 1];
+    const first = Math.max(0, at - context);
+    const end = at + context + 1;
     const last = hunks.at(-1);
     if (last !== undefined && first <= last.end) last.end = end;
     else hunks.push({ first, end });
@@ -60,7 +61,8 @@ export function outlineChanges(from: readonly string[], to: readonly string[]): 
 
 function alignLines(from: readonly string[], to: readonly string[]): Line[] {
   const lines: Line[] = [];
-  let [a, b] = [0, 0];
+  let a = 0;
+  let b = 0;
   const addChanged = (aEnd: number, bEnd: number) => {
     for (; a < aEnd; a++) lines.push({ text: `-${from[a]}`, before: [a, b] });
     for (; b < bEnd; b++) lines.push({ text: `+${to[b]}`, before: [a, b] });

@@ -96,7 +96,8 @@ export class OpenedSource {
    */
   async at(when: When, findKey: FindKey = async () => '', keep?: Keeping): Promise<HistoryAtMoment> {
     if (when === undefined) return this.newest();
-    const [source, signal] = [this.#source, this.#signal];
+    const source = this.#source;
+    const signal = this.#signal;
     const moment = toMoment(when);
     if (source.kind !== 'cluster') return this.#findIn(await this.#openNewest(), moment, findKey);
     const archives = {
@@ -194,7 +195,8 @@ export class OpenedSource {
   }
 
   async #openNewest({ since, until }: Span = {}): Promise<Opened> {
-    const [source, signal] = [this.#source, this.#signal];
+    const source = this.#source;
+    const signal = this.#signal;
     switch (source.kind) {
       case 'members':
         return this.#openOnce('', async () => {

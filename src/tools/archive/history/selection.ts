@@ -108,7 +108,8 @@ export function narrowTo(selected: Selected, name: string): IsWanted {
 }
 
 function selectKeys({ words: names, prefix = '' }: Pick<TypedSelection, 'words' | 'prefix'>): SelectedKeys {
-  const [keys, beginning] = [new Set(names.map(toLatin1)), toLatin1(prefix)];
+  const keys = new Set(names.map(toLatin1));
+  const beginning = toLatin1(prefix);
   const isWanted: IsWanted = names.length > 0 ? (key) => keys.has(key) : (key) => key.startsWith(beginning);
   return { of: 'keys', names, prefix, isWanted };
 }

@@ -40,7 +40,8 @@ export async function checkAuthority(
   authorities: string | undefined,
   isAllowed: boolean,
 ): Promise<Verdict> {
-  const [label, file] = ['CA', join(pkiFolder, 'ca.crt')];
+  const label = 'CA';
+  const file = join(pkiFolder, 'ca.crt');
   const refuse = (fault: string) =>
     refuseUnless(
       isAllowed,

@@ -40,7 +40,9 @@ export async function checkEncryption(
   );
   const named = [...outcomes].map(([key, outcome]) => ({ name: key.slice(prefix.length), ...outcome }));
   const ofKind = (kind: Outcome['kind']) => named.filter((one) => one.kind === kind);
-  const [closed, plainRefused, kms] = [ofKind('closed'), ofKind('plainRefused'), ofKind('kms')];
+  const closed = ofKind('closed');
+  const plainRefused = ofKind('plainRefused');
+  const kms = ofKind('kms');
   const faults = [
     ...(closed.length > 0 ? [describeClosed(closed, file)] : []),
     ...(plainRefused.length > 0

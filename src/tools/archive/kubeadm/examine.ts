@@ -160,7 +160,8 @@ function explainUnknownFile(pods: StaticPods, { configuration, extras, hasMirror
 /** The check of the Secrets would pass with a file that kube-apiserver never sees. `isSealed`: only the given file has opened the backup's flags. */
 function expectFileUsed(command: KubeadmCommand, pods: StaticPods, carried: Carried, isSealed: boolean): void {
   const { encryptionConfig: given, isConfirmed } = command;
-  const [used, isNew] = [findEncryptionFile(command, pods, carried), pods['kube-apiserver'] === undefined];
+  const used = findEncryptionFile(command, pods, carried);
+  const isNew = pods['kube-apiserver'] === undefined;
   if (given === undefined || given === used) return;
   if (used === undefined && isNew && carried.configuration !== undefined)
     throw unsuited(
@@ -193,7 +194,8 @@ function checkMirror({ hasMirror }: Carried): Verdict[] {
 }
 
 function checkVersion(pods: StaticPods, { configuration }: KubeadmBackup): Verdict[] {
-  const [own, then] = [minorOf(pods['kube-apiserver']?.image), minorOf(textAt(configuration, 'kubernetesVersion'))];
+  const own = minorOf(pods['kube-apiserver']?.image);
+  const then = minorOf(textAt(configuration, 'kubernetesVersion'));
   if (!own || !then || own === then) return [];
   const message = `the backup is of Kubernetes ${then}, and this node runs ${own}. kubeadm keeps the manifests from before an upgrade in /etc/kubernetes/tmp`;
   return [{ label: 'version', result: 'Warning', message }];

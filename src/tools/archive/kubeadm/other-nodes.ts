@@ -4,7 +4,8 @@ import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
 import { hostOf } from './old-members.ts';
 import { activeFolder, parkedFolder, podNames } from './static-pods.ts';
 
-const [active, parked] = [activeFolder(KUBERNETES_FOLDER), parkedFolder(KUBERNETES_FOLDER)];
+const active = activeFolder(KUBERNETES_FOLDER);
+const parked = parkedFolder(KUBERNETES_FOLDER);
 
 /** `data`: etcd's folder on this node, which kubeadm gives to all of them. */
 export const describeMoveAway = (data: string): string[] => [

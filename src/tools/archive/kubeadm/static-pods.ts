@@ -150,7 +150,8 @@ export async function parkManifests(kubernetesFolder: string): Promise<void> {
 }
 
 export async function returnManifests(kubernetesFolder: string): Promise<void> {
-  const [parked, active] = [parkedFolder(kubernetesFolder), activeFolder(kubernetesFolder)];
+  const parked = parkedFolder(kubernetesFolder);
+  const active = activeFolder(kubernetesFolder);
   if (!existsSync(parked)) return;
   await makeFolder(active);
   // A manifest that kubeadm has written since is the newer one.
@@ -161,7 +162,8 @@ export async function returnManifests(kubernetesFolder: string): Promise<void> {
 
 async function moveManifests(from: string, to: string, mayWrite: (target: string) => boolean): Promise<void> {
   for (const name of podNames) {
-    const [source, target] = [join(from, `${name}.yaml`), join(to, `${name}.yaml`)];
+    const source = join(from, `${name}.yaml`);
+    const target = join(to, `${name}.yaml`);
     if (existsSync(source) && mayWrite(target)) await rename(source, target);
   }
   for (const folder of [to, from]) if (existsSync(folder)) await syncFolder(folder);

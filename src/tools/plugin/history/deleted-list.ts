@@ -110,7 +110,8 @@ export function findBursts(all: readonly Pick<DeletedObject, 'began' | 'time'>[]
 function chooseListed(all: readonly DeletedObject[], isInside: boolean): DeletedObject[] {
   const beginnings = (resource: string) =>
     new Map(all.filter((one) => one.resource === resource).map((one) => [one.name, one]));
-  const [namespaces, definitions] = [beginnings(namespaceResource), beginnings(crdResource)];
+  const namespaces = beginnings(namespaceResource);
+  const definitions = beginnings(crdResource);
   const wentWith = ({ began }: DeletedObject, whole: DeletedObject | undefined) =>
     whole !== undefined && whole.began <= began && began <= (whole.ended ?? began);
   const byUid = new Map(all.map((one) => [one.uid, one]));

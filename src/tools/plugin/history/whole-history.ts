@@ -102,7 +102,8 @@ async function combineHistories(
   archive: DropArchive | undefined,
 ): Promise<WholeHistory> {
   const { cluster, store, changesStore } = stored;
-  const [{ oldest, newest }, compacted] = [stored.history, recent.history.oldest];
+  const { oldest, newest } = stored.history;
+  const compacted = recent.history.oldest;
   const isOwn = stored.clusterId === cluster?.status?.clusterId;
   if (isOwn && oldest < compacted && compacted <= newest)
     return { ...joinHistories(stored, recent), cluster, store, changesStore };
