@@ -56,6 +56,10 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   expect(said).toContain(
     'using the etcd of kubeadm at https://127.0.0.1:2379, with the certificates in /etc/kubernetes/pki/etcd',
   );
+  const named = '/etc/kubernetes/pki/etcd/../etcd';
+  expect(await run(`raftsman archive log --local --tls-dir ${named} deployment/web --in shop`)).toContain(
+    `with the certificates in ${named}`,
+  );
   for (const shown of [page, pageOf('README.md')])
     expect(generalize(said)).toContain(generalize(/^after 20.*?^ {2}kubectl patch.*?\n/ms.exec(shown)![0]));
   await run(printedAfter(said, 'To undo this change:'));

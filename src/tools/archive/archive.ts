@@ -80,9 +80,13 @@ function refuseUsage({ message }: UsageError, io: Terminal): number {
 /** Fills in the members that `--local` and `--into local` stand for, and tells them. */
 async function withLocalEtcd(command: ArchiveCommand, io: Terminal): Promise<ArchiveCommand> {
   const parts = { ...command } as { isLocal?: boolean; source?: MembersNamed; into?: MembersNamed };
-  if (![parts, parts.source, parts.into].some((members) => members?.isLocal)) return command;
+  const local: Partial<MembersNamed> | undefined = [parts, parts.source, parts.into].find(
+    (members) => members?.isLocal,
+  );
+  if (local === undefined) return command;
   const { distribution, endpoints, tlsFolder } = await (await import('./local-etcd.ts')).findLocalEtcd();
-  const folder = tlsFolder === undefined ? '' : `, with the certificates in ${tlsFolder}`;
+  const used = local.tlsFolder ?? tlsFolder;
+  const folder = used === undefined ? '' : `, with the certificates in ${used}`;
   noteTo(io)(`using the etcd of ${distribution} at ${endpoints}${folder}`);
   const fill = <Members extends Partial<MembersNamed>>(members: Members): Members =>
     members.isLocal ? { ...members, endpoints, tlsFolder: members.tlsFolder ?? tlsFolder } : members;
