@@ -362,7 +362,7 @@ const rows: Row[] = [
     'an operator of 0.4',
     { stores: [storeOf('s'), storeOf('far')] },
     'store',
-    /^Unknown s and far: ready, but no operator/,
+    /^Unknown s and far: ready, but the operator has not tried/,
   ],
   ['a volume', { stores: [store('s', volume)] }, 'namespace', /^Problem the backups would be lost too/],
   [
