@@ -36,6 +36,7 @@ export function findDivergence(cluster: AnyCluster): Trouble | undefined {
     id: 'Diverged',
     title: nameDiverged(members),
     message: `${subject} stopped, as after volumes return from different times. Those last writes do not come back. Give ${object} the data of the others`,
+    needsWords: true,
     ...replaceAll(cluster, members),
   };
 }
@@ -57,6 +58,7 @@ export function findLongHang(cluster: AnyCluster, patience: Patience): Trouble |
     id: 'MembersNotServing',
     title: `${names.join(' and ')} ${verb}`,
     message: `${names[0]} has not answered since ${formatUtc(hung[0]!.hungSince!)}, while the others serve. An etcd does that after volumes return from different times, and its last writes then do not come back. Unless you are defragmenting ${object}, give ${object} the data of the others`,
+    needsWords: true,
     ...replaceAll(cluster, names),
   };
 }
@@ -75,6 +77,7 @@ export function findDeletedClaims(cluster: AnyCluster, related: Related): Troubl
   const trouble = {
     id: 'ClaimDeleted',
     title: `The ${describeDeletedClaims(members)}`,
+    needsWords: true,
     tells: ['reason/ClaimDeleted'],
   } as const;
   if (!serves)

@@ -50,6 +50,8 @@ export interface Finding {
   /** The other commands of `steps`, if the user has to choose one. */
   readonly choices?: readonly string[];
   readonly steps?: readonly Step[];
+  /** Its command can do harm, so no screen shows it without the message. */
+  readonly needsWords?: boolean;
   /** The other object that it is about, as Kind/name. */
   readonly about?: string | undefined;
   /** The stores whose message it includes. */

@@ -54,12 +54,18 @@ export function findMissedData(cluster: AnyCluster): Trouble | undefined {
   const { missed, taken } = cluster.status?.firstStart ?? {};
   if (missed === undefined) return undefined;
   const accept = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(nameLoss(missed))}`;
+  const command = restoreLastCommand(cluster, missed);
   const start = taken ? `with the data of ${formatUtc(taken.time)} from store ${taken.storeName}` : 'empty';
   return {
     id: 'MissedData',
     title: 'A store has data that it lacks',
-    message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start. To accept the loss instead, type "${accept}". To restore now:`,
-    command: restoreLastCommand(cluster, missed),
+    message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start`,
+    command,
     choices: [accept],
+    steps: [
+      { words: 'To accept the loss instead:', command: accept },
+      { words: 'To restore now:', command },
+    ],
+    needsWords: true,
   };
 }

@@ -56,8 +56,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
 
 function showTrouble(cluster: AnyCluster, finding: Finding): ShownTrouble {
   const { title, message, command = '', choices, steps, about, stores } = finding;
-  const needsWords =
-    isOutage(finding) || weigh(finding).needsWords || choices || command === pluginCommand('status', namedAs(cluster));
+  const needsWords = isOutage(finding) || finding.needsWords || command === pluginCommand('status', namedAs(cluster));
   const more = {
     ...(needsWords && { needsWords: true }),
     ...(choices && { choices }),

@@ -89,10 +89,8 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
   const title = cause ?? 'Not all members serve';
   // No member is replaced while another one is down, so a dead node comes first.
   const follows = listExplaining(cluster, obstacle?.hasCure);
-  return (
-    findDeadNodes(cluster) ??
-    needsDisk ?? { id: 'MembersNotServing', title, message, command, steps: obstacle?.steps, follows }
-  );
+  const cure = obstacle?.steps && { steps: obstacle.steps, needsWords: true };
+  return findDeadNodes(cluster) ?? needsDisk ?? { id: 'MembersNotServing', title, message, command, ...cure, follows };
 }
 
 /** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */

@@ -29,11 +29,10 @@ export function withStoreCure(finding: Finding, stores: readonly RaftSnapshotSto
   const store = stores.find(({ metadata }) => metadata.name === finding.stores?.[0]);
   if (store === undefined || findBlamedSecret(store) === undefined) return finding;
   const command = adviseOnStore(store);
-  return {
-    ...finding,
-    command,
-    steps: [{ words: 'To correct the Secret, add stringData to it, with the right values as plain text:', command }],
-  };
+  const words = 'To correct the Secret, add stringData to it, with the right values as plain text:';
+  // Such a message leads up to commands of its own, such as a restore from another store.
+  const own = finding.needsWords && finding.command ? (finding.steps ?? [{ command: finding.command }]) : [];
+  return { ...finding, command, steps: [...own, { words, command }] };
 }
 
 /** `message`: that of `BackedUp`. After a failed snapshot, it has the failure in place of the store's message, which is the one to act on. */

@@ -28,8 +28,6 @@ export interface Weight {
   readonly followsOutage: boolean;
   /** The column WHY has its title even while the cluster is healthy. */
   readonly isInWhy?: boolean;
-  /** `status` tells it in full, also below another trouble. */
-  readonly needsWords?: boolean;
   /** For the manual. It may have Markdown, with links from docs/run. */
   readonly meaning: string;
 }
@@ -79,7 +77,6 @@ export const weights = {
   ClaimDeleted: needsYou("[A running member's claim is being deleted](disks.md#a-claim-that-is-being-deleted).", {
     ...always,
     check: 'member',
-    needsWords: true,
   }),
   Diverged: needsYou(
     'A member has stopped, since [it has writes that the others lack](equal-data.md#volumes-from-different-times).',
@@ -99,7 +96,6 @@ export const weights = {
   Standstill: needsYou('A change makes no progress.'),
   MissedData: needsYou(
     'A store has [data that `autoRestore` has missed](../recover/rebuild.md#data-that-appear-later).',
-    { needsWords: true },
   ),
   DataDiffer: needsYou('[Members have different data](equal-data.md).', { check: 'agreement' }),
   UnprovenStart: needsYou('The restore of its first data has failed.'),

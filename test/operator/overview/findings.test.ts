@@ -298,19 +298,26 @@ test.each([
   expect(findContradiction(...scene)).toBeUndefined();
 });
 
-test('no two screens contradict each other, whichever two findings a cluster has', () => {
+/** For each two findings, their names and a cluster that has both. */
+function listPairs(): [names: string, scene: Scene][] {
   const scenes = Object.entries(cases).flatMap(([id, [, scene]]) => (id === 'Recorded' ? [] : [[id, scene] as const]));
-  const contradictions = scenes.flatMap(([first, a], at) =>
-    scenes.slice(at + 1).flatMap(([second, b]) => {
+  return scenes.flatMap(([first, a], at) =>
+    scenes.slice(at + 1).map(([second, b]): [string, Scene] => {
       const said = [
         ...(a.said ?? []).filter(({ type }) => !b.said?.some((one) => one.type === type)),
         ...(b.said ?? []),
       ];
       const runs = [...(a.runs ?? []), ...(b.runs ?? [])];
-      const found = findContradiction(...setUp({ ...a, ...b, said, runs, status: { ...a.status, ...b.status } }));
-      return found ? `${first} and ${second}: ${found}` : [];
+      return [`${first} and ${second}`, { ...a, ...b, said, runs, status: { ...a.status, ...b.status } }];
     }),
   );
+}
+
+test('no two screens contradict each other, whichever two findings a cluster has', () => {
+  const contradictions = listPairs().flatMap(([names, scene]) => {
+    const found = findContradiction(...setUp(scene));
+    return found ? `${names}: ${found}` : [];
+  });
   expect(contradictions).toEqual([]);
 });
 
@@ -374,6 +381,82 @@ test('a cause comes before its effect, which gets only its title and its command
     '\n\nNot all members serve\n  kubectl raftsman logs c -n default\nTo read more of this: kubectl raftsman check c',
   );
   expect(check.lines.health?.message).toContain('Not all members serve. c-2: it was killed');
+});
+
+/** A cluster whose condition `Progressing` advises these steps. `type`: the condition that repeats it. */
+const advised = (type: string, reason: string, steps: readonly object[], more = {}): Scene => ({
+  said: [is('Ready False Waits'), is(`Progressing False ${reason}`), is(`${type} True ${reason}`)],
+  status: { advice: [{ condition: 'Progressing', words: 'only if you are sure', steps, ...more }] },
+});
+const removal = advised('Stalled', 'EngineChanged', [{ command: 'kubectl delete raftcluster c' }]);
+const offers = [{ command: 'restore a' }, { command: 'restore b' }, { words: 'To compare:', command: 'snapshots' }];
+const serving = [is('Available True QuorumServes'), is('Degraded True MembersNotReady')];
+const withAbsent = (more: object): Scene => ({
+  said: serving,
+  status: { members: [member(0), member(1), member(2, { ready: false, ...more })] },
+});
+const noNode = { obstacle: 'Unschedulable', message: 'volume node affinity conflict, 1 node(s) were unschedulable' };
+
+test.each([
+  ['only if you are sure', removal],
+  ['A restore gives up the writes', cases.MissedData[1]],
+  ['Those last writes do not come back', cases.Diverged[1]],
+  ['Unless you are defragmenting', withAbsent({ hungSince: ago(60) })],
+])('a command that can do harm never stands without "%s"', (warning, scene) => {
+  expect(readStatus({ ...scene, ...cases.WrongUnit[1] })).toContain(warning);
+  expect(JSON.stringify(readScreens(...setUp(scene)).check.lines)).toContain(warning);
+});
+
+test('a cure that depends on a node stays below another trouble', () => {
+  expect(readStatus({ ...withAbsent(noNode), ...cases.WrongUnit[1] })).toContain('If its node takes pods again');
+});
+
+test('check does not put the words of one cure before the command of another', () => {
+  const { check } = readScreens(...setUp({ ...removal, ...cases.WrongUnit[1] }));
+  expect(check.lines.health?.message).not.toContain('only if you are sure');
+});
+
+test('check offers each of several backups', () => {
+  const { check } = readScreens(...setUp(advised('Stalled', 'BackupUnclear', offers)));
+  expect(check.lines.health).toMatchObject({
+    advice: 'only if you are sure: restore a or restore b. To compare:',
+    command: 'snapshots',
+  });
+});
+
+test("the cure of a store's Secret does not displace the restores from other stores", () => {
+  const store = {
+    ...storeOf('s', false, { s3: { bucket: 'b', credentialsSecret: { name: 'keys' } } }),
+    status: { conditions: [is('Ready False AccessDenied', 20, 'check Secret default/keys')] },
+  };
+  const showWith = (steps: readonly object[]) =>
+    readStatus({
+      ...advised('Reconciling', 'StoreNotReady', steps, { about: 'RaftSnapshotStore/s' }),
+      stores: [store],
+    });
+  expect(showWith(offers)).toMatch(/sure:\n {2}restore a\n {2}restore b\n.*edit secret keys/s);
+  expect(showWith(offers.slice(0, 1))).toMatch(/sure:\n {2}restore a\n.*edit secret keys/s);
+});
+
+test('both commands for missed data have a line to be copied from', () => {
+  expect(readStatus(cases.MissedData[1])).toMatch(/\n {2}kubectl annotate .*\n.*\n {2}kubectl raftsman restore /);
+});
+
+test("with the status of 0.9, the notice about root's password has the whole message", () => {
+  const message = `its Secret is wrong: ${hint}`;
+  const said = [is('Progressing False UpToDate'), is('UsersReady True Enabled', 1, message)];
+  expect(readStatus({ said, status: { commands: [hint] } })).toContain(`Root's password\n  ${message}`);
+  expect(readStatus({ said })).not.toContain("Root's password");
+});
+
+test('check has the message of each trouble for which status points to it', () => {
+  const untold = listPairs().flatMap(([names, scene]) => {
+    const { details, check } = readScreens(...setUp(scene));
+    const told = Object.values(check.lines).map(({ message }) => message);
+    const brief = details.troubles.slice(1).filter(({ needsWords }) => !needsWords);
+    return brief.every(({ message }) => told.join().includes(message.replace(/[.:]$/, ''))) ? [] : names;
+  });
+  expect(untold).toEqual([]);
 });
 
 test('a long screen folds its last sections first, and -o wide has them all', () => {

@@ -254,7 +254,7 @@ test('missed data outlast their store, until the printed annotation accepts exac
   const stores = rebuild.stores.splice(0);
   rebuild.annotations = { 'raftsman.dev/accept-loss': 'true' };
   await settle(120);
-  rebuild.annotations = { 'raftsman.dev/accept-loss': /accept-loss=([\w-]+)/.exec(trouble()!.message)![1]! };
+  rebuild.annotations = { 'raftsman.dev/accept-loss': /accept-loss=([\w-]+)/.exec(trouble()!.choices![0]!)![1]! };
   rebuild.stores = stores;
   await settle(3601, { s: one(late) });
   expect(trouble()).toBeUndefined();

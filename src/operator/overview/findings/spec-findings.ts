@@ -27,13 +27,18 @@ export const describeUnattended = (namespace: string | undefined, since: string)
   command: FIND_OPERATORS,
 });
 
-/** The words and commands of a condition. Of several commands, the last is the one that is safe without its words. */
+/** The words and commands of a condition. Such a command may delete or restore. Of several, the last is the safe one. */
 function readCondition(cluster: AnyCluster, { type, message }: Pick<Condition, 'type' | 'message'>) {
   const { words, steps = [] } = findAdvice(cluster, type);
   const last = steps.at(-1);
   if (words === undefined || last === undefined) return { message };
   const choices = steps.slice(0, -1).map(({ command }) => command);
-  return { message: `${words}:`, command: last.command, ...(choices.length > 0 && { choices, steps }) };
+  return {
+    message: `${words}:`,
+    command: last.command,
+    needsWords: true,
+    ...(choices.length > 0 && { choices, steps }),
+  };
 }
 
 export function findCopy(cluster: AnyCluster): Trouble | undefined {

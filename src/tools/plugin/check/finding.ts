@@ -53,6 +53,14 @@ export interface CheckFinding {
 export const findingsFor = ({ details }: Pick<CheckFacts, 'details'>, line: ShownFinding['check']): ShownFinding[] =>
   details.findings.filter(({ check }) => check === line);
 
+/** Whether `status` gives only the title and the command of this trouble, and points here for the rest. */
+export const isBriefInStatus = ({ details }: Pick<CheckFacts, 'details'>, { title }: ShownFinding): boolean =>
+  details.troubles.slice(1).some((trouble) => trouble.title === title && !trouble.needsWords);
+
+/** For a line with several troubles. Its arrow has the command of only one, so a message must not seem to lead up to that. */
+export const describeWithCommand = ({ title, message, command }: ShownFinding): string =>
+  `${title}. ${message.replace(/:$/, '')} (${command})`;
+
 export const pickWorst = (findings: readonly CheckFinding[]): CheckFinding | undefined =>
   checkResults.map((result) => findings.find((one) => one.result === result)).find(Boolean);
 

@@ -15,8 +15,10 @@ import {
   adviseResuming,
   type CheckFacts,
   type CheckFinding,
+  describeWithCommand,
   findingsFor,
   findMissingRight,
+  isBriefInStatus,
   joinNames,
 } from './finding.ts';
 import { listNeededSecrets } from './needed-secrets.ts';
@@ -100,7 +102,20 @@ function withBackups(
   };
 }
 
-export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
+/** The line about stores has the message of a store that is not ready. */
+const listUntold = (facts: CheckFacts) =>
+  findingsFor(facts, 'data').filter(
+    (finding) => !finding.isRepeat && isBriefInStatus(facts, finding) && !finding.stores?.length,
+  );
+
+export function checkDiskLoss(facts: CheckFacts): CheckFinding {
+  const line = judgeDiskLoss(facts);
+  // Otherwise the line about health reports these troubles.
+  if (line.result !== 'Problem') return line;
+  return { ...line, message: [line.message, ...listUntold(facts).map(describeWithCommand)].join('. ') };
+}
+
+const judgeDiskLoss = (facts: CheckFacts): CheckFinding =>
   withBackups(facts, (holders) => {
     const { details, now } = facts;
     const { changes, lastSnapshotNote } = details;
@@ -114,7 +129,10 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
     const [trouble] = findingsFor(facts, 'data');
     // Backups only wait for a cluster that is down, and have no cure of their own.
     const command = trouble?.isRepeat && details.state === 'Down' ? pluginCommand('status', details) : trouble?.command;
-    if (trouble) return { result: 'Problem', message: `${loss}. ${trouble.title}`, command };
+    if (trouble) {
+      const message = listUntold(facts).includes(trouble) ? loss : `${loss}. ${trouble.title}`;
+      return { result: 'Problem', message, command };
+    }
     if (changes && isOverLimit(changes))
       return { result: 'Problem', message: `${loss}. Archiving is late`, command: pluginCommand('status', details) };
     return judgeUpkeep(facts, loss, seconds !== undefined);

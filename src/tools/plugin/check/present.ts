@@ -2,7 +2,7 @@
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { isProofTrouble } from '../../../operator/overview/findings/proof-findings.ts';
 import { describeState, type ShownFinding } from '../../../operator/overview/shown.ts';
-import { type CheckFacts, type CheckFinding, findingsFor } from './finding.ts';
+import { type CheckFacts, type CheckFinding, describeWithCommand, findingsFor, isBriefInStatus } from './finding.ts';
 
 /** `lines`: the answers of the other lines. A trouble that one of them reports as a problem is not counted again, unless it is an outage. */
 export function checkHealth(
@@ -14,12 +14,13 @@ export function checkHealth(
       !isRepeat && (health === 'Down' || (health === 'NeedsYou' && lines[check]?.result !== 'Problem')),
   );
   if (troubles[0] === undefined) return undefined;
-  // No other line has the time since which the operator is away, or the reason why a test cannot run. `status` tells only its first trouble.
-  const needsMessage = (finding: ShownFinding) =>
-    finding.id === 'OperatorAway' || isProofTrouble(finding) || finding.title !== details.troubles[0]?.title;
-  const told = troubles.map((one) =>
-    needsMessage(one) ? `${one.title}. ${one.message.replace(/:$/, '')}` : one.title,
-  );
+  const told = troubles.map((finding, at) => {
+    const isBrief = isBriefInStatus({ details }, finding);
+    if (isBrief && at > 0) return describeWithCommand(finding);
+    // No other line has the time since which the operator is away, or the reason why a test cannot run.
+    const needsMessage = isBrief || finding.id === 'OperatorAway' || isProofTrouble(finding);
+    return needsMessage ? `${finding.title}. ${finding.message.replace(/:$/, '')}` : finding.title;
+  });
   const message = `${describeState(details.state)}: ${told.join('. ')}`;
   const { command, steps: [first] = [] } = troubles[0];
   // `status` only stands in for a cure whose commands need their words. Here is room for them.
@@ -29,12 +30,18 @@ export function checkHealth(
 }
 
 /** A command such as `recover` is right only if the members cannot come back, so it never stands without those words. */
-function introduceCommand({ health, message, command, steps = [] }: ShownFinding): string | undefined {
+function introduceCommand({ health, message, command, steps = [], needsWords }: ShownFinding): string | undefined {
   const at = steps.findIndex((step) => step.command === command);
-  if (at < 0) return health === 'Down' && message.endsWith(':') ? message : undefined;
-  return (
-    [...steps.slice(0, at).map((step) => `${step.words} ${step.command}`), steps[at]!.words].join('. ') || undefined
-  );
+  if (at < 0) return needsWords || (health === 'Down' && message.endsWith(':')) ? message : undefined;
+  const before = steps.slice(0, at);
+  // Commands without words are the choices that the message leads up to.
+  const choices = before.flatMap((step) => (step.words ? [] : step.command)).join(' or ');
+  const sentences = [
+    needsWords && `${message} ${choices}`.trim(),
+    ...before.map((step) => step.words && `${step.words} ${step.command}`),
+    steps[at]!.words,
+  ];
+  return sentences.filter(Boolean).join('. ') || undefined;
 }
 
 /** For a line that only reports findings which leave HEALTH as it is. */
