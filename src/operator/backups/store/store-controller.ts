@@ -250,14 +250,20 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     { now, log }: ReconcileContext,
   ): Promise<void> {
     let written = store;
-    for (const action of planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now))) {
+    const actions = planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now));
+    const planned = {
+      ...store,
+      status: actions.findLast((action) => action.kind === 'status')?.status ?? store.status,
+    };
+    // Before the status, which ends this transition: after a conflict or a restart, the next reconcile marks the rest.
+    if (isPlaceGone(finding) && hasLostPlace(store, planned)) await markSnapshots(store, finding, new Date(now));
+    for (const action of actions) {
       if (action.kind === 'status')
         written = await writeStatus(client, raftSnapshotStore, views.stores, written, action.status);
       else deps.events.record(written, action.event);
     }
     const settled = finding.kind === 'ready' ? await rewinds.settle(written, finding, log) : undefined;
-    if (!isPlaceGone(finding) || hasLostPlace(store, written))
-      await markSnapshots(store, finding, new Date(now), settled?.dropped);
+    if (!isPlaceGone(finding)) await markSnapshots(store, finding, new Date(now), settled?.dropped);
     if (!settled || finding.kind !== 'ready' || finding.contents === undefined) return;
     await reportEarlier(
       await reportUnrecorded(settled.store, finding.contents),
