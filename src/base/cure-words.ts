@@ -29,6 +29,7 @@ const inKubernetes = {
   listBackups:
     'kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one',
   ownDns: 'the DNS of this Kubernetes',
+  clusterDns: "the cluster's DNS",
   checkDns: "check the cluster's DNS, and that NetworkPolicies allow port 53",
   refuser: 'NetworkPolicy',
   dropper: 'NetworkPolicy or firewall',
@@ -55,6 +56,7 @@ const atTerminal: typeof inKubernetes = {
   historyField: '--cluster-id',
   listBackups: 'raftsman archive list shows the backups, and raftsman archive log the changes in one',
   ownDns: 'the DNS of this machine',
+  clusterDns: 'the DNS of this machine',
   checkDns: 'check the DNS of this machine, and that firewalls allow port 53',
   refuser: 'firewall',
   dropper: 'firewall',

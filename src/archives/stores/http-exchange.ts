@@ -1,8 +1,10 @@
 /** Sends the HTTP requests for Azure, Google and their logins. Each is tried several times, and none waits forever. */
+
 import { Agent as HttpAgent, type IncomingHttpHeaders, type IncomingMessage, request as overHttp } from 'node:http';
 import { Agent as HttpsAgent, request as overHttps } from 'node:https';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { cureWords } from '../../base/cure-words.ts';
 import { isPage } from './parse-answers.ts';
 import type { RetryLimits } from './remote-store.ts';
 import { type Read, startIn } from './resume-reading.ts';
@@ -195,7 +197,7 @@ export class Exchange {
     const { message, code } = cause as { readonly message?: string; readonly code?: string };
     const what =
       code === 'ENOTFOUND' || code === 'EAI_AGAIN'
-        ? `the name of ${name} was not resolved; check ${field} and the cluster's DNS`
+        ? `the name of ${name} was not resolved; check ${field} and ${cureWords().clusterDns}`
         : `${name} does not answer or broke the connection; check ${field} and the network`;
     return new StoreError('STORE_UNREACHABLE', `${what}: ${message || code}`, { cause, lasting: isLasting(code) });
   }

@@ -323,6 +323,15 @@ test('no two screens contradict each other, whichever two findings a cluster has
 
 const readStatus = (scene: Scene) => readScreens(...setUp(scene)).status;
 
+test('a diverged member comes before a spread that is only a risk', () => {
+  const members = [member(0), member(1), member(2, { node: 'n1', ready: false, diverged: true })];
+  const { details } = readScreens(...setUp({ ...cases.TightSpread[1], status: { members } }));
+  expect(details.findings.map(({ id }) => id).filter((id) => id === 'Diverged' || id === 'TightSpread')).toEqual([
+    'Diverged',
+    'TightSpread',
+  ]);
+});
+
 test('a failed update is told once, with the cure "change it back"', () => {
   const members = [member(0), member(1), member(2, { ready: false, obstacle: 'CannotStart', message: 'no such flag' })];
   const stalled = is(

@@ -5,7 +5,8 @@ import { cureWords, wordCuresForTerminal } from '../../../src/base/cure-words.ts
 import { reword } from '../../../src/tools/archive/terminal-words.ts';
 import { modulesBelow } from '../../architecture/modules.ts';
 
-const needsKubernetes = /docs\/|\bmanual\b|kubectl raftsman|\bspec\.\w|(a|no|that) NetworkPolic|DNS of this Kubernetes/;
+const needsKubernetes =
+  /docs\/|\bmanual\b|kubectl raftsman|\bspec\.\w|(a|no|that) NetworkPolic|DNS of this Kubernetes|cluster's DNS/;
 
 /** The texts in quotes, without comments and without what is filled in. */
 function listTexts(source: string): string[] {

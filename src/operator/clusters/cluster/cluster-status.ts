@@ -102,7 +102,9 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];
   const advice = observations.flatMap(({ type, advice: given }) =>
-    given ? [{ ...given, condition: type, ...(given.words && { words: upTo(4096, given.words) }) }] : [],
+    given?.words || given?.about
+      ? [{ ...given, condition: type, ...(given.words && { words: upTo(4096, given.words) }) }]
+      : [],
   );
   // For the plugins of 0.9 and before.
   const commands = advice.flatMap(({ steps = [] }) => steps.map(({ command }) => command));

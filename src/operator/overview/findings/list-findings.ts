@@ -68,12 +68,13 @@ export function listFindings(
   const isUnderway = lack?.id === 'TakingBackup';
   const outage = ofMembers && isOutage(ofMembers) ? explainOpenRestore(ofMembers, open) : undefined;
   const ofSpec = listSpecFindings(cluster, related, patience);
+  const ofPods = isLasting(cluster) ? findPodMistakes(cluster) : [];
   const found = [
     ...away,
     recorded?.id === 'Recorded' ? recorded : undefined,
     outage,
     // These keep members from serving.
-    ...(isLasting(cluster) ? findPodMistakes(cluster) : []),
+    ...ofPods.filter(({ id }) => id === 'WrongUnit'),
     ...ofSpec.filter((finding) => finding?.id === 'CertificatesFaulty'),
     outage ? undefined : ofMembers,
     findDeletedClaims(cluster, related),
@@ -83,6 +84,7 @@ export function listFindings(
     findUnprovenStart(cluster, runs),
     findRefusedClients(cluster),
     ofSpace,
+    ...ofPods.filter(({ id }) => id !== 'WrongUnit'),
     findSizeTrouble(cluster),
     // A restore may wait for such a key.
     ...ofKeys,
