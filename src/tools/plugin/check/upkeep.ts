@@ -199,9 +199,7 @@ function checkTrial(trial: Partial<StoreTrial>, isWritten: boolean): CheckFindin
   if (lists === undefined && trial.fault === undefined)
     return {
       result: 'Unknown',
-      message: message
-        ? `ready, but not tried: ${message}`
-        : 'ready, but the operator has not tried its server',
+      message: message ? `ready, but not tried: ${message}` : 'ready, but the operator has not tried its server',
     };
   const advice = 'use another server, or remove the cache or proxy in front of it';
   if (lists === false)
