@@ -433,15 +433,22 @@ test('check offers each of several backups', () => {
   });
 });
 
+const deniedStore = {
+  ...storeOf('s', false, { s3: { bucket: 'b', credentialsSecret: { name: 'keys' } } }),
+  status: { conditions: [is('Ready False AccessDenied', 20, 'check Secret default/keys')] },
+};
+
+test("with the status of 0.9, a start that waits for a store has the cure of that store's Secret", () => {
+  const { said } = advised('Reconciling', 'StoreNotReady', []);
+  const status = { health: { state: 'NeedsYou', about: 'RaftSnapshotStore/s' } };
+  expect(readStatus({ said, status, stores: [deniedStore] })).toContain('edit secret keys');
+});
+
 test("the cure of a store's Secret does not displace the restores from other stores", () => {
-  const store = {
-    ...storeOf('s', false, { s3: { bucket: 'b', credentialsSecret: { name: 'keys' } } }),
-    status: { conditions: [is('Ready False AccessDenied', 20, 'check Secret default/keys')] },
-  };
   const showWith = (steps: readonly object[]) =>
     readStatus({
       ...advised('Reconciling', 'StoreNotReady', steps, { about: 'RaftSnapshotStore/s' }),
-      stores: [store],
+      stores: [deniedStore],
     });
   expect(showWith(offers)).toMatch(/sure:\n {2}restore a\n {2}restore b\n.*edit secret keys/s);
   expect(showWith(offers.slice(0, 1))).toMatch(/sure:\n {2}restore a\n.*edit secret keys/s);
