@@ -11,6 +11,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(270_040_208, 1));
   });
 
+  test('ends an undelete whose cluster was created again before it began', async () => {
+    expectNoFailures(await runSeeds(270_050_197, 1));
+  });
+
   test('serves the data of the volumes if the objects come back from before a restore', async () => {
     expectNoFailures(await runSeeds(1, 8, '--only', 'comeBack,archive,moment'));
   });

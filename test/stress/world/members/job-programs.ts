@@ -126,8 +126,15 @@ export function jobPrograms(
     return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
   }
 
+  /** A restore also looks for its moment in a store. The model builds no data from archived changes, so it finds none there. */
+  function searchStore(command: Command): never {
+    bucket.reach(command.env);
+    throw coded('ARCHIVE_MOMENT_MISSING', 'the store lacks the moment');
+  }
+
   function runPutBack(command: Command, machine: Machine | undefined, restore: string): JobOutcome {
     const key = flagIn(command, 'key');
+    if (flagIn(command, 'prefix') !== undefined) searchStore(command);
     const source = key === undefined ? findMoment(command, machine) : bucket.read(command.env, key).result;
     return putBack(command, { ...source, revision: source.revision! }, leaderData().state, (plan) => {
       if (!writePlan(restore, plan)) throw coded('PUT_BACK_NOT_WRITABLE', 'the cluster takes no writes');
@@ -171,9 +178,7 @@ export function jobPrograms(
     if (verb === 'moment' && command.args.includes('--last')) return findLastMoment(command);
     if (verb === 'verify') return bucket.read(command.env, key).result;
     if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
-    // With a policy, a restore also looks in its store. The model builds no data from archived changes, so it finds no moment there.
-    if (verb === 'moment' && bucket.reach(command.env))
-      throw coded('ARCHIVE_MOMENT_MISSING', 'the store lacks the moment');
+    if (verb === 'moment') return searchStore(command);
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
     const archives = bucket.reach(command.env);
     if (verb === 'delete') archives.delete(key);
