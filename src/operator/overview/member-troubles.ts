@@ -212,6 +212,12 @@ function judgeAlarm(cluster: AnyCluster, command: string): Trouble | undefined {
   const named = namedAs(cluster);
   if (alarm.type === 'NoSpace') {
     if (isBelowQuota(cluster)) {
+      // The status already has the quota of the spec, while the members still run with the old one.
+      const dead = cluster.status?.operation?.type === 'Update' ? findDeadNodes(cluster) : undefined;
+      if (dead) {
+        const why = `A higher quota needs a restart of the members, which waits until all of them serve. ${dead.message}`;
+        return { ...dead, id: 'Full', title: `It is full. ${dead.title}`, message: why };
+      }
       const title = 'It refuses writes, although it is below its quota';
       const why =
         'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all old revisions ends the alarm';

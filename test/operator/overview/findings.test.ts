@@ -420,6 +420,26 @@ test('a cure that depends on a node stays below another trouble', () => {
   expect(readStatus({ ...withAbsent(noNode), ...cases.WrongUnit[1] })).toContain('If its node takes pods again');
 });
 
+test('a full cluster whose higher quota waits for a dead node has the cure for that node', () => {
+  const members = [member(0), member(1), member(2, { ready: false, nodeSilent: true })];
+  const status = { ...alarm('NoSpace').status, members, sizeBytes: 1 };
+  const waiting = readStatus({ said: serving, status: { ...status, operation: { type: 'Update', since: ago(9) } } });
+  expect(waiting).toContain('kubectl taint node n2');
+  expect(waiting).not.toContain('raftsman compact');
+  expect(readStatus({ said: serving, status })).toContain('raftsman compact');
+});
+
+test.each([
+  ['while a recovery runs', is('Available False Restoring', 9), false],
+  ['just after it', is('Available True QuorumServes', 0), false],
+  ['long after it', is('Available True QuorumServes', 9), true],
+])('a Job that cannot read changes %s', (_, available, isTrouble) => {
+  const policies = [policy([is('ChangesArchived False ClusterAway', 9)], { changes: {} })];
+  const status = { operation: { type: 'Recovery', holder: 'RaftRecovery/r', since: ago(0) } };
+  const shown = readStatus({ said: [available], status, policies });
+  expect(shown.includes('Changes are not archived')).toBe(isTrouble);
+});
+
 test('check does not put the words of one cure before the command of another', () => {
   const { check } = readScreens(...setUp({ ...removal, ...cases.WrongUnit[1] }));
   expect(check.lines.health?.message).not.toContain('only if you are sure');

@@ -2,8 +2,10 @@
 
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
-import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
-import { CONFIRMED } from '../../../src/operator/resources/labels.ts';
+import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { CONFIRMED, REPLACE } from '../../../src/operator/resources/labels.ts';
+import { listAround } from './checks/screens.ts';
 import { compact, harmlessDeeds, MISTYPED_FLAG, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
@@ -99,6 +101,18 @@ function chooseFirstData(scene: Scene): void {
   else scene.createRecord(raftRestore, { source, target: { cluster: { name: CLUSTER } } });
 }
 
+/** A lost machine keeps its member, unless the cure of a cluster that is down names it. The world has no Node objects to taint. */
+function replaceLostMachine(scene: Scene): void {
+  const { world } = scene;
+  const { troubles } = clusterDetails(world.cluster()!, listAround(world), world.time.now());
+  const commands = troubles.flatMap(({ isOutage, steps = [] }) => (isOutage ? steps : [])).map((one) => one.command);
+  const [, member] = / replace \S+ -n \S+ (\S+)$/m.exec(commands.join('\n')) ?? [];
+  if (member === undefined || !world.sets.machineOf(member)?.isGone) return;
+  world.story.say(`> the node of ${member} is out of service, and the member is replaced`);
+  world.api.delete(pods, member, { gracePeriodSeconds: 0 });
+  scene.editCluster({ metadata: { annotations: { [`${REPLACE}${member}`]: world.time.stamp() } } });
+}
+
 /** What the person does about a cluster that has not served for some minutes. */
 export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
@@ -107,6 +121,7 @@ export function helpCluster(scene: Scene): void {
   giveUpNamedUndo(scene);
   restartIfNamed(scene);
   correctFirstSpec(scene);
+  if (status) replaceLostMachine(scene);
   if (status?.autoRestore && !status.formed) chooseFirstData(scene);
   else if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');

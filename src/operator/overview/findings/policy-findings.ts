@@ -45,8 +45,11 @@ function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patie
   const problem = findChangesProblem(policy);
   if (problem === undefined || !cluster.status?.formed) return undefined;
   const { reason, message, lastTransitionTime } = problem;
-  if (!patience.hasRunOut(reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling, lastTransitionTime))
-    return undefined;
+  // A restore or a recovery shuts the Job out like each client, and the Job needs a moment to return.
+  const available = reason === 'ClusterAway' ? findCondition(cluster.status.conditions, 'Available') : undefined;
+  if (available?.reason === 'Restoring') return undefined;
+  const limitMs = reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling;
+  if (!patience.hasRunOut(limitMs, lastTransitionTime, available?.lastTransitionTime)) return undefined;
   const isOfStore =
     ['StoreAway', 'StoreNotReady'].includes(reason) && policy.kind === 'RaftSnapshotPolicy' && waitsForStore(policy);
   const about = nameWithKind(policy);
