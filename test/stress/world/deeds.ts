@@ -8,9 +8,10 @@ import {
   raftSnapshotPolicy,
 } from '../../../src/api/kinds.ts';
 import { isPutBack } from '../../../src/api/restore.ts';
-import { jobs, persistentVolumeClaims, statefulSets } from '../../../src/kube/kinds.ts';
+import { configMaps, jobs, persistentVolumeClaims, statefulSets } from '../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../src/kube/objects.ts';
 import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE, RESTART } from '../../../src/operator/resources/labels.ts';
+import { clusterNames } from '../../../src/operator/resources/names.ts';
 import type { Chance } from '../soak/random.ts';
 import { listFollowJobs, POLICY_NAME } from './checks/changes.ts';
 import { hasEnded, recordKinds } from './records.ts';
@@ -183,7 +184,10 @@ export const disturbingDeeds = {
     api.delete(raftCluster, CLUSTER);
     // A paused cluster has not taken back what Velero restored, so the user deletes that too: docs/recover/velero.md.
     const set = api.find(statefulSets, CLUSTER);
-    if (cluster.spec.paused && set && !controllerOf(set)) api.delete(statefulSets, CLUSTER);
+    if (cluster.spec.paused && set && !controllerOf(set)) {
+      api.delete(statefulSets, CLUSTER);
+      if (!keepsVolumes) api.delete(configMaps, clusterNames(CLUSTER).config);
+    }
     const isGone = () => !scene.world.cluster() && sets.pods().length === 0;
     const create = (): void => {
       story.say('> the cluster is created again');

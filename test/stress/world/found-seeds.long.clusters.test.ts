@@ -11,8 +11,12 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(270_040_208, 1));
   });
 
-  test('ends an undelete whose cluster was created again before it began', async () => {
-    expectNoFailures(await runSeeds(270_050_197, 1));
+  test.each([
+    ['ends an undelete whose cluster was created again before it began', 270_050_197],
+    ['lets a user begin anew after a cluster came back paused', 270_050_400],
+    ['ends the alarm of a full cluster that has a dead node', 270_050_474],
+  ])('%s', async (_, seed) => {
+    expectNoFailures(await runSeeds(seed, 1));
   });
 
   test('serves the data of the volumes if the objects come back from before a restore', async () => {
