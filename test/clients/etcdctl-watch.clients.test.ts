@@ -16,15 +16,15 @@ describe('etcdctl', () => {
     const first = (await t.revision()) + 1;
     for (const step of ['put watch/a 1', 'put watch/a 2', 'put watch/b 1', 'del watch/a', 'put watch/c 1'])
       await t.run(step);
-    for (const [what, last] of [
+    for (const [what, last, times] of [
       ['watch/a', 'DELETE\nwatch/a\n\n'],
       ['watch/a watch/c', 'DELETE\nwatch/a\n\n'],
       ['--prefix watch/ --prev-kv', 'watch/c\n1\n'],
-      ['--prefix watch/ -w json', '"3"'],
-      ['--prefix watch/ -w fields', 'watch/c'],
+      ['--prefix watch/ -w json', '}\n'],
+      ['--prefix watch/ -w fields', '"Lease" : 0\n', 5],
     ]) {
       const watch = t.start(`watch ${what} --rev=${first}`);
-      await (what!.includes('json') ? watch.says('}\n') : watch.says(last!));
+      await watch.says(last, times);
       await watch.end();
     }
   });
