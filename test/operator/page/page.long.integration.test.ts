@@ -146,12 +146,15 @@ async function passHalfAnHour(): Promise<void> {
   clock.aheadMs += 30 * 60_000;
   await client.patch(kinds.policy, shop('hourly'), { metadata: { annotations: { step: `${clock.aheadMs}` } } });
   await once(kinds.policy, 'hourly', ({ status }) => Date.parse(status!.nextScheduleTime!) > clock.now());
-  await until(async () => {
+  const listUnfinished = async () => {
     const { items } = await client.listAll(kinds.snapshot, { namespace: 'shop' });
     const originals = items.filter(({ spec }) => spec.copyOf === undefined);
     const isCopied = ({ metadata }: KubeObject) =>
       items.some(({ spec, status }) => spec.copyOf === metadata.name && status?.completionTime);
-    return originals.every((one) => one.status?.verification?.time && one.status.keptFor && isCopied(one));
+    return originals.filter((one) => !(one.status?.verification?.time && one.status.keptFor && isCopied(one)));
+  };
+  await until('each snapshot is verified, kept and copied', async () => (await listUnfinished()).length === 0, {
+    seen: async () => JSON.stringify((await listUnfinished()).map(({ metadata, status }) => [metadata.name, status])),
   });
 }
 
