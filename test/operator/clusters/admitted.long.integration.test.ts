@@ -74,7 +74,8 @@ test.concurrent('members that outgrow the limit of a LimitRange get a warning', 
     await ground.create(kinds.cluster, 'c', { ...single, engine: { type: 'Etcd', version: versions.etcd } });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     const client = clientOf(ground, 'c', 1);
-    for (let at = 0; at < 40; at++) await put(client, `key-${at}`, 'x'.repeat(1e6));
+    // The log takes twice the size of these values in memory.
+    for (let at = 0; at < 150; at++) await put(client, `key-${at}`, 'x'.repeat(1e6));
     client.close();
     const { status } = await ground.condition(kinds.cluster, 'c', 'Undersized', { reason: 'MemoryLow' }, 180_000);
     expect(findCondition(status?.conditions, 'Undersized')?.message).toContain(
