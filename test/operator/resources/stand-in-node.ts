@@ -144,11 +144,15 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     }
   };
 
+  /** With the uid, as a kubelet does: a late report must not reach the next pod of that name. */
   const report = async (pod: Live<Pod>, status: Pod['status']): Promise<void> => {
+    const { name, uid } = pod.metadata;
     try {
-      await client.patch(pods, { namespace, name: pod.metadata.name }, { status }, { subresource: 'status' });
+      await client.patch(pods, { namespace, name }, { metadata: { uid }, status }, { subresource: 'status' });
     } catch (error) {
-      if (!isNotFound(error) && !stop.signal.aborted) throw error;
+      if (isNotFound(error) || stop.signal.aborted) return;
+      const present = await client.get(pods, { namespace, name }).catch(() => undefined);
+      if (present?.metadata.uid === uid) throw error;
     }
   };
 
