@@ -79,6 +79,7 @@ test.concurrent('after an empty start by a typo, the corrected store stops the h
     expect((await ready(ground)).status!.firstStart?.stores).toMatchObject([
       { location: expect.stringMatching(/typo$/) },
     ]);
+    const { lastSnapshot } = (await ground.until(kinds.cluster, 'c', (one) => !!one?.status?.lastSnapshot))!.status!;
 
     await ground.stopOperator();
     await setPath(null);
@@ -95,5 +96,8 @@ test.concurrent('after an empty start by a typo, the corrected store stops the h
       reason: 'Succeeded',
     });
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
+    // The snapshot of the empty cluster lies under the mistyped path.
+    await healthIs(ground, 'An archive is missing');
+    await client.delete(kinds.snapshot, { namespace, name: lastSnapshot!.name });
     await healthIs(ground, 'Healthy');
   }));
