@@ -16,7 +16,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { createLog, type Log } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
-import { type Event, events, namespaces, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
+import { type Event, events, namespaces, persistentVolumeClaims, services } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
 import type { LeaseTimings } from '../../../src/operator/runtime/responsibility.ts';
 import { createOperator, type OperatorOptions } from '../../../src/operator/start/operator.ts';
@@ -111,6 +111,7 @@ export async function plane(name: string, wanted?: Wanted): Promise<Plane> {
         await work(made);
       } finally {
         await made.stop();
+        if (server.isShared) await freeAddresses(made);
       }
     },
   };
@@ -218,6 +219,12 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
       operatorClient.close();
     },
   };
+}
+
+/** Namespaces stay, and the shared API server has only 254 addresses for Services. */
+async function freeAddresses({ client, namespace }: Ground): Promise<void> {
+  const { items } = await client.listAll(services, { namespace });
+  await Promise.all(items.map(({ metadata: { name } }) => client.delete(services, { namespace, name })));
 }
 
 /** A store on a volume of the stand-in node, with real archives in a real folder. */
