@@ -69,7 +69,9 @@ test('three members with TLS gain one, lose their leader, and then their majorit
     const ids = { OTHER_ID: await idOf(m0), ID: await idOf(m1) };
     await until('m1 to lead', () => type(`etcdctl move-leader ${ids.ID}`));
     const remove = recipe('remove-member').replace(/\b(OTHER_)?ID\b/g, (word) => ids[word as keyof typeof ids]);
-    for (const line of remove.trim().split('\n')) await until(line, () => type(line));
+    // The removed member may end before it has answered, and a second removal is refused.
+    for (const line of remove.trim().split('\n'))
+      await until(line, async () => !(await listNames()).includes('m1') || type(line));
     await m1.stop();
     expect(await listNames()).toEqual(['m0', 'm2', 'm3']);
 
