@@ -22,7 +22,7 @@ describe('etcdctl', () => {
       ['--prefix watch/ --prev-kv', 'watch/c\n1\n'],
       ['--prefix watch/ -w json', '}\n'],
       ['--prefix watch/ -w fields', '"Lease" : 0\n', 5],
-    ]) {
+    ] as [string, string, number?][]) {
       const watch = t.start(`watch ${what} --rev=${first}`);
       await watch.says(last, times);
       await watch.end();
