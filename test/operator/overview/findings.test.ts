@@ -435,8 +435,7 @@ test.each([
   ['long after it', is('Available True QuorumServes', 9), true],
 ])('a Job that cannot read changes %s', (_, available, isTrouble) => {
   const policies = [policy([is('ChangesArchived False ClusterAway', 9)], { changes: {} })];
-  const status = { operation: { type: 'Recovery', holder: 'RaftRecovery/r', since: ago(0) } };
-  const shown = readStatus({ said: [available], status, policies });
+  const shown = readStatus({ said: [available], policies });
   expect(shown.includes('Changes are not archived')).toBe(isTrouble);
 });
 

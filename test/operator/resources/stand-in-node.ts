@@ -151,7 +151,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       await client.patch(pods, { namespace, name }, { metadata: { uid }, status }, { subresource: 'status' });
     } catch (error) {
       if (isNotFound(error) || stop.signal.aborted) return;
-      const present = await client.get(pods, { namespace, name }).catch(() => undefined);
+      const present = await client.find(pods, { namespace, name });
       if (present?.metadata.uid === uid) throw error;
     }
   };
