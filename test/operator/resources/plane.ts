@@ -111,7 +111,6 @@ export async function plane(name: string, wanted?: Wanted): Promise<Plane> {
         await work(made);
       } finally {
         await made.stop();
-        if (server.isShared) await freeAddresses(made);
       }
     },
   };
@@ -217,12 +216,13 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
       await stopOperator();
       await node.stop();
       operatorClient.close();
+      if (server.isShared) await freeAddresses(client, namespace);
     },
   };
 }
 
 /** Namespaces stay, and the shared API server has only 254 addresses for Services. */
-async function freeAddresses({ client, namespace }: Ground): Promise<void> {
+async function freeAddresses(client: KubeClient, namespace: string): Promise<void> {
   const { items } = await client.listAll(services, { namespace });
   await Promise.all(items.map(({ metadata: { name } }) => client.delete(services, { namespace, name })));
 }
