@@ -182,6 +182,8 @@ export function jobPrograms(
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
     const archives = bucket.reach(command.env);
     if (verb === 'delete') archives.delete(key);
+    // Without a trial's result, each new operator would take a working store for unchecked.
+    if (flagIn(command, 'trial') !== undefined) return { key, trial: { lists: true, ranges: true, writeOnce: true } };
     return (verb === 'find' && findNewest(command)?.result) || { key };
   }
 
