@@ -77,20 +77,22 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
       return { id: 'MajorityLost', title: 'The majority is lost: Kubernetes refuses pods', message, command };
     return judgeQuorumLoss(cluster, status.quorumLoss, { message, command });
   }
-  const alarm = judgeAlarm(cluster, command);
-  if (alarm) return alarm;
   const divergence = findDivergence(cluster);
+  const needsDisk = divergence ?? findLongHang(cluster, patience);
+  const follows = listExplaining(cluster, obstacle?.hasCure);
+  const cure = obstacle?.steps && { steps: obstacle.steps, needsWords: true };
+  const title = cause ?? 'Not all members serve';
+  const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
+  // No member is replaced while another one is down, so a dead node comes first.
+  const lasting = findDeadNodes(cluster) ?? needsDisk ?? (cause && hasLasted() ? notServing : undefined);
+  const alarm = judgeAlarm(cluster, command, lasting);
+  if (alarm) return alarm;
   if (status?.formed && available?.status === 'False')
     return { id: 'ServesNoClient', title: divergence?.title ?? cause ?? 'It serves no client', message, command };
   const unseen = findUnseen(cluster, { message, command }, patience);
   if (unseen) return unseen;
-  const needsDisk = divergence ?? findLongHang(cluster, patience);
   if (degraded?.status !== 'True' && !needsDisk && !(cause && hasLasted())) return undefined;
-  const title = cause ?? 'Not all members serve';
-  // No member is replaced while another one is down, so a dead node comes first.
-  const follows = listExplaining(cluster, obstacle?.hasCure);
-  const cure = obstacle?.steps && { steps: obstacle.steps, needsWords: true };
-  return findDeadNodes(cluster) ?? needsDisk ?? { id: 'MembersNotServing', title, message, command, ...cure, follows };
+  return lasting ?? notServing;
 }
 
 /** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */
@@ -206,17 +208,17 @@ function judgeQuorumLoss(cluster: AnyCluster, loss: QuorumLoss, { message, comma
   return { id: 'MajorityLost', title: 'The majority is lost', message: why, command: recovery(cluster).command };
 }
 
-function judgeAlarm(cluster: AnyCluster, command: string): Trouble | undefined {
+/** `lasting`: why a member does not serve, if that is more than a restart. */
+function judgeAlarm(cluster: AnyCluster, command: string, lasting: Trouble | undefined): Trouble | undefined {
   const [alarm] = cluster.status?.alarms ?? [];
   if (alarm === undefined) return undefined;
   const named = namedAs(cluster);
   if (alarm.type === 'NoSpace') {
     if (isBelowQuota(cluster)) {
       // The status already has the quota of the spec, while the members still run with the old one.
-      const dead = cluster.status?.operation?.type === 'Update' ? findDeadNodes(cluster) : undefined;
-      if (dead) {
-        const why = `A higher quota needs a restart of the members, which waits until all of them serve. ${dead.message}`;
-        return { ...dead, id: 'Full', title: `It is full. ${dead.title}`, message: why };
+      if (lasting && cluster.status?.operation?.type === 'Update') {
+        const why = `A higher quota needs a restart of the members, which waits until all of them serve. ${lasting.message}`;
+        return { ...lasting, id: 'Full', title: `It is full. ${lasting.title}`, message: why, follows: [] };
       }
       const title = 'It refuses writes, although it is below its quota';
       const why =

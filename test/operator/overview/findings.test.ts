@@ -420,11 +420,15 @@ test('a cure that depends on a node stays below another trouble', () => {
   expect(readStatus({ ...withAbsent(noNode), ...cases.WrongUnit[1] })).toContain('If its node takes pods again');
 });
 
-test('a full cluster whose higher quota waits for a dead node has the cure for that node', () => {
-  const members = [member(0), member(1), member(2, { ready: false, nodeSilent: true })];
+test.each([
+  ['on a dead node', { nodeSilent: true }, 'kubectl taint node n2'],
+  ['that no node fits', { obstacle: 'Unschedulable', message: 'Insufficient memory' }, 'kubectl describe pod c-2'],
+  ['that has diverged', { diverged: true }, 'raftsman replace c -n default c-2'],
+])('a full cluster whose higher quota waits for a member %s has the cure for that member', (_, fault, cure) => {
+  const members = [member(0), member(1), member(2, { ready: false, ...fault })];
   const status = { ...alarm('NoSpace').status, members, sizeBytes: 1 };
   const waiting = readStatus({ said: serving, status: { ...status, operation: { type: 'Update', since: ago(9) } } });
-  expect(waiting).toContain('kubectl taint node n2');
+  expect(waiting).toContain(cure);
   expect(waiting).not.toContain('raftsman compact');
   expect(readStatus({ said: serving, status })).toContain('raftsman compact');
 });
