@@ -149,6 +149,8 @@ test.concurrent('a first install with a wrong key for the bucket', () =>
     await setSecret(ground, 'archive-credentials', { ...credentials(), AWS_SECRET_ACCESS_KEY: 'mistyped' });
     await applyProduction(ground);
     await awaitHealth(ground, 'NeedsYou');
+    // The operator records the event after it has written the status.
+    await until(async () => (await ground.events('demo')).includes('StoreNotReady'));
     expectAsRecorded('wrong-bucket-key', await look(ground, since));
   }));
 
