@@ -59,10 +59,9 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
   const obstacle = findObstacle(cluster);
   const { command = chooseWhereToLook(cluster), title: cause } = obstacle ?? {};
   const message = (!isExternal(cluster) && describeAbsent(status?.members)) || (ready?.message ?? '');
-  const hasLasted = () => patience.hasRunOut(limitsMs.settling, ready?.lastTransitionTime);
   if (available?.reason === 'Restoring') {
     const about = status?.operation?.holder;
-    if (cause && hasLasted())
+    if (cause && hasLasted(cluster, patience))
       return { id: 'RestoreStuck', title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
     const limitMs = limitsMs.clientsOut + allowTimeFor(status?.sizeBytes);
     if (!patience.hasRunOut(limitMs, available.lastTransitionTime, status?.operation?.since)) return undefined;
@@ -77,22 +76,36 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
       return { id: 'MajorityLost', title: 'The majority is lost: Kubernetes refuses pods', message, command };
     return judgeQuorumLoss(cluster, status.quorumLoss, { message, command });
   }
+  return judgeWithMajority(cluster, { message, command }, patience);
+}
+
+const hasLasted = ({ status }: AnyCluster, patience: Patience): boolean =>
+  patience.hasRunOut(limitsMs.settling, findCondition(status?.conditions, 'Ready')?.lastTransitionTime);
+
+function judgeWithMajority(
+  cluster: AnyCluster,
+  { message, command }: Absence,
+  patience: Patience,
+): Trouble | undefined {
+  const { formed, conditions } = cluster.status ?? {};
+  const obstacle = findObstacle(cluster);
+  const cause = obstacle?.title;
   const divergence = findDivergence(cluster);
   const needsDisk = divergence ?? findLongHang(cluster, patience);
   const follows = listExplaining(cluster, obstacle?.hasCure);
   const cure = obstacle?.steps && { steps: obstacle.steps, needsWords: true };
   const title = cause ?? 'Not all members serve';
   const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
+  const held = needsDisk ?? (cause && hasLasted(cluster, patience) ? notServing : undefined);
   // No member is replaced while another one is down, so a dead node comes first.
-  const lasting = findDeadNodes(cluster) ?? needsDisk ?? (cause && hasLasted() ? notServing : undefined);
+  const lasting = findDeadNodes(cluster) ?? held;
   const alarm = judgeAlarm(cluster, command, lasting);
   if (alarm) return alarm;
-  if (status?.formed && available?.status === 'False')
+  if (formed && findCondition(conditions, 'Available')?.status === 'False')
     return { id: 'ServesNoClient', title: divergence?.title ?? cause ?? 'It serves no client', message, command };
   const unseen = findUnseen(cluster, { message, command }, patience);
   if (unseen) return unseen;
-  if (degraded?.status !== 'True' && !needsDisk && !(cause && hasLasted())) return undefined;
-  return lasting ?? notServing;
+  return held || isTrue(conditions, 'Degraded') ? (lasting ?? notServing) : undefined;
 }
 
 /** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */
