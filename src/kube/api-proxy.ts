@@ -2,6 +2,8 @@
 import type { Agent } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { BlockList, isIP } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import type { Credentials } from './contract.ts';
 import { ConfigurationError } from './errors.ts';
 
@@ -59,5 +61,29 @@ export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials
   await config.applyToHTTPSOptions(options);
   const agent = options.agent as Agent & { options: object };
   Object.assign(agent.options, { allowPartialTrustChain: true });
+  handOverAfterHandshake(agent);
   return agent;
+}
+
+/**
+ * These agents give a request its socket in the middle of the TLS handshake. If the server has answered by then, Node.js takes the unread
+ * bytes for a stray response, and fails the request. Its own agents for proxies wait for the handshake.
+ */
+function handOverAfterHandshake(agent: Agent): void {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, done) => {
+    const handOver = (error: Error | null, socket: Duplex): void => {
+      if (!(socket instanceof TLSSocket)) {
+        done?.(error, socket);
+        return;
+      }
+      const fail = (cause: Error) => done?.(cause, socket);
+      const giveUp = () => socket.destroy(new Error(`no TLS handshake within ${PROXY_TIMEOUT_MS} ms`));
+      socket.once('error', fail).setTimeout(PROXY_TIMEOUT_MS, giveUp);
+      socket.once('secureConnect', () => done?.(null, socket.off('error', fail).setTimeout(0, giveUp)));
+    };
+    const socket = connect(options, handOver);
+    if (socket) handOver(null, socket);
+    return undefined;
+  };
 }

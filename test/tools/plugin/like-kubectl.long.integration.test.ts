@@ -41,6 +41,16 @@ const ofAnn = { 'client-certificate-data': base64(ann.certificate), 'client-key-
 const remote = { ...trusted, server: 'https://0.0.0.0:<PORT>' };
 const PROXY = 'http://127.0.0.1:<PROXY>';
 const throughProxy = { proxy: expect.stringMatching(/^CONNECT/) };
+/** The server answers each step of the handshake before the plugin goes on. */
+const STALL = `const tls = require('node:tls');
+const { connect } = tls;
+const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+tls.connect = (...given) => {
+  const socket = connect(...given).on('secureConnect', stall);
+  stall();
+  return socket;
+};`;
+const onBusyMachine = { files: { 'stall.cjs': STALL }, env: { NODE_OPTIONS: '--require <HOME>/stall.cjs' } };
 
 const V1 = 'client.authentication.k8s.io/v1';
 const printCredential = (status: object, apiVersion = V1) =>
@@ -90,6 +100,8 @@ const equal: [string, Case, Seen][] = [
 
   ['proxy-url with a password', withCluster({ ...trusted, 'proxy-url': 'http://me:p%40ss@127.0.0.1:<PROXY>' }, { env: { NO_PROXY: '*' } }), { proxy: expect.stringContaining(`Basic ${base64('me:p@ss')}`) }],
   ['proxy-url with SOCKS', at(makeConfig(ofAnn, { ...trusted, server: 'https://localhost:<PORT>', 'proxy-url': 'socks5://127.0.0.1:<SOCKS>' })), { proxy: 'SOCKS localhost', certificate: 'ann' }],
+  ['proxy-url on a busy machine', withCluster({ ...trusted, 'proxy-url': PROXY }, onBusyMachine), throughProxy],
+  ['SOCKS on a busy machine', withCluster({ ...trusted, 'proxy-url': 'socks5://127.0.0.1:<SOCKS>' }, onBusyMachine), { proxy: 'SOCKS an address' }],
   ['HTTPS_PROXY', at(makeConfig(ofAnn, remote), { env: { HTTPS_PROXY: PROXY, NO_PROXY: '10.0.0.0/8,.test' } }), { ...throughProxy, certificate: 'ann' }],
   ['https_proxy without a scheme, and an intermediate CA', withCluster({ ...remote, 'certificate-authority-data': base64(intermediate.certificate) }, { env: { https_proxy: '127.0.0.1:<PROXY>' } }), throughProxy],
   ['NO_PROXY with a range', withCluster(remote, { env: { HTTPS_PROXY: PROXY, NO_PROXY: 'a.test, 0.0.0.0/8' } }), { proxy: undefined }],
