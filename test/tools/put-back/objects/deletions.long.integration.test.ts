@@ -106,14 +106,14 @@ test.concurrent(
       'the operator to date the deletion',
       async () => {
         const { printed } = await start({ server, namespace: ground.namespace }, changes, list).ended;
-        return JSON.parse(printed).changes[0].madeBy;
+        const { madeAfter, madeBy } = JSON.parse(printed).changes[0];
+        // Without `madeAfter`, the time is only that of the plugin's own look. `madeBy` is rounded up.
+        return madeAfter && Date.parse(madeBy) < Date.now() && madeBy;
       },
       { everyMs: 2000 },
     );
     await kubernetes.remove(revoked);
-    // `madeBy` is rounded up. The period would then last until the operator's next look, which has seen both deletions.
-    const end = new Date(Date.parse(madeBy) - 1000).toISOString();
-    await type(ground, `undelete c --in revoked --since ${since} --until ${end} --yes`).ended;
+    await type(ground, `undelete c --in revoked --since ${since} --until ${madeBy} --yes`).ended;
     await expectBack(lost);
     expect(await kubernetes.get(revoked)).toBeUndefined();
   }),
