@@ -8,6 +8,8 @@ export type Cause =
   | 'majority'
   /** Why this member does not serve. */
   | `member/${string}`
+  /** The alarm NoSpace stays only because a member does not serve. */
+  | 'heldAlarm'
   /** The spec cannot be met. */
   | 'spec'
   /** What the condition `BackedUp` says. */

@@ -42,7 +42,7 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trou
   const trouble = judgeMembers(cluster, patience);
   if (trouble === undefined) return undefined;
   const { quorumLoss, conditions } = cluster.status ?? {};
-  const tells: Cause[] = ['members'];
+  const tells: Cause[] = ['members', ...(trouble.tells ?? [])];
   if (quorumLoss) tells.push('majority');
   const { reason = '' } = findCondition(conditions, 'Progressing') ?? {};
   const quotesProgress = trouble.id === 'MembersUnseen' && UNSEEN_REASONS.includes(reason);
@@ -87,7 +87,7 @@ function judgeWithMajority(
   { message, command }: Absence,
   patience: Patience,
 ): Trouble | undefined {
-  const { formed, conditions } = cluster.status ?? {};
+  const { formed, conditions, members = [], alarms } = cluster.status ?? {};
   const obstacle = findObstacle(cluster);
   const cause = obstacle?.title;
   const divergence = findDivergence(cluster);
@@ -96,17 +96,30 @@ function judgeWithMajority(
   const cure = obstacle?.steps && { steps: obstacle.steps, needsWords: true };
   const title = cause ?? 'Not all members serve';
   const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
-  const held = needsDisk ?? (cause && hasLasted(cluster, patience) ? notServing : undefined);
   // No member is replaced while another one is down, so a dead node comes first.
-  const lasting = findDeadNodes(cluster) ?? held;
-  const alarm = judgeAlarm(cluster, command, lasting);
+  const known = findDeadNodes(cluster) ?? needsDisk;
+  const hasRoom = alarms?.[0]?.type === 'NoSpace' && isBelowQuota(cluster);
+  if (hasRoom && (known || (members.some(({ ready }) => !ready) && hasLasted(cluster, patience))))
+    return describeHeldAlarm(known ?? notServing);
+  const alarm = judgeAlarm(cluster, command);
   if (alarm) return alarm;
   if (formed && findCondition(conditions, 'Available')?.status === 'False')
     return { id: 'ServesNoClient', title: divergence?.title ?? cause ?? 'It serves no client', message, command };
   const unseen = findUnseen(cluster, { message, command }, patience);
   if (unseen) return unseen;
-  return held || isTrue(conditions, 'Degraded') ? (lasting ?? notServing) : undefined;
+  const isTrouble = isTrue(conditions, 'Degraded') || needsDisk || (cause && hasLasted(cluster, patience));
+  return isTrouble ? (known ?? notServing) : undefined;
 }
+
+/** While a member is down, the others do not restart for a higher quota, and a compaction leaves the alarm. */
+const describeHeldAlarm = (absence: Trouble): Trouble => ({
+  ...absence,
+  id: 'Full',
+  title: `It is full. ${absence.title}`,
+  message: `It refuses writes until all members serve, even with a higher quota. If a disk is full, enlarge it. ${absence.message}`,
+  tells: ['heldAlarm'],
+  follows: [],
+});
 
 /** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */
 function chooseWhereToLook(cluster: AnyCluster): string {
@@ -221,18 +234,12 @@ function judgeQuorumLoss(cluster: AnyCluster, loss: QuorumLoss, { message, comma
   return { id: 'MajorityLost', title: 'The majority is lost', message: why, command: recovery(cluster).command };
 }
 
-/** `lasting`: why a member does not serve, if that is more than a restart. */
-function judgeAlarm(cluster: AnyCluster, command: string, lasting: Trouble | undefined): Trouble | undefined {
+function judgeAlarm(cluster: AnyCluster, command: string): Trouble | undefined {
   const [alarm] = cluster.status?.alarms ?? [];
   if (alarm === undefined) return undefined;
   const named = namedAs(cluster);
   if (alarm.type === 'NoSpace') {
     if (isBelowQuota(cluster)) {
-      // The status already has the quota of the spec, while the members still run with the old one.
-      if (lasting && cluster.status?.operation?.type === 'Update') {
-        const why = `A higher quota needs a restart of the members, which waits until all of them serve. ${lasting.message}`;
-        return { ...lasting, id: 'Full', title: `It is full. ${lasting.title}`, message: why, follows: [] };
-      }
       const title = 'It refuses writes, although it is below its quota';
       const why =
         'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all old revisions ends the alarm';

@@ -424,13 +424,24 @@ test.each([
   ['on a dead node', { nodeSilent: true }, 'kubectl taint node n2'],
   ['that no node fits', { obstacle: 'Unschedulable', message: 'Insufficient memory' }, 'kubectl describe pod c-2'],
   ['that has diverged', { diverged: true }, 'raftsman replace c -n default c-2'],
+  ['that does not answer', { message: 'it does not answer' }, 'raftsman logs c'],
 ])('a full cluster whose higher quota waits for a member %s has the cure for that member', (_, fault, cure) => {
   const members = [member(0), member(1), member(2, { ready: false, ...fault })];
   const status = { ...alarm('NoSpace').status, members, sizeBytes: 1 };
-  const waiting = readStatus({ said: serving, status: { ...status, operation: { type: 'Update', since: ago(9) } } });
-  expect(waiting).toContain(cure);
-  expect(waiting).not.toContain('raftsman compact');
-  expect(readStatus({ said: serving, status })).toContain('raftsman compact');
+  const said = [...serving, is('Ready False MembersNotReady')];
+  // A policy still compares the data with the quota that the members report.
+  for (const policies of [[policy()], [policy([is('Degraded True DataFillQuota')])]]) {
+    const shown = readStatus({ said, status, policies });
+    expect(shown).toContain(cure);
+    expect(shown).toContain('It refuses writes until all members serve');
+    expect(shown).not.toContain('raftsman compact');
+  }
+});
+
+test('a full cluster below its quota needs no cure for a member that restarts', () => {
+  const status = { ...alarm('NoSpace').status, members: [member(0), member(1, { ready: false })], sizeBytes: 1 };
+  const said = [...serving, is('Ready False MembersNotReady', 0)];
+  expect(readStatus({ said, status })).toContain('It refuses writes, although it is below its quota');
 });
 
 test.each([

@@ -60,7 +60,7 @@ export function explainFull(
   ofMembers: Trouble | undefined,
   { ofSpace, recorded }: { readonly ofSpace: Finding | undefined; readonly recorded: Finding | undefined },
 ): Finding | undefined {
-  if (ofMembers === undefined || !isFull(cluster)) return ofMembers;
+  if (ofMembers === undefined || !isFull(cluster) || ofMembers.tells?.includes('heldAlarm')) return ofMembers;
   const isOfCompaction = recorded?.id === 'Recorded' && recorded.about?.startsWith('RaftCompaction');
   const cause = ofSpace ?? findFutileCompaction(cluster, runs) ?? (isOfCompaction ? recorded : undefined);
   return cause ? { ...cause, id: 'Full', tells: ofMembers.tells, follows: [] } : ofMembers;
