@@ -57,7 +57,8 @@ export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials
   // kubectl lets a SOCKS proxy look up the server's name, which often only that side knows.
   const proxyUrl = proxy.href.replace(/^socks5:/, 'socks5h:');
   config.loadFromClusterAndUser({ name: 'c', server: server.href, skipTLSVerify: false, proxyUrl }, { name: 'u' });
-  const options: RequestOptions = { ...tls, timeout: PROXY_TIMEOUT_MS };
+  // The agent for SOCKS has its own limit for connecting. With this one, it would also cut a quiet watch.
+  const options: RequestOptions = { ...tls, ...(proxy.protocol.startsWith('http') && { timeout: PROXY_TIMEOUT_MS }) };
   await config.applyToHTTPSOptions(options);
   const agent = options.agent as Agent & { options: object };
   Object.assign(agent.options, { allowPartialTrustChain: true });
@@ -79,8 +80,9 @@ function handOverAfterHandshake(agent: Agent): void {
       }
       const fail = (cause: Error) => done?.(cause, socket);
       const giveUp = () => socket.destroy(new Error(`no TLS handshake within ${PROXY_TIMEOUT_MS} ms`));
-      socket.once('error', fail).setTimeout(PROXY_TIMEOUT_MS, giveUp);
-      socket.once('secureConnect', () => done?.(null, socket.off('error', fail).setTimeout(0, giveUp)));
+      // A request that has given up cannot close this socket, so the socket must not keep the process alive.
+      socket.unref().once('error', fail).setTimeout(PROXY_TIMEOUT_MS, giveUp);
+      socket.once('secureConnect', () => done?.(null, socket.ref().off('error', fail).setTimeout(0, giveUp)));
     };
     const socket = connect(options, handOver);
     if (socket) handOver(null, socket);

@@ -1,8 +1,11 @@
 /** A kubeconfig means to the plugin what it means to kubectl: each case is run by both, against one server. */
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
+import { createProxyAgent } from '../../../src/kube/api-proxy.ts';
 import { until } from '../../setup/until.ts';
 import {
   ann,
@@ -148,6 +151,17 @@ test.each(equal)('%s: the requests are equal', async (_, given, expected) => {
   const ours = await ask(stage, 'plugin', given).ended;
   expect(ours.code === 0 || ours.said).toBe(true);
   expect(ours.request).toEqual(theirs.request);
+});
+
+test('a connection through SOCKS has no limit for silence, which would cut a quiet watch', async () => {
+  const server = new URL(`https://127.0.0.1:${stage.places.PORT}`);
+  const agent = await createProxyAgent(server, new URL(`socks5://127.0.0.1:${stage.places.SOCKS}`), {
+    ca: root.certificate,
+  });
+  const request = get(server, { agent });
+  const [[tunnel], [response]] = await Promise.all([once(request, 'proxy'), once(request, 'response')]);
+  expect([response.statusCode, tunnel.socket.timeout || 0, response.socket.timeout || 0]).toEqual([200, 0, 0]);
+  request.destroy();
 });
 
 // biome-ignore format: a table
