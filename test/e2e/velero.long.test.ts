@@ -89,7 +89,10 @@ async function suspendBackups({ kubectl, clusters }: Production): Promise<void> 
 const isRunning = ({ status }: { readonly status?: Record<string, unknown> }) => status?.['phase'] === 'Running';
 
 /** Runs `work` while clients write to the Service and to each member. Resolves to the acknowledged writes of each cluster. */
-async function whileWriting(production: Production, work: () => Promise<void>): Promise<Acknowledged[][]> {
+async function whileWriting(
+  production: Production,
+  work: (allWrite: () => Promise<unknown>) => Promise<void>,
+): Promise<Acknowledged[][]> {
   const writers = production.clusters.map((cluster) => new Writers(cluster, { deadlineMs: 10_000 }));
   const allWrite = (since = Date.now()) =>
     until('all four clients of each cluster to write', () =>
@@ -99,7 +102,7 @@ async function whileWriting(production: Production, work: () => Promise<void>): 
     );
   try {
     await allWrite();
-    await work();
+    await work(allWrite);
     await allWrite();
   } finally {
     await Promise.all(writers.map((one) => one.end()));
@@ -266,12 +269,13 @@ describe('a backup with both engines', () => {
       );
     };
     tested = await kubectl.until('two restore tests', patienceMs, look, () => kubectl.run(['get', 'raftsman,pods']));
-    await whileWriting(production, async () => {
+    await whileWriting(production, async (allWrite) => {
       saved = await each(
         production,
         async (cluster) => (await readData(targetOf(cluster, (await cluster.urls())[0]!))).items,
       );
-      backup = await velero.backUp('nightly', production.clusters);
+      // Each volume gets committed writes that the one before it lacks.
+      backup = await velero.backUp('nightly', production.clusters, allWrite);
     });
     expect(await listTested()).toEqual(tested);
     await each(production, ({ name }) => findFollowPod(kubectl, name));
@@ -345,10 +349,19 @@ describe('a backup with both engines', () => {
 
   test('so does one into the same namespace whose newest volume is filled late, by the command in the status', () =>
     comeBack(2, async (cluster, member) => {
-      const command = await until(`advice for ${member}`, async () => {
-        const { status } = await cluster.until('to be read', patienceMs, () => true);
-        return /kubectl raftsman (replace .*)$/.exec(status?.members?.[2]?.message ?? '')?.[1];
-      });
+      const readMember = async () => (await cluster.until('to be read', patienceMs, () => true)).status?.members?.[2];
+      const command = await until(
+        `advice for ${member}`,
+        async () => {
+          const { state, diverged, message = '' } = (await readMember()) ?? {};
+          // A member that serves has the advice too, until its pod is ready.
+          return (diverged || state === 'Hung') && /kubectl raftsman (replace .*)$/.exec(message)?.[1];
+        },
+        {
+          seen: async () =>
+            `${JSON.stringify(await readMember())}\n${await production.kubectl.run(['logs', member, '--tail=20'])}`,
+        },
+      );
       const { type } = await newPluginUser(production.kubectl);
       await type(command);
     }));

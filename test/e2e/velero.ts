@@ -154,13 +154,14 @@ export class Velero {
   }
 
   /** Backs up the namespace of these clusters. Each member is stopped while its volume is copied, since a snapshot is of one moment. */
-  async backUp(name: string, clusters: readonly LiveCluster[]): Promise<Backup> {
+  async backUp(name: string, clusters: readonly LiveCluster[], beforeCopy?: () => Promise<unknown>): Promise<Backup> {
     const { namespace } = clusters[0]!.kubectl;
     await this.#order('Backup', name, { includedNamespaces: [namespace], snapshotVolumes: false });
     const members: string[] = [];
     for (const cluster of clusters)
       for (const { metadata } of await cluster.pods()) {
         const folder = await cluster.diskFolder(metadata.name);
+        await beforeCopy?.();
         await cluster.signal(metadata.name, 'SIGSTOP');
         await copyFolder(folder, onHost(savedVolume(name, metadata.name))).finally(() =>
           cluster.signal(metadata.name, 'SIGCONT'),
