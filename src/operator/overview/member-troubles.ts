@@ -76,7 +76,7 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
       return { id: 'MajorityLost', title: 'The majority is lost: Kubernetes refuses pods', message, command };
     return judgeQuorumLoss(cluster, status.quorumLoss, { message, command });
   }
-  return judgeWithMajority(cluster, { message, command }, patience);
+  return judgeWithMajority(cluster, { message, command }, obstacle, patience);
 }
 
 const hasLasted = ({ status }: AnyCluster, patience: Patience): boolean =>
@@ -85,10 +85,10 @@ const hasLasted = ({ status }: AnyCluster, patience: Patience): boolean =>
 function judgeWithMajority(
   cluster: AnyCluster,
   { message, command }: Absence,
+  obstacle: ReturnType<typeof findObstacle>,
   patience: Patience,
 ): Trouble | undefined {
   const { formed, conditions, members = [], alarms } = cluster.status ?? {};
-  const obstacle = findObstacle(cluster);
   const cause = obstacle?.title;
   const divergence = findDivergence(cluster);
   const needsDisk = divergence ?? findLongHang(cluster, patience);
@@ -98,9 +98,10 @@ function judgeWithMajority(
   const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
   // No member is replaced while another one is down, so a dead node comes first.
   const known = findDeadNodes(cluster) ?? needsDisk;
-  const hasRoom = alarms?.[0]?.type === 'NoSpace' && isBelowQuota(cluster);
-  if (hasRoom && (known || (members.some(({ ready }) => !ready) && hasLasted(cluster, patience))))
-    return describeHeldAlarm(known ?? notServing);
+  if (alarms?.[0]?.type === 'NoSpace' && isBelowQuota(cluster)) {
+    const isHeld = known || (members.some(({ ready }) => !ready) && hasLasted(cluster, patience));
+    return isHeld ? describeHeldAlarm(known ?? notServing) : describeAlarmWithRoom(cluster);
+  }
   const alarm = judgeAlarm(cluster, command);
   if (alarm) return alarm;
   if (formed && findCondition(conditions, 'Available')?.status === 'False')
@@ -110,6 +111,14 @@ function judgeWithMajority(
   const isTrouble = isTrue(conditions, 'Degraded') || needsDisk || (cause && hasLasted(cluster, patience));
   return isTrouble ? (known ?? notServing) : undefined;
 }
+
+const describeAlarmWithRoom = (cluster: AnyCluster): Trouble => ({
+  id: 'Full',
+  title: 'It refuses writes, although it is below its quota',
+  message:
+    'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all old revisions ends the alarm',
+  command: pluginCommand('compact', namedAs(cluster)),
+});
 
 /** While a member is down, the others do not restart for a higher quota, and a compaction leaves the alarm. */
 const describeHeldAlarm = (absence: Trouble): Trouble => ({
@@ -237,15 +246,8 @@ function judgeQuorumLoss(cluster: AnyCluster, loss: QuorumLoss, { message, comma
 function judgeAlarm(cluster: AnyCluster, command: string): Trouble | undefined {
   const [alarm] = cluster.status?.alarms ?? [];
   if (alarm === undefined) return undefined;
-  const named = namedAs(cluster);
   if (alarm.type === 'NoSpace') {
-    if (isBelowQuota(cluster)) {
-      const title = 'It refuses writes, although it is below its quota';
-      const why =
-        'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all old revisions ends the alarm';
-      return { id: 'Full', title, message: why, command: pluginCommand('compact', named) };
-    }
-    const compact = pluginCommand('compact', named, '--keep 1000');
+    const compact = pluginCommand('compact', namedAs(cluster), '--keep 1000');
     return { id: 'Full', title: 'It is full, and refuses writes', message: alarm.message, command: compact };
   }
   const title = alarm.type === 'Corrupt' ? 'Members have different data' : 'Clients are kept out';
