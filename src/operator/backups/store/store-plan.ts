@@ -202,7 +202,9 @@ export const isPlaceGone = (finding: StoreFinding): boolean =>
 export function hasLostPlace(before: RaftSnapshotStore, after: RaftSnapshotStore): boolean {
   const [was, is] = [before, after].map(({ status }) => findCondition(status?.conditions, 'Ready'));
   const isOfThisSpec = was?.observedGeneration === before.metadata.generation && was?.status !== 'Unknown';
-  return isOfThisSpec && was?.reason !== is?.reason;
+  // Another fault can hide that a bucket is mistyped. The status keeps a trial only if this spec has reached its bucket.
+  const wasThere = was?.status === 'True' || before.status?.trial !== undefined || before.spec.volume !== undefined;
+  return isOfThisSpec && wasThere && was?.reason !== is?.reason;
 }
 
 const reasons: Readonly<Record<string, string>> = {

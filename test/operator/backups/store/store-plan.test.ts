@@ -168,7 +168,23 @@ test.each([
   const storeWith = ([status, reason, observedGeneration]: readonly unknown[] = []) =>
     ({
       metadata: { generation: 2 },
+      spec: { s3: {} },
       status: { conditions: status ? [{ type: 'Ready', status, reason, observedGeneration }] : [] },
     }) as never;
   expect(hasLostPlace(storeWith(before), storeWith(['False', 'BucketNotFound', 2]))).toBe(isLost);
+});
+
+test.each([
+  ['a mistyped bucket, once its server answers', 's3', undefined, false],
+  ['a bucket that had worked before an outage', 's3', { id: '1' }, true],
+  ['a claim whose Job could not run', 'volume', undefined, true],
+])('whether archives count as missing in %s', (_, place, trial, isLost) => {
+  const storeWith = (reason: string) =>
+    ({
+      metadata: { generation: 2 },
+      spec: { [place]: {} },
+      status: { trial, conditions: [{ type: 'Ready', status: 'False', reason, observedGeneration: 2 }] },
+    }) as never;
+  const [was, is] = place === 's3' ? ['Unreachable', 'BucketNotFound'] : ['NotChecked', 'ClaimNotFound'];
+  expect(hasLostPlace(storeWith(was), storeWith(is))).toBe(isLost);
 });
