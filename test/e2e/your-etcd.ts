@@ -52,7 +52,9 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   const before = [await read('deployment/web'), await read('widget/blue')];
 
   await edit('deployment/web', "'s/^  replicas: 6/  replicas: 0/'");
+  await run('kubectl rollout status deployment/web -n shop --timeout=2m');
   const said = await run(ofObject);
+  expect(said).toContain('changed only the status');
   expect(said).toContain(
     'using the etcd of kubeadm at https://127.0.0.1:2379, with the certificates in /etc/kubernetes/pki/etcd',
   );
@@ -60,9 +62,11 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   expect(await run(`raftsman archive log --local --tls-dir ${named} deployment/web --in shop`)).toContain(
     `with the certificates in ${named}`,
   );
+  // The pages leave out the notes, which go to stderr.
+  const listed = await run(`${ofObject.trim()} 2>/dev/null`);
   for (const shown of [page, pageOf('README.md')])
-    expect(generalize(said)).toContain(generalize(/^after 20.*?^ {2}kubectl patch.*?\n/ms.exec(shown)![0]));
-  await run(printedAfter(said, 'To undo this change:'));
+    expect(generalize(listed)).toContain(generalize(/^after 20.*?^ {2}kubectl patch.*?\n/ms.exec(shown)![0]));
+  await run(printedAfter(listed, 'To undo this change:'));
 
   await edit('deployment/web', "'s/value: safe/value: wild/'");
   await edit('widget/blue', "'s/size: 1/size: 2/'");
