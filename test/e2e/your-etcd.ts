@@ -40,6 +40,8 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
     printedAfter(await run(ofObject.replace('deployment/web', object)), 'To undo this change:');
 
   await run('kubectl create namespace shop');
+  // The times come from the Lease of kube-controller-manager, which starts late in a new control plane.
+  await run('kubectl wait --for=create serviceaccount/default -n shop --timeout=3m');
   await apply(definition);
   await run('kubectl wait --for=condition=Established crd/widgets.shop.test --timeout=2m');
   await apply(widget);
