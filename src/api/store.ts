@@ -222,6 +222,11 @@ export const storeStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
     conditions,
+    reachedGeneration: Type.Optional(
+      count(
+        'The metadata.generation that had reached its bucket or claim before the store failed. If that place is then not found, its archives count as missing.',
+      ),
+    ),
     accessMode: Type.Optional(
       choice(
         ['ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'],

@@ -5,7 +5,13 @@
  */
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import {
+  CreateBucketCommand,
+  DeleteBucketCommand,
+  DeleteObjectCommand,
+  ListObjectsV2Command,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { changesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../../src/archives/changes/list-changes.ts';
@@ -22,10 +28,18 @@ import { secretWith, startReceiver } from './heartbeat/receiver.ts';
 
 let server: Plane;
 let s3: S3Server;
+let admin: S3Client;
 beforeAll(async () => {
   [server, s3] = await Promise.all([plane('missing-archives'), startS3()]);
+  admin = new S3Client({
+    endpoint: s3.endpoint,
+    region: 'us-east-1',
+    forcePathStyle: true,
+    credentials: { ...s3.credentials },
+  });
 });
 afterAll(async () => {
+  admin?.destroy();
   await Promise.all([server?.stop(), s3?.close()]);
 });
 
@@ -46,14 +60,14 @@ const place = (more: object = {}) => ({
   },
 });
 
-async function createBucketStore({ client, namespace, create }: Ground) {
+async function createBucketStore({ client, namespace, create }: Ground, more: object = {}) {
   await client.create(secrets, {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'keys', namespace },
     stringData: credentials(),
   } as never);
-  await create(kinds.store, 's', place());
+  await create(kinds.store, 's', place(more));
 }
 
 async function copyObjects({ namespace }: Ground, to: object) {
@@ -111,14 +125,7 @@ test.concurrent('after a change of the prefix, the loss shows, a new backup foll
 test.concurrent('a move to another bucket, as the manual has it, keeps the snapshots and the moments', () =>
   server.on('move', async (ground) => {
     const { client, namespace } = ground;
-    const admin = new S3Client({
-      endpoint: s3.endpoint,
-      region: 'us-east-1',
-      forcePathStyle: true,
-      credentials: { ...s3.credentials },
-    });
     await admin.send(new CreateBucketCommand({ Bucket: 'second' }));
-    admin.destroy();
     const awaitArchived = async (spec: object, revision: number) => {
       const store = openStore(place(spec), { environment: credentials() });
       await until(async () =>
@@ -150,6 +157,39 @@ test.concurrent('a move to another bucket, as the manual has it, keeps the snaps
     expect((await client.listAll(kinds.snapshot, { namespace })).items.map(judgeArchive)).toEqual(['Good']);
     await expectRestore(ground, 'early', { moment: { ...take, revision: 3 } }, early);
     await expectRestore(ground, 'late', last, late);
+  }));
+
+test.concurrent('behind a wrong key, a mistyped bucket marks nothing, and a deleted one marks its archive', () =>
+  server.on('hidden', async (ground) => {
+    const { client, namespace } = ground;
+    const awaitReason = (reason: string) => ground.condition(kinds.store, 's', 'Ready', { reason });
+    const setKey = (AWS_SECRET_ACCESS_KEY: string) =>
+      client.patch(secrets, { namespace, name: 'keys' }, { stringData: { AWS_SECRET_ACCESS_KEY } } as never);
+    const behindWrongKey = async (act: () => Promise<unknown>) => {
+      await setKey('wrong');
+      await awaitReason('AccessDenied');
+      await act();
+      await ground.until(kinds.store, 's', (one) => one?.status?.observedGeneration === one?.metadata.generation);
+      await setKey(s3.credentials.secretAccessKey);
+      await awaitReason('BucketNotFound');
+      return (await client.listAll(kinds.snapshot, { namespace })).items.map(judgeArchive);
+    };
+    await admin.send(new CreateBucketCommand({ Bucket: 'doomed' }));
+    await createBucketStore(ground, { bucket: 'doomed' });
+    await createCluster(ground);
+    await ground.create(kinds.snapshot, 'n', take);
+    await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
+
+    expect(await behindWrongKey(() => change(ground, 'store', { spec: place({ bucket: 'domed' }) }))).toEqual(['Good']);
+
+    await change(ground, 'store', { spec: { ...place({ bucket: 'doomed' }), readOnly: true } });
+    await awaitReason('ReadOnly');
+    const deleteBucket = async () => {
+      const { Contents = [] } = await admin.send(new ListObjectsV2Command({ Bucket: 'doomed' }));
+      for (const { Key } of Contents) await admin.send(new DeleteObjectCommand({ Bucket: 'doomed', Key }));
+      await admin.send(new DeleteBucketCommand({ Bucket: 'doomed' }));
+    };
+    expect(await behindWrongKey(deleteBucket)).toEqual(['Missing']);
   }));
 
 test.concurrent('on a volume, a failed restore shows the loss, a failed replacement is tried again, and accepting the loss deletes nothing', () =>

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "512"
+    raftsman.dev/extent: "513"
 spec:
   group: raftsman.dev
   names:
@@ -2287,6 +2287,13 @@ spec:
                         description: "The reason for the status, for people: what is wrong, and what to do about it."
                         type: string
                         maxLength: 32768
+                reachedGeneration:
+                  description: The metadata.generation that had reached its bucket or claim before the store failed. If that place is then
+                    not found, its archives count as missing.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 accessMode:
                   description: "For a volume: which pods can mount its claim together. ReadWriteMany: all. ReadWriteOnce: those of one
                     node. ReadWriteOncePod: only one."

@@ -40,7 +40,7 @@ import { addTrial, lookAt } from './store-look.ts';
 import { type JobInputs, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
 import {
   archivesOf,
-  hasLostPlace,
+  hasReachedPlace,
   isPlaceGone,
   nextLookMs,
   ownPace,
@@ -251,12 +251,8 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   ): Promise<void> {
     let written = store;
     const actions = planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now));
-    const planned = {
-      ...store,
-      status: actions.findLast((action) => action.kind === 'status')?.status ?? store.status,
-    };
-    // Before the status, which ends this transition: after a conflict or a restart, the next reconcile marks the rest.
-    if (isPlaceGone(finding) && hasLostPlace(store, planned)) await markSnapshots(store, finding, new Date(now));
+    // Before the status is written: an older CRD drops `reachedGeneration`, and the next reconcile would then mark no more.
+    if (isPlaceGone(finding) && hasReachedPlace(store)) await markSnapshots(store, finding, new Date(now));
     for (const action of actions) {
       if (action.kind === 'status')
         written = await writeStatus(client, raftSnapshotStore, views.stores, written, action.status);

@@ -23,6 +23,8 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import {
+  asChecked,
+  isReadable,
   SPEC_NOT_KNOWN,
   TRIAL_FAILED,
   whyUnprotected,
@@ -136,7 +138,7 @@ export function planStore(
 ): readonly StoreAction[] {
   const unprotected = finding.kind === 'ready' ? whyUnprotected(store) : undefined;
   const generation = store.metadata.generation;
-  const { trial: earlier, ...untried } = store.status ?? {};
+  const { trial: earlier, reachedGeneration: _, ...untried } = store.status ?? {};
   // Another spec may name another server.
   const kept = store.status?.observedGeneration === generation ? earlier : undefined;
   const trial = (finding.kind === 'ready' && finding.trial) || kept;
@@ -151,7 +153,7 @@ export function planStore(
   const ready = { type: 'Ready', status, ...cause, observedGeneration: generation };
   const type = unprotected || isRefused(finding) ? 'Stalled' : 'Reconciling';
   const contents = finding.kind === 'ready' ? finding.contents : undefined;
-  const wanted: RaftSnapshotStoreStatus = {
+  const wanted = keepReached(store, {
     ...untried,
     ...planSearch(store),
     ...(trial && { trial }),
@@ -163,7 +165,7 @@ export function planStore(
       generation,
       now,
     ) as NonNullable<RaftSnapshotStoreStatus['conditions']>,
-  };
+  });
   const actions: StoreAction[] = [];
   if (!same(store.status, wanted)) actions.push({ kind: 'status', status: wanted });
   if (status !== 'Unknown' && (before?.status !== status || before.reason !== reason)) {
@@ -198,13 +200,19 @@ export const isPlaceGone = (finding: StoreFinding): boolean =>
   finding.kind === 'claimLost' ||
   (finding.kind === 'refused' && finding.code === 'STORE_BUCKET_MISSING');
 
-/** Whether the bucket or claim that `after` lacks has just gone. One that a changed spec has never reached may only be mistyped. */
-export function hasLostPlace(before: RaftSnapshotStore, after: RaftSnapshotStore): boolean {
-  const [was, is] = [before, after].map(({ status }) => findCondition(status?.conditions, 'Ready'));
-  const isOfThisSpec = was?.observedGeneration === before.metadata.generation && was?.status !== 'Unknown';
-  // Another fault can hide that a bucket is mistyped. The status keeps a trial only if this spec has reached its bucket.
-  const wasThere = was?.status === 'True' || before.status?.trial !== undefined || before.spec.volume !== undefined;
-  return isOfThisSpec && wasThere && was?.reason !== is?.reason;
+/** Whether this spec has ever led to its bucket or claim. Otherwise one that is not found may only be mistyped. */
+export function hasReachedPlace(store: RaftSnapshotStore): boolean {
+  const { metadata, spec, status } = store;
+  if (status?.reachedGeneration !== undefined && status.reachedGeneration === metadata.generation) return true;
+  // The operator finds a claim before it starts the Job. Only the Job finds a bucket.
+  const isUnseen = spec.volume === undefined && findCondition(status?.conditions, 'Ready')?.reason === 'NotChecked';
+  return !isUnseen && isReadable(asChecked(store));
+}
+
+/** Records that the place was reached, once the condition `Ready` no longer shows it. */
+function keepReached(store: Live<RaftSnapshotStore>, status: RaftSnapshotStoreStatus): RaftSnapshotStoreStatus {
+  const isHidden = hasReachedPlace(store) && !hasReachedPlace({ ...store, status });
+  return isHidden ? { ...status, reachedGeneration: store.metadata.generation } : status;
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { checkName, needsTrial } from '../../../../src/operator/backups/store/store-check.ts';
 import {
-  hasLostPlace,
+  hasReachedPlace,
   jobPace,
   nextLookMs,
   ownPace,
@@ -159,32 +159,37 @@ test.each([true, false])(
   },
 );
 
-test.each([
-  ['a bucket that was reachable is deleted', ['True', 'Reachable', 2], true],
-  ['the spec names another bucket', ['True', 'Reachable', 1], false],
-  ['that bucket is still missing at the next look', ['False', 'BucketNotFound', 2], false],
-  ['a new store names no bucket that exists', undefined, false],
-])('whether archives count as missing if %s', (_, before, isLost) => {
-  const storeWith = ([status, reason, observedGeneration]: readonly unknown[] = []) =>
-    ({
-      metadata: { generation: 2 },
-      spec: { s3: {} },
-      status: { conditions: status ? [{ type: 'Ready', status, reason, observedGeneration }] : [] },
-    }) as never;
-  expect(hasLostPlace(storeWith(before), storeWith(['False', 'BucketNotFound', 2]))).toBe(isLost);
-});
+describe('whether the archives of a bucket or claim that is not found count as missing', () => {
+  const refused = (code: string): StoreFinding => ({ kind: 'refused', code, message: 'no' });
+  const away = refused('STORE_UNREACHABLE');
+  const noBucket = refused('STORE_BUCKET_MISSING');
+  const noKey = refused('STORE_KEY_ABSENT');
+  const checking: StoreFinding = { kind: 'checking', message: 'soon' };
+  const unseen: StoreFinding = { kind: 'unseen', message: 'no pod' };
+  const bucket = { s3: { bucket: 'snaps' } };
+  const claim = { volume: { claimName: 'pvc' } };
 
-test.each([
-  ['a mistyped bucket, once its server answers', 's3', undefined, false],
-  ['a bucket that had worked before an outage', 's3', { id: '1' }, true],
-  ['a claim whose Job could not run', 'volume', undefined, true],
-])('whether archives count as missing in %s', (_, place, trial, isLost) => {
-  const storeWith = (reason: string) =>
-    ({
-      metadata: { generation: 2 },
-      spec: { [place]: {} },
-      status: { trial, conditions: [{ type: 'Ready', status: 'False', reason, observedGeneration: 2 }] },
-    }) as never;
-  const [was, is] = place === 's3' ? ['Unreachable', 'BucketNotFound'] : ['NotChecked', 'ClaimNotFound'];
-  expect(hasLostPlace(storeWith(was), storeWith(is))).toBe(isLost);
+  test.each<[string, object, (StoreFinding | 'edit')[], boolean]>([
+    ['a bucket that worked', bucket, [ready], true],
+    ['a bucket that was full', bucket, [refused('STORE_FULL')], true],
+    ['a bucket that worked before an outage', bucket, [ready, away, away], true],
+    ['the same in a read-only store', { ...bucket, readOnly: true }, [ready, away, away], true],
+    ['a bucket that worked before the operator started again', bucket, [ready, checking], true],
+    ['a claim whose Job could not run', claim, [unseen], true],
+    ['a new store', bucket, [], false],
+    ['a mistyped bucket', bucket, [ready, 'edit'], false],
+    ['the same at the next look', bucket, [ready, 'edit', noBucket], false],
+    ['the same once its server answers', bucket, [ready, 'edit', away], false],
+    ['the same once its Job can run', bucket, [ready, 'edit', unseen], false],
+    ['a bucket that was mistyped in an outage', bucket, [ready, away, 'edit', away], false],
+    ['a mistyped claim, once its encryption key exists', claim, [ready, 'edit', noKey], false],
+  ])('%s', (_, spec, story, isLost) => {
+    let store = { ...storeOf('s', null), spec } as ReturnType<typeof storeOf>;
+    for (const step of story)
+      store =
+        step === 'edit'
+          ? { ...store, metadata: { ...store.metadata, generation: 2 } }
+          : { ...store, status: statusOf(step, store) ?? store.status };
+    expect(hasReachedPlace(store)).toBe(isLost);
+  });
 });
