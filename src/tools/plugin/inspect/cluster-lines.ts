@@ -97,8 +97,11 @@ export interface Section {
   readonly lines: readonly string[];
   /** A cure or a notice. */
   readonly isAdvice?: boolean;
-  /** `words` stand for the section on a screen that is too long. The lowest `rank` is folded first. */
-  readonly fold?: { readonly rank: number; readonly words: string };
+  /**
+   * `words` stand for the section on a screen that is too long. The lowest `rank` is folded first.
+   * `outlastsAdvice`: it is folded only if the screen is too long even without its cures and notices.
+   */
+  readonly fold?: { readonly rank: number; readonly words: string; readonly outlastsAdvice?: true };
 }
 
 /** `hidden`: kinds that the user may not list. `isWide`: nothing is folded. */
@@ -137,6 +140,7 @@ export function listSections(
         changes && !unformed
           ? part(plain(`Changes, archived in store ${changes.store}`), changesLines(changes, now, screen))
           : [],
+      fold: { rank: 6, words: 'changes', outlastsAdvice: true },
     },
     {
       lines: keptLines(cluster, now, layout),
@@ -163,8 +167,10 @@ function foldToScreen(all: readonly Section[], columns: number): Section[] {
     .filter(({ fold, lines }) => fold && lines.length > 0)
     .sort((a, b) => a.fold!.rank - b.fold!.rank);
   let shown = [...all];
-  for (let count = 1; count <= foldable.length && shown.flatMap(({ lines }) => lines).length > SCREEN_LINES; count++) {
-    const folded = foldable.slice(0, count);
+  for (const [at, next] of foldable.entries()) {
+    const counting = shown.filter(({ isAdvice }) => !(isAdvice && next.fold!.outlastsAdvice));
+    if (counting.flatMap(({ lines }) => lines).length <= SCREEN_LINES) break;
+    const folded = foldable.slice(0, at + 1);
     const words = folded.map(({ fold }) => fold!.words).reverse();
     shown = [
       ...all.filter((section) => !folded.includes(section)),
