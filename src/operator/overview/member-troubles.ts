@@ -88,7 +88,7 @@ function judgeWithMajority(
   obstacle: ReturnType<typeof findObstacle>,
   patience: Patience,
 ): Trouble | undefined {
-  const { formed, conditions, members = [], alarms } = cluster.status ?? {};
+  const { formed, conditions, members = [] } = cluster.status ?? {};
   const cause = obstacle?.title;
   const divergence = findDivergence(cluster);
   const needsDisk = divergence ?? findLongHang(cluster, patience);
@@ -98,7 +98,7 @@ function judgeWithMajority(
   const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
   // No member is replaced while another one is down, so a dead node comes first.
   const known = findDeadNodes(cluster) ?? needsDisk;
-  if (alarms?.[0]?.type === 'NoSpace' && isBelowQuota(cluster)) {
+  if (isFull(cluster) && isBelowQuota(cluster)) {
     const isHeld = known || (members.some(({ ready }) => !ready) && hasLasted(cluster, patience));
     return isHeld ? describeHeldAlarm(known ?? notServing) : describeAlarmWithRoom(cluster);
   }
@@ -286,6 +286,9 @@ export function findRefusedClients({ status }: AnyCluster): Trouble | undefined 
     command: `kubectl get pods -A --field-selector status.podIP=${refused[0].address}`,
   };
 }
+
+export const isFull = ({ status }: AnyCluster): boolean =>
+  status?.alarms?.[0]?.type === 'NoSpace' && !status.quorumLoss;
 
 /** False if the size or the quota is unknown. */
 export function isBelowQuota(cluster: AnyCluster): boolean {

@@ -25,6 +25,7 @@ import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import {
   asChecked,
   isReadable,
+  NOT_CHECKED,
   SPEC_NOT_KNOWN,
   TRIAL_FAILED,
   whyUnprotected,
@@ -205,7 +206,7 @@ export function hasReachedPlace(store: RaftSnapshotStore): boolean {
   const { metadata, spec, status } = store;
   if (status?.reachedGeneration !== undefined && status.reachedGeneration === metadata.generation) return true;
   // The operator finds a claim before it starts the Job. Only the Job finds a bucket.
-  const isUnseen = spec.volume === undefined && findCondition(status?.conditions, 'Ready')?.reason === 'NotChecked';
+  const isUnseen = spec.volume === undefined && findCondition(status?.conditions, 'Ready')?.reason === NOT_CHECKED;
   return !isUnseen && isReadable(asChecked(store));
 }
 
@@ -279,9 +280,9 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
       return spec.readOnly ? judgeReadOnly(noted) : judgeReached(noted, trial);
     }
     case 'checking':
-      return { status: 'Unknown', reason: finding.stuck ? 'NotChecked' : 'Checking', message: finding.message };
+      return { status: 'Unknown', reason: finding.stuck ? NOT_CHECKED : 'Checking', message: finding.message };
     case 'unseen':
-      return no('NotChecked', `${finding.message}. Snapshots and restores try it anyway`);
+      return no(NOT_CHECKED, `${finding.message}. Snapshots and restores try it anyway`);
     case 'memberDisk':
       return no(
         'DiskOfMember',

@@ -4,7 +4,7 @@ import { deletesHistory } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Finding, Trouble } from '../finding.ts';
-import { isBelowQuota } from '../member-troubles.ts';
+import { isBelowQuota, isFull } from '../member-troubles.ts';
 import { nameWithKind } from '../related.ts';
 import { findPolicyProblem, type Policy } from '../rows.ts';
 import type { Run } from '../run-state.ts';
@@ -16,8 +16,6 @@ const spaceTitles: Readonly<Record<string, string>> = {
 };
 
 export const isOfSpace = (reason: string): boolean => reason in spaceTitles;
-
-const isFull = ({ status }: AnyCluster): boolean => status?.alarms?.[0]?.type === 'NoSpace' && !status.quorumLoss;
 
 /** Why a policy with `nearQuota` has not made room. */
 export function findSpaceTrouble(cluster: AnyCluster, policy: Policy): Trouble | undefined {

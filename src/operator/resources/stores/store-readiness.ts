@@ -54,6 +54,9 @@ export function explainReadOnly(store: RaftSnapshotStore | undefined) {
 /** The reason of a store that accepts no archive because of unknown fields in its spec. */
 export const SPEC_NOT_KNOWN = 'SpecNotKnown';
 
+/** The reason of a store whose check has no result. It is still used: the Jobs that use it find out. */
+export const NOT_CHECKED = 'NotChecked';
+
 /** The reason of a store whose trial has failed. It is still used: a bucket's rules may treat the trial and a snapshot differently. */
 export const TRIAL_FAILED = 'TrialFailed';
 
@@ -93,7 +96,7 @@ export function isReadable(store: RaftSnapshotStore): boolean {
 
 function works({ status }: RaftSnapshotStore): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
-  return ready?.status === 'True' || ready?.reason === 'NotChecked' || ready?.reason === TRIAL_FAILED;
+  return ready?.status === 'True' || ready?.reason === NOT_CHECKED || ready?.reason === TRIAL_FAILED;
 }
 
 /**

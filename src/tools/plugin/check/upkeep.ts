@@ -12,7 +12,7 @@ import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
 import { CHECK } from '../../../operator/resources/labels.ts';
 import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
-import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
+import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
 import { holdsKubernetes } from './control-plane.ts';
@@ -186,7 +186,7 @@ function hasJobWritten({ around }: CheckFacts, { metadata }: RaftSnapshotStore):
 function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding {
   const ready = findCondition(store.status?.conditions, 'Ready');
   const command = adviseOnStore(store);
-  if (ready?.status === 'False' && ready.reason !== 'NotChecked')
+  if (ready?.status === 'False' && ready.reason !== NOT_CHECKED)
     return { result: 'Problem', message: whyNotReady(store), command, stores: [store.metadata.name] };
   if (ready?.status !== 'True') return { result: 'Unknown', message: whyNotReady(store) };
   if (store.spec.readOnly) return { result: 'Note', message: 'it has spec.readOnly, and gets no new backups' };
