@@ -36,6 +36,7 @@ const releases = [
   beforeSeeds.commit,
   beforeGuards.commit,
   beforeKeyTrials.commit,
+  '4cd19480',
   released.commit,
 ];
 
