@@ -13,12 +13,9 @@ export function onAppend(core: Core, message: Append): void {
     core.diverge(message.from, contradiction);
     return;
   }
-  if (prevIndex < log.commit) {
-    // The leader has the same committed entries, however old its message is (GR-17).
-    acknowledge(core, log.commit);
-    return;
-  }
-  if (!log.matches(prevIndex, prevTerm)) {
+  // Committed entries were compared above, as far as the log still has them. They stay, however old the message is (GR-17).
+  const committed = Math.max(0, log.commit - prevIndex);
+  if (committed === 0 && !log.matches(prevIndex, prevTerm)) {
     const hint = log.meetingPoint(prevIndex, prevTerm);
     core.send({
       type: 'appendResponse',
@@ -30,11 +27,12 @@ export function onAppend(core: Core, message: Append): void {
     });
     return;
   }
-  const missing = log.firstMissing(entries);
+  const missing = log.firstMissing(committed === 0 ? entries : entries.slice(committed));
   if (missing !== undefined) {
     if (missing.index <= log.last) core.truncate(missing.index);
     for (let k = missing.index - prevIndex - 1; k < entries.length; k++) core.push(entries[k]!);
   }
+  // Not the commit index, even if that is higher: after volumes have returned from different times, the leader may have other entries there.
   const matching = asIndex(prevIndex + entries.length);
   core.commitTo(asIndex(Math.min(message.commit, matching)));
   acknowledge(core, matching);
@@ -77,8 +75,13 @@ function hasSnapshot(core: Core, message: SnapshotMessage): boolean {
   const { index, term } = message.meta;
   if (index > core.log.commit && !core.log.matches(index, term)) return false;
   core.commitTo(index);
-  acknowledge(core, core.log.commit);
+  acknowledgeSnapshot(core, message);
   return true;
+}
+
+/** A snapshot shows only what its sender has. If another member leads by now, that one's own messages have to find the match. */
+function acknowledgeSnapshot(core: Core, { term, meta }: SnapshotMessage): void {
+  if (term === core.term) acknowledge(core, meta.index);
 }
 
 export function onSnapshotOffered(core: Core, message: SnapshotMessage): void {
@@ -107,5 +110,5 @@ export function onSnapshotReceived(core: Core, message: SnapshotMessage): void {
   core.snapshot = meta;
   core.configurations.reset(meta);
   core.emit({ type: 'installSnapshot', id: core.persists.issue(core.term, meta.index), meta });
-  acknowledge(core, meta.index);
+  acknowledgeSnapshot(core, message);
 }

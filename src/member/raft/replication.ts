@@ -151,7 +151,8 @@ export function onAppendResponse(core: Core, message: AppendResponse): void {
   }
   if (message.index > log.last) {
     core.emit({ type: 'ignored', from: message.from, reason: 'acknowledged entries that the leader does not have' });
-    // The member's disk may be from a later time than this one. Only entries of this term show it that.
+    // A member of an older release acknowledges its own commit index, and its disk may be from a later time than this one. Only entries of
+    // this term show it that.
     progress.probeAgain();
     return;
   }

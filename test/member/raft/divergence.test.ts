@@ -1,12 +1,19 @@
 /** Volumes that return from different times: `a` has committed entries that the others have never had. */
 import { expect, test } from '@jest/globals';
 import { Raft } from '../../../src/member/raft/raft.ts';
-import { asIndex, asTerm, type RaftCommand, type RaftEvent } from '../../../src/member/raft/types.ts';
+import {
+  asIndex,
+  asTerm,
+  type RaftCommand,
+  type RaftEvent,
+  type SnapshotMessage,
+} from '../../../src/member/raft/types.ts';
 import {
   a,
   accepted,
   append,
   b,
+  c,
   cluster,
   entry,
   leader,
@@ -34,9 +41,20 @@ function laterCopy(): Raft {
 }
 
 const received = (message: Received): RaftEvent => ({ type: 'receive', message });
+const snapshot = (term: number, index: number, ofTerm: number): SnapshotMessage => ({
+  type: 'snapshot',
+  from: b,
+  to: a,
+  term: asTerm(term),
+  meta: metaAt(index, ofTerm),
+});
 const offered = (term: number, index: number, ofTerm: number): RaftEvent => ({
   type: 'snapshotOffered',
-  message: { type: 'snapshot', from: b, to: a, term: asTerm(term), meta: metaAt(index, ofTerm) },
+  message: snapshot(term, index, ofTerm),
+});
+const stored = (term: number, index: number, ofTerm: number): RaftEvent => ({
+  type: 'snapshotReceived',
+  message: snapshot(term, index, ofTerm),
 });
 const heartbeat: Received = { type: 'heartbeat', from: b, to: a, term: asTerm(4), commit: asIndex(0), round: 0 };
 
@@ -65,6 +83,50 @@ test.each<[string, RaftEvent, number | undefined]>([
   raft.step(event);
   const found = raft.take().filter(({ type }) => type === 'diverged');
   expect(found).toEqual(index === undefined ? [] : [{ type: 'diverged', leader: b, index }]);
+});
+
+/** What the events of one batch make it acknowledge. */
+function acknowledged(raft: Raft, ...events: RaftEvent[]): number[] {
+  for (const event of events) raft.step(event);
+  return raft
+    .take()
+    .flatMap((one) => (one.type === 'persist' ? one.messages : one.type === 'send' ? [one.message] : []))
+    .flatMap((message) => (message.type === 'appendResponse' && message.accepted ? [message.index] : []));
+}
+
+const nextLeader = received({ ...heartbeat, from: c, term: asTerm(5) });
+
+test.each<[string, RaftEvent[], number[]]>([
+  ['an empty probe below the commit index', [received(append(4, 11, 3))], [11]],
+  ['an empty probe in the compacted part', [received(append(4, 5, 2))], [5]],
+  ['entries that end below the commit index', [received(append(4, 10, 2, [entry(11, 3), entry(12, 3)]))], [12]],
+  [
+    'entries that end after the commit index',
+    [received(append(4, 12, 3, [entry(13, 3), entry(14, 4), entry(15, 4)]))],
+    [15],
+  ],
+  ['an append and an older one', [received(append(4, 13, 3, [entry(14, 4)])), received(append(4, 11, 3))], [14]],
+  ['a heartbeat', [received(heartbeat)], []],
+  ['a snapshot below the commit index', [offered(4, 11, 3)], [11]],
+  ['a snapshot in the compacted part', [offered(4, 7, 2)], [7]],
+  ['a snapshot that it installs', [offered(4, 20, 4), stored(4, 20, 4)], [20]],
+  ["the previous leader's snapshot, which it installs", [offered(4, 20, 4), nextLeader, stored(4, 20, 4)], []],
+  [
+    "the previous leader's snapshot, which its log has reached meanwhile",
+    [offered(4, 15, 4), received(append(4, 14, 3, [entry(15, 4)])), nextLeader, stored(4, 15, 4)],
+    [],
+  ],
+])('a follower acknowledges only what its present leader has sent: %s', (_, events, indexes) => {
+  expect(acknowledged(laterCopy(), ...events)).toEqual(indexes);
+});
+
+test("after the previous leader's snapshot, it answers the present leader's probes on both sides of it", () => {
+  const raft = laterCopy();
+  acknowledged(raft, offered(4, 20, 4), nextLeader, stored(4, 20, 4));
+  const entries = [entry(19, 4), entry(20, 4), entry(21, 5)];
+  expect(acknowledged(raft, received(append(5, 17, 4, [entry(18, 4)], 0, c)))).toEqual([18]);
+  expect(acknowledged(raft, received(append(5, 18, 4, entries, 0, c)))).toEqual([21]);
+  expect(raft.status()).toMatchObject({ firstIndex: 21, lastIndex: 21, commit: 20 });
 });
 
 test('after a contradiction, it acknowledges nothing, and neither votes nor stands', () => {

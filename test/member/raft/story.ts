@@ -18,6 +18,7 @@
  *   apply N
  *   settle [N ...] [ticks=K]         everything among these members until nothing is left, silently
  *   crash N [torn] / restart N
+ *   copy N / return N                a copy of N's volume is taken / N is down, and has that copy as its volume
  *   snapshot N
  *   stream M N [lost]                the snapshot under way from M to N: stored and installed, or lost
  *   unreachable N M / ended N M      what N's transport says of M
@@ -75,6 +76,7 @@ export class StoryCluster {
   #network: Message[] = [];
   #streams: { message: SnapshotMessage; stored: StoredSnapshot }[] = [];
   #lastBatch = new Map<string, Message[]>();
+  #copies = new Map<string, Pick<Member, 'hardState' | 'entries' | 'snapshots'>>();
   #nextId = 1;
   #settings: Record<string, unknown> = {};
   #genesis = configurationOf([]);
@@ -151,6 +153,10 @@ export class StoryCluster {
         return [];
       case 'restart':
         return this.#step(first, (member) => member.restart());
+      case 'copy':
+        return this.#copy(first);
+      case 'return':
+        return this.#return(first);
       case 'snapshot':
         return this.#step(first, (member) => member.snapshot());
       case 'stream':
@@ -203,6 +209,20 @@ export class StoryCluster {
 
   #join(id: string): string[] {
     return this.#add(asMemberId(id), 0.9).take().flatMap(commandWords);
+  }
+
+  #copy(id: string): string[] {
+    const { hardState, entries, snapshots } = this.#member(id);
+    this.#copies.set(id, { hardState, entries: [...entries], snapshots: [...snapshots] });
+    return [];
+  }
+
+  #return(id: string): string[] {
+    const copy = this.#copies.get(id);
+    if (copy === undefined) throw new Error(`no copy of the volume of ${id}`);
+    this.#member(id).crash();
+    Object.assign(this.#member(id), copy);
+    return [];
   }
 
   #change(id: string, change: ConfigurationChange): string[] {

@@ -147,8 +147,8 @@ const replication: readonly Mutant[] = [
     changes: [
       {
         file: 'member/raft/following.ts',
-        from: 'const missing = log.firstMissing(entries);',
-        to: 'const missing = entries[0];',
+        from: 'log.firstMissing(committed === 0 ? entries : entries.slice(committed));',
+        to: 'entries[committed];',
       },
     ],
     checkers,
@@ -158,14 +158,28 @@ const replication: readonly Mutant[] = [
     rule: 'committed entries are never truncated',
     source: 'thesis §3.6, GR-17',
     changes: [
-      { file: 'member/raft/following.ts', from: 'if (prevIndex < log.commit) {', to: 'if (prevIndex < 0) {' },
+      { file: 'member/raft/following.ts', from: 'Math.max(0, log.commit - prevIndex);', to: '0;' },
       {
         file: 'member/raft/following.ts',
-        from: 'const missing = log.firstMissing(entries);',
-        to: 'const missing = entries[0];',
+        from: 'log.firstMissing(committed === 0 ? entries : entries.slice(committed));',
+        to: 'entries[0];',
       },
     ],
     checkers,
+  },
+  {
+    name: 'acknowledges-own-commit',
+    rule: 'a follower acknowledges only entries that it has matched with its leader',
+    source: 'thesis §3.5, RS-01',
+    changes: [
+      {
+        file: 'member/raft/following.ts',
+        from: 'acknowledge(core, matching);',
+        to: 'acknowledge(core, asIndex(Math.max(matching, log.commit)));',
+      },
+    ],
+    shows: /on the disks of a minority/,
+    checkers: ['cluster'],
   },
   {
     name: 'contradiction-overlooked',
@@ -178,6 +192,7 @@ const replication: readonly Mutant[] = [
         to: 'if (index >= 0) return false;',
       },
     ],
+    shows: /it still runs|answered a read from its own entries/,
     checkers: ['cluster'],
   },
   {

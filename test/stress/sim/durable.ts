@@ -31,6 +31,12 @@ export class DurableLog {
     return index <= this.#base || this.#terms[index] === term;
   }
 
+  /** The disk was replaced. From now on, only later writes count. */
+  forget(): void {
+    this.#terms = [];
+    this.#base = 0;
+  }
+
   /** A disk that records what is written to the log on `disk`. */
   watch(disk: Disk): Disk {
     return {

@@ -82,12 +82,15 @@ export interface Deed {
   readonly long: number;
 }
 
+/** `anyOrder`: members start at random times. `newestLast`: the newest volume starts after the election, while the leader needs it. */
+export type Return = 'anyOrder' | 'newestLast';
+
 export interface Plan {
   readonly seed: number;
   readonly climate: Climate;
   readonly deeds: readonly Deed[];
   /** See returned-volumes.ts. */
-  readonly returnsVolumes?: true;
+  readonly returnsVolumes?: Return;
 }
 
 const weighted = Object.entries(faults).map(([what, weight]) => ({ what: what as Fault, weight }));
@@ -149,13 +152,13 @@ function planOf(seed: number): Plan {
   return { seed, climate, deeds: deeds.sort((one, other) => one.at - other.at) };
 }
 
-/** The plans of a seed. Every tenth has a second one, whose only fault is that volumes return from different times. */
+/** The plans of a seed. Every fifth has a second one, whose only fault is that volumes return from different times. */
 export function plansOf(seed: number): Plan[] {
   const plan = planOf(seed);
-  if (seed % 10 !== 0) return [plan];
+  if (seed % 5 !== 0) return [plan];
   const climate = { ...plan.climate, members: Math.max(3, plan.climate.members), lastsMs: 3 * plan.climate.lastsMs };
   const deeds = plan.deeds.filter(({ what }) => isCall(what)).map((deed) => ({ ...deed, at: 3 * deed.at }));
-  return [plan, { seed, climate, deeds, returnsVolumes: true }];
+  return [plan, { seed, climate, deeds, returnsVolumes: seed % 10 === 0 ? 'anyOrder' : 'newestLast' }];
 }
 
 export const isCall = (what: What): what is Call => (calls as readonly string[]).includes(what);

@@ -11,6 +11,7 @@ export async function expectPromisesKept(from: number, count: number): Promise<v
   const times = (what: string): number => Number(new RegExp(`\\b${what} (\\d+)`).exec(out)?.[1] ?? 0);
   expect(times('answered')).toBeGreaterThan(50 * count);
   expect(times('diverged')).toBeGreaterThan(0);
+  expect(times('late starts')).toBeGreaterThan(0);
   for (const what of [
     'elections',
     'kill',

@@ -45,7 +45,7 @@ export async function run(product: Product, plan: Plan, tells = false): Promise<
   for (const deed of plan.deeds) world.clock.after(deed.at, undefined, () => deeds.do(deed));
   let ending: Ending | ReturnedVolumes | undefined;
   world.clock.after(plan.returnsVolumes ? 0 : plan.climate.lastsMs, undefined, () => {
-    ending = plan.returnsVolumes ? new ReturnedVolumes(world) : new Ending(world, calls);
+    ending = plan.returnsVolumes ? new ReturnedVolumes(world, calls) : new Ending(world, calls);
     ending.begin();
   });
   try {

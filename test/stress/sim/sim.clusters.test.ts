@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { mutants } from '../mutants/all.ts';
+import { checkers } from '../mutants/checkers.ts';
 import { copyOf } from '../mutants/mutant.ts';
 import { sim } from './process.ts';
 import { expectPromisesKept } from './promises.ts';
@@ -28,6 +29,16 @@ describe('simulated clusters', () => {
     expect(digests(once.out)).toHaveLength(12);
     expect(digests(again.out)).toEqual(digests(once.out));
     expect(new Set(digests(once.out)).size).toBe(12);
+  });
+
+  test('a diverged member that starts after the election and acknowledges its own commit index is caught', async () => {
+    const mutant = mutants.find(({ name }) => name === 'acknowledges-own-commit')!;
+    const copy = copyOf(mutant, 'cluster');
+    try {
+      expect(await checkers.cluster(copy.folder, mutant)).toMatchObject({ caught: true });
+    } finally {
+      copy.remove();
+    }
   });
 
   test('a rule that is switched off is caught, reported with its seed, and reduced to the fewest steps', async () => {
