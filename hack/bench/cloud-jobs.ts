@@ -5,7 +5,7 @@ import { startAzurite } from '../../test/archives/stores/azure/azurite.ts';
 import { startFakeGcs } from '../../test/archives/stores/gcs/fake-gcs.ts';
 import { startGoogleTokens } from '../../test/archives/stores/gcs/google-tokens.ts';
 import { released } from '../../test/e2e/released.ts';
-import { programAt } from '../../test/member/first-release.ts';
+import { programAt } from '../../test/member/released-program.ts';
 import { cloudJobs } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { type Pods, placeIn, prefix, runJob, startMember, withFolder } from './pod-processes.ts';

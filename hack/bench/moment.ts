@@ -1,7 +1,7 @@
 /** What a restore to a time costs in all its pods, with one member: beside the way by hand, or beside 0.6.0. */
 import { join } from 'node:path';
 import { beforeSeeds } from '../../test/e2e/released.ts';
-import { programAt } from '../../test/member/first-release.ts';
+import { programAt } from '../../test/member/released-program.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { writeChangeObjects } from './archived-changes.ts';
 import type { EngineName } from './bare.ts';

@@ -194,7 +194,6 @@ export const reasons: Vocabulary['reasons'] = {
     Disabled: 'Clients need not be users.',
     LeftAsTheyAre: '`users.enabled` is not set, and the operator has the rights that it needs.',
     RootSecretRequired: 'Users are still off in a cluster without TLS. Run the command in the message.',
-    CertificatesRequired: 'An operator up to 0.3 has refused `users.enabled` without TLS. Upgrade the operator.',
     CertificateNameless: 'A client certificate has no common name, so it cannot be a user. Issue it with one.',
   },
   'RaftCluster, RaftSnapshotStore': {
@@ -270,7 +269,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'any kind': {
     SpecNotKnown:
-      'The object has a field that this operator does not know, or has lost one in a [downgrade](../start/upgrade.md#downgrade). Upgrade and apply the manifest again, or remove the field.',
+      'The object has a field that this operator does not know, or has lost one in a [rollback of the chart](../start/upgrade.md#after-a-rollback). Upgrade and apply the manifest again, or remove the field.',
   },
   'policy: `Ready`': {
     Scheduled: 'The policy is active. The message says when the next run is due.',

@@ -106,7 +106,6 @@ const certificatesChecked = Type.Object(
   },
 );
 
-// A field, and no condition: after a rollback, the earlier operator drops fields that it does not know, but keeps conditions.
 const clientCertificates = Type.Object(
   {
     refused: listOf(

@@ -134,7 +134,6 @@ const bootstrap = Type.Object(
       },
       {
         description: 'The archive with the data that all members start with.',
-        // Version 0.3 does not know `changes`. Its members stop, because the archive alone does not have that revision.
         ...rules({
           rule: '!has(self.changes) || has(self.until)',
           message: 'spec.bootstrap.restore.until is required with changes: name the last revision to restore',

@@ -21,8 +21,8 @@ export const unmarkVersion = (version: string): string => version.replaceAll(OPE
 
 /**
  * Whether the servers of a RaftCluster are OpenBao, by its status: `version` is `2.6.2+openbao`, also while no server answers.
- * With the status of one of its RaftSnapshots: whether OpenBao wrote that archive. Its `engineVersion` has no mark, since Raftsman 0.3.0
- * makes the tag of an image from it. OpenBao began with 2.0, so an archive of 1.x is from the Vault that the cluster was before.
+ * With the status of one of its RaftSnapshots: whether OpenBao wrote that archive. Its `engineVersion` has no mark, since it is
+ * stored as the tag of an image. OpenBao began with 2.0, so an archive of 1.x is from the Vault that the cluster was before.
  */
 export function isOpenBao(
   cluster: { readonly version?: string | undefined } | undefined,

@@ -51,7 +51,7 @@ export const keyDropsStatus = {
       maxItems: MAX_HOLDS,
     }),
   ),
-  // Not a field of the drop: a snapshot records that too, and an older operator would never find the two equal.
+  // Not a field of the drop: a snapshot records that too, and the two records must stay equal.
   returnedKeyDrops: Type.Optional(
     listOf(returnedKeyDrop, {
       description: 'The drops whose keys are back. They are no longer reported, and their snapshots stay held.',

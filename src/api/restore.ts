@@ -175,12 +175,12 @@ const existingCluster = Type.Object(
 
 type NewCluster = Type.Static<typeof newCluster>;
 
-/** One of the targets, beside which an earlier operator may have added `newCluster`. */
+/** One of the targets, beside which a stored object may have `newCluster`. */
 type Only<Given> = Given & {
   readonly [Other in Exclude<'cluster' | 'keys' | 'objects', keyof Given>]?: never;
 } & { readonly newCluster?: NewCluster };
 
-/** Versions up to 0.7 add `newCluster`, with the same name, beside each other target. So it is accepted there, and ignored. */
+/** A stored RaftRestore may have `newCluster`, with the same name, beside another target. So it is accepted there, and ignored. */
 const target = Type.Unsafe<
   | Only<{ readonly newCluster: NewCluster }>
   | Only<{ readonly cluster: Type.Static<typeof existingCluster> }>
@@ -367,7 +367,7 @@ const sending = Type.Object(
   { description: 'The progress of a restore into Vault, Nomad or Consul.' },
 );
 
-/** Store and archive are named here, and not beside it: version 0.3 would restore that archive alone (docs/internals/restores.md). */
+/** With changes, the status names store and archive here, and not beside it. */
 const archivedChanges = Type.Object(
   {
     storeName: nameOf('The RaftSnapshotStore with the archive and the changes.'),

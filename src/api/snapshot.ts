@@ -63,7 +63,7 @@ export const snapshotSpec = Type.Object(
     lockDays: lockDays('the archive', rules(immutable('spec.lockDays', another))),
     held: Type.Optional(
       flag(
-        'Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it, so that an older operator keeps the snapshot too.',
+        'Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it.',
       ),
     ),
   },

@@ -1,6 +1,6 @@
 /** Verification of archives: `spec.verification` of a policy, and the results in the status of policies and snapshots. */
 import * as Type from 'typebox';
-import { type Condition, findCondition, upTo } from './conditions.ts';
+import { type Condition, findCondition } from './conditions.ts';
 import { resources } from './pod.ts';
 import { cronFields } from './scheduled.ts';
 import { choice, count, flag, integer, listOf, nameOf, quantity, rules, text, time } from './schema.ts';
@@ -116,17 +116,6 @@ const failure = Type.Object(
   },
   { description: 'Why the last attempt had no result. It says nothing about the archive.' },
 );
-
-/** Why a snapshot's verification has had no result so far. An operator before 0.9 says so only in the condition, between two tries. */
-export function findProofFailure(
-  status: { readonly conditions?: readonly Condition[]; readonly verification?: SnapshotProofs } | undefined,
-): Type.Static<typeof failure> | undefined {
-  const { running } = status?.verification ?? {};
-  const verified = findCondition(status?.conditions, 'Verified');
-  if (running === undefined || running.failure || verified?.reason !== 'NotRestored') return running?.failure;
-  const { since, tried = since } = running;
-  return { message: upTo(MAX_CAUSE, verified.message), since: tried, time: tried, needsYou: true };
-}
 
 /** `status.verification` of a RaftSnapshot. */
 export const snapshotProofs = Type.Object(

@@ -20,10 +20,10 @@ export interface Lineage {
   readonly origin?: LineageOrigin;
   /**
    * Each member ends all leases in its new data before it serves. It deletes their keys after `revision`, at which the data are compared.
-   * Version 0.6 does not know this field: see `beginnersTokenOf`.
+   * It goes into the ids: see `beginnersTokenOf`.
    */
   readonly endsLeases?: boolean;
-  /** It goes into the ids, where the operator may have forgotten that the number was used before. Version 0.7 does not know it. */
+  /** It goes into the ids, where the operator may have forgotten that the number was used before. */
   readonly salt?: string;
 }
 
@@ -32,7 +32,7 @@ export type LineageOrigin =
   | { readonly aside: number; readonly until: number }
   /**
    * An archive, which is on the member's disk. `until`: its state at that revision; absent: all of it. `changes`: the folder of the archived
-   * changes that lead from the archive to `until`. Version 0.3 does not know it, and stops because the archive lacks that revision.
+   * changes that lead from the archive to `until`.
    */
   | {
       readonly archive: { readonly key: string; readonly checksum?: string; readonly changes?: string };
@@ -54,9 +54,9 @@ export const lineageVariable = 'RAFTSMAN_LINEAGE';
 export const emptyBeginVariable = 'RAFTSMAN_EMPTY_BEGIN';
 /** The variable that makes the members of a new cluster end all leases of its archive. */
 export const endLeasesVariable = 'RAFTSMAN_RESTORE_END_LEASES';
-/** The variable that tells a member until when it keeps the data of older lineages, as RFC 3339. */
+/** No program reads this variable. It is part of the stored hash of what members run, so without it they would be replaced. */
 export const keepAsideVariable = 'RAFTSMAN_KEEP_ASIDE_UNTIL';
-/** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. With it, the time above has no effect. */
+/** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. */
 export const keepAsideListVariable = 'RAFTSMAN_KEEP_ASIDE';
 
 /**
@@ -257,8 +257,8 @@ export const tokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefi
   lineage === undefined ? token : `${token}/${lineage.number}`;
 
 /**
- * The token from which a member that begins a lineage derives its ids. A member or an operator of version 0.6 drops `endsLeases`. Such a
- * member keeps keys that the others have deleted, and no hash at the first revision shows that. With other ids it never becomes their peer.
+ * The token from which a member that begins a lineage derives its ids, which are stored. A member that has kept the leases has keys that
+ * the others have deleted, and no hash at the first revision shows that. With other ids it never becomes their peer.
  */
 export const beginnersTokenOf = (token: string, { endsLeases, salt }: Lineage): string =>
   [token, ...(salt === undefined ? [] : [salt]), ...(endsLeases ? ['without-leases'] : [])].join('/');
@@ -311,12 +311,12 @@ const ENTRIES_PER_MS = 100;
  */
 export const indexAt = (timeMs: number): number => Math.floor(timeMs) * ENTRIES_PER_MS;
 
-/** The variable that tells the members of a new cluster that index. An older image does not read it. */
+/** The variable that tells the members of a new cluster that index. */
 export const firstIndexVariable = 'RAFTSMAN_FIRST_INDEX';
 
 /**
  * The index for a lineage that begins at `revision`, where the log before it has reached `seen`. It is the revision wherever that is high
- * enough: version 0.6 always takes the revision, and its restores must still go higher after a rollback.
+ * enough, as in the stored lineages that name no index.
  */
 export function raisedIndex(revision: number, seen: number | undefined, nowMs: number): number {
   const least = seen === undefined ? undefined : seen + 1000 * ENTRIES_PER_MS;

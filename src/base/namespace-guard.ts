@@ -1,8 +1,6 @@
 /**
  * Keeps a copied pod away from its original. A tool such as Velero can create a pod again in another namespace, with the addresses,
  * certificates and data of the first. It creates pods before anything that the operator could act on, so each program checks this itself.
- *
- * The pod says so in variables: an older image ignores them, but would stop at a flag that it does not know.
  */
 
 export const madeForVariable = 'RAFTSMAN_MADE_FOR_NAMESPACE';

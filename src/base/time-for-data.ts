@@ -1,7 +1,7 @@
 import { MINUTE_MS } from './time-units.ts';
 
 /**
- * How much longer a step may take that reads or writes all of a member's data. At worst, as with members of 0.4, each
+ * How much longer a step may take that reads or writes all of a member's data. At worst, each
  * value is read by itself: a GiB of Kubernetes' objects has 330,000 of them, and a network disk takes about 1 ms for each.
  */
 export const allowTimeFor = (...sizesInBytes: readonly (number | undefined)[]): number =>

@@ -55,8 +55,6 @@ export class EtcdUsers implements EngineUsers {
         return { name, roles };
       } catch (error) {
         if (isOf(error, 'ETCD_AUTH_NOT_ENABLED')) return undefined;
-        // Every etcd knows this call, also where there are no users; nodes of Raftsman 0.1.0 do not.
-        if (isOf(error, 'ETCD_UNIMPLEMENTED')) throw mistaken(endpoint);
         if (user !== undefined || !isOf(error, 'ETCD_AUTH_FAILED')) throw error;
       }
       const { roles } = await client.call(authMethods.userGet, { name }, limits);

@@ -2,7 +2,7 @@
 import { keepAsideFrom, lineageFrom, tokenOf } from '../base/lineage.ts';
 import type { Container } from '../kube/shapes.ts';
 import { emptyBeginKey, keepAsideKey, keepAsideListKey } from './member-containers.ts';
-import type { ClusterConfig, EngineProfile, MemberInput } from './profile.ts';
+import type { ClusterConfig, MemberInput, StoredConfig } from './profile.ts';
 
 export const ports = { client: 2379, peer: 2380, metrics: 2381 } as const;
 
@@ -57,7 +57,6 @@ export function writeConfig({
   secured,
   lineage,
   mayBeginEmpty,
-  keepAsideUntil,
   keepAside,
 }: ClusterConfig): Readonly<Record<string, string>> {
   const scheme = secured ? 'https' : 'http';
@@ -65,16 +64,13 @@ export function writeConfig({
     'initial-cluster-state': formed ? 'existing' : 'new',
     'initial-cluster': members.map(({ name, host }) => `${name}=${scheme}://${host}:${ports.peer}`).join(','),
     joining: joining.join(','),
-    // Pods of restored clusters that 0.1.0 made read this at every start.
-    formed: String(formed),
     ...(lineage === undefined ? {} : { lineage: JSON.stringify(lineage) }),
     ...(lineage && mayBeginEmpty && { [emptyBeginKey]: String(lineage.number) }),
-    ...(keepAsideUntil === undefined ? {} : { [keepAsideKey]: keepAsideUntil }),
     ...(keepAside === undefined ? {} : { [keepAsideListKey]: JSON.stringify(keepAside) }),
   };
 }
 
-export function readConfig(data: Readonly<Record<string, string>>): ReturnType<EngineProfile['readConfig']> {
+export function readConfig(data: Readonly<Record<string, string>>): StoredConfig {
   const members = data['initial-cluster'] || undefined;
   return {
     formed: data['initial-cluster-state'] === 'existing',

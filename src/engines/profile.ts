@@ -75,10 +75,20 @@ export interface ClusterConfig {
   readonly lineage?: Lineage;
   /** Members may begin that lineage on empty disks. */
   readonly mayBeginEmpty?: boolean | undefined;
-  /** From then on, members delete the data of earlier lineages when they start. RFC 3339. Absent: they keep them. */
-  readonly keepAsideUntil?: string;
-  /** Which of these data members keep. Members that know this record ignore `keepAsideUntil`. */
+  /** Which data of earlier lineages members keep. */
   readonly keepAside?: KeepAside;
+}
+
+/** What the ConfigMap of a cluster says. */
+export interface StoredConfig {
+  readonly formed: boolean;
+  /** Their names, if there are any. */
+  readonly members?: readonly string[];
+  /** Absent if there is none, or none that this version understands. */
+  readonly lineage?: Lineage;
+  readonly keepAside?: KeepAside;
+  /** A stored ConfigMap may have this in place of `keepAside`: until when all data of earlier lineages are kept. RFC 3339. */
+  readonly keepAsideUntil?: string;
 }
 
 /** Parts of a member's pod template. */
@@ -174,15 +184,7 @@ export interface EngineProfile {
    * container sees new values although its pod stays as it is.
    */
   writeConfig(config: ClusterConfig): Readonly<Record<string, string>>;
-  /** Reads these data again. `members`: their names, if there are any. */
-  readConfig(data: Readonly<Record<string, string>>): {
-    readonly formed: boolean;
-    readonly members?: readonly string[];
-    /** Absent if there is none, or none that this version understands. */
-    readonly lineage?: Lineage;
-    readonly keepAsideUntil?: string;
-    readonly keepAside?: KeepAside;
-  };
+  readConfig(data: Readonly<Record<string, string>>): StoredConfig;
   /** Whether running members reload the CAs that they trust. Members of every engine reload their own certificates. */
   readonly reloadsTrust: boolean;
   /**

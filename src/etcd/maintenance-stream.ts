@@ -17,8 +17,8 @@ export interface SnapshotMetadata {
   readonly index: number;
   readonly term: number;
   readonly revision: number;
-  /** The oldest revision in its history. Members of Raftsman 0.3.0 do not say it. */
-  readonly compactedRevision?: number;
+  /** The oldest revision in its history. */
+  readonly compactedRevision: number;
   /** The Raft configuration in the snapshot, and the index of the entry that made it. */
   readonly configuration: readonly SnapshotMember[];
   readonly configurationIndex: number;

@@ -163,7 +163,7 @@ function matches(key: string, item: unknown): boolean {
 }
 
 /** Whether the server has all of this value and no more. It may write the value in its own way. */
-export function sameAtomic(desired: unknown, live: unknown, path: Path = []): boolean {
+function sameAtomic(desired: unknown, live: unknown, path: Path = []): boolean {
   if (Array.isArray(desired)) {
     return (
       Array.isArray(live) &&

@@ -9,15 +9,7 @@ import { type KubernetesMinor, readyKubernetes } from '../../hack/kubernetes/par
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { unpackPackages } from '../../hack/kubernetes/ready.ts';
 import type { Manifest } from '../../src/api/kinds.ts';
-import {
-  beforeChanges,
-  beforeClients,
-  beforeGuards,
-  beforeInterim,
-  beforeKeyTrials,
-  beforeSeeds,
-  released,
-} from '../e2e/released.ts';
+import { released } from '../e2e/released.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { examples } from './manifests.ts';
@@ -29,13 +21,13 @@ const root = resolve(import.meta.dirname, '../..');
 const releases = [
   'd2f7ab2',
   '4b578f9',
-  beforeChanges.commit,
+  'ed1f4694',
   'a3100798',
-  beforeInterim.commit,
-  beforeClients.commit,
-  beforeSeeds.commit,
-  beforeGuards.commit,
-  beforeKeyTrials.commit,
+  '7e9f996d',
+  '664ed636',
+  '7906b834',
+  '1bf85c52',
+  '48980d62',
   '4cd19480',
   released.commit,
 ];

@@ -110,12 +110,8 @@ const releasedAlerts =
   raftclusterquorumlost raftcompactionsfail raftcopiesfail raftdatabasenearquota raftleaderchangesoften raftmemberdown
   raftpolicynotready raftproofoverdue raftsmanoperatordown raftsmanoperatorfails raftsnapshotoverdue raftsnapshotsfail
   raftsnapshotsmissing raftspecnotknown raftstorenotready`.split(/\s+/);
-/** Alerts and messages of released versions carry these links. */
-const releasedLinks = [
-  'docs/plugin.md',
-  'docs/restoring.md',
-  ...releasedAlerts.map((alert) => `docs/operations/alerts.md#${alert}`),
-];
+/** Alerts of released versions carry these links. */
+const releasedLinks = releasedAlerts.map((alert) => `docs/operations/alerts.md#${alert}`);
 
 // ---- Reading a page
 

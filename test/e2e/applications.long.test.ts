@@ -6,11 +6,9 @@ import { SPREAD_MS } from '../../src/operator/tls/authority.ts';
 import { certificatesOf } from '../../src/operator/tls/inspect-secret.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
-import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
-import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { localValues, release } from './operator.ts';
-import { beforeClients, bringReleased, pinnedEngine } from './released.ts';
+import { example, newNamespace, removeNamespace } from './namespace.ts';
+import { pinnedEngine } from './released.ts';
 
 const engines = ['Embedded', 'Etcd'];
 let data: Kubectl;
@@ -129,20 +127,3 @@ test('they work at each step to a new CA', () =>
       await data.run(['annotate', 'secret', `${name}-ca`, `${CA_SINCE}=${since}`, '--overwrite']);
     }
   }));
-
-test('a release without RaftClients leaves their users, Secrets and network access alone, and their namespaces can go', async () => {
-  const old = await bringReleased(beforeClients);
-  const before = await shop.list('secrets');
-  await install({ ...release(), ...old, values: localValues }, patienceMs);
-  await until(
-    'the old members',
-    async () => (await data.get('raftcluster', 'embedded'))?.status?.['image'] === old.image,
-    { everyMs: 2_000 },
-  );
-  await inBoth(async (name) => {
-    await ready(data, name);
-    await until('the applications', () => expectOwnKeys(name).then(() => true), { everyMs: 2_000 });
-    expect(JSON.stringify(await data.get('networkpolicy', name))).toContain(shop.namespace);
-  });
-  expect(await shop.list('secrets')).toEqual(before);
-}, 1_800_000);

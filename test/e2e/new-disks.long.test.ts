@@ -11,29 +11,21 @@ import { apiVersion } from '../../src/api/meta.ts';
 import { memberSelector } from '../../src/operator/resources/labels.ts';
 import { patienceMs } from '../setup/until.ts';
 import { policyWithChanges } from './archiving.ts';
-import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, localName, newNamespace, removeNamespace } from './namespace.ts';
-import { localValues, release } from './operator.ts';
 import { commandsOf, pageOf, recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
-import { bringReleased, pinnedEngine, type Released } from './released.ts';
-import { expectData, keepPods, runRestore, writeBatch } from './restoring.ts';
+import { pinnedEngine } from './released.ts';
+import { expectData, runRestore, writeBatch } from './restoring.ts';
 import { underClients } from './service-clients.ts';
-import { image, imageArchive } from './setup.ts';
+import { imageArchive } from './setup.ts';
 
 const changeStorage = recipe('change-storage');
 const moveMember = commandsOf(pageOf('docs/run/disks.md'), 'New disks')[1]!;
 const engines = ['Embedded', 'Etcd'];
 let kubectl: Kubectl;
 let user: PluginUser;
-let old: Released;
-
-// A new machine builds this image, which takes minutes.
-beforeAll(async () => {
-  old = await bringReleased({ version: '0.3.0-changes', commit: 'a3100798' });
-});
 
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-new-disks');
@@ -231,30 +223,4 @@ test('a member leaves a cordoned node with local disks, and only once', async ()
   } finally {
     await node.remove();
   }
-});
-
-test('0.3.0 makes the clusters whole in the middle of it, and an upgrade continues', async () => {
-  await using embedded = await create('back-embedded', 'Embedded', 3);
-  await using etcd = await create('back-etcd', 'Etcd', 1);
-  const both = [
-    [embedded, 3],
-    [etcd, 1],
-  ] as const;
-  const stopMidway = async ([cluster]: (typeof both)[number]) => {
-    const letPodsGo = await keepPods(cluster);
-    await paste(cluster, changeStorage);
-    await cluster.untilTold('RemovingMember', cluster.name);
-    return letPodsGo;
-  };
-  await underClients(embedded, () =>
-    underClients(etcd, async () => {
-      const held = await Promise.all(both.map(stopMidway));
-      await install({ ...release(), ...old, values: localValues }, patienceMs);
-      await Promise.all(held.map((letPodsGo) => letPodsGo()));
-      for (const [cluster, size] of both) await cluster.calm(size, 2 * patienceMs);
-      expect((await embedded.disks()).map(({ spec }) => spec.storageClassName)).toContain('standard');
-      await install({ ...release(), image, values: localValues }, patienceMs);
-      for (const [cluster, size] of both) await untilDisks(cluster, size);
-    }),
-  );
 });

@@ -27,14 +27,11 @@ import { anywhere, example, kubeconfig, localName, newNamespace, ready, removeNa
 import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
 import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
-import { bringReleased } from './released.ts';
+import { bringReleased, released } from './released.ts';
 import { expectSmallImage } from './small-image.ts';
 import { onCluster } from './target.ts';
 import { followTutorial } from './tutorial.ts';
 import { Upgraded } from './upgraded.ts';
-
-/** The last commit that users got as 0.3.0. Unlike the first, it archives changes. */
-const withChanges = { version: '0.3.0-changes', commit: 'a3100798' };
 
 const files = newFolder();
 let tools: Tools;
@@ -184,8 +181,8 @@ test('the tutorial works with the chart from the registry', async () => {
   expect(await operatorImage()).toBe(releasedImage());
 });
 
-test(`an upgrade from ${withChanges.commit} loses no acknowledged write, and the archived changes have them all`, async () => {
-  const [old, reader] = await Promise.all([bringReleased(withChanges), newReader(), withoutRaftsman()]);
+test(`an upgrade from ${released.version} loses no acknowledged write, and the archived changes have them all`, async () => {
+  const [old, reader] = await Promise.all([bringReleased(), newReader(), withoutRaftsman()]);
   await install({ ...release(), ...old, values: localValues }, patienceMs);
   const kubectl = await newNamespace('e2e-release-upgrade');
   await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));

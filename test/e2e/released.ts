@@ -18,17 +18,8 @@ export const beforeKeyTrials = { version: '0.8.0', commit: '48980d62' } as const
 /** The last release whose pods do not check their namespace. */
 export const beforeGuards = { version: '0.7.0', commit: '1bf85c52' } as const;
 
-/** The last release that knows no CA seeds. */
+/** The release with which the benchmark compares a restore to a time. */
 export const beforeSeeds = { version: '0.6.0', commit: '7906b834' } as const;
-
-/** The last release that knows no RaftClients. */
-export const beforeClients = { version: '0.5.0', commit: '664ed636' } as const;
-
-/** The last release that knows no interim snapshots. */
-export const beforeInterim = { version: '0.4.0', commit: '7e9f996d' } as const;
-
-/** The last release that knows neither archived changes nor put-backs. */
-export const beforeChanges = { version: '0.3.0', commit: 'ed1f4694' } as const;
 
 /** `spec.engine` for a cluster that meets a release. That has an older etcd as its default, whose image the node lacks. */
 export const pinnedEngine = (type: string) => ({ type, ...(type === 'Etcd' && { version: versions.etcd }) });

@@ -15,13 +15,12 @@ import { bringBack, saveObjects } from '../operator/resources/bring-back.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
-import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
-import { localValues, release, withoutRaftsman } from './operator.ts';
+import { withOperator } from './operator.ts';
 import { recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
-import { beforeSeeds, bringReleased, pinnedEngine, type Released } from './released.ts';
+import { pinnedEngine } from './released.ts';
 import { image } from './setup.ts';
 import { type Application, startApplication } from './stubborn-application.ts';
 import { onCluster, type Target } from './target.ts';
@@ -30,7 +29,6 @@ import { localNode } from './theirs/local.ts';
 const LONG_MS = 1_800_000;
 
 let bucket: S3Server;
-let old: Released;
 let shop: Kubectl;
 const sites: Site[] = [];
 
@@ -125,8 +123,7 @@ const atBoth = (work: (site: Site) => Promise<unknown>) => Promise.all(sites.map
 
 beforeAll(async () => {
   bucket = await startS3({ address: localNode(kubeconfig()).addresses.host });
-  [old] = await Promise.all([bringReleased(beforeSeeds), withoutRaftsman()]);
-  await install({ ...release(), ...old, values: localValues }, patienceMs);
+  await withOperator();
   shop = await newNamespace('e2e-same-shop');
   for (const type of ['Embedded', 'Etcd'])
     sites.push(new Site(type, await newNamespace(`e2e-same-${type.toLowerCase()}`)));
@@ -138,7 +135,7 @@ afterAll(async () => {
 });
 
 test(
-  'clusters of 0.6.0 get a copy of their CA with the upgrade',
+  'clusters keep a copy of their CA',
   async () => {
     await atBoth(async (site) => {
       const { there, type } = site;
@@ -165,7 +162,6 @@ test(
       await site.untilWrites();
       await site.takeSnapshot();
     });
-    await install({ ...release(), image, values: localValues }, patienceMs);
     await atBoth(async (site) => {
       await site.untilMembersRun(image);
       const seed = await until('the copy', () => site.there.get('secret', 'demo-ca-seed'));

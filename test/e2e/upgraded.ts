@@ -2,7 +2,6 @@
 
 import { expect } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
-import { GUARDED } from '../../src/operator/resources/labels.ts';
 import { Clients } from '../clients/clients.ts';
 import { patienceMs } from '../setup/until.ts';
 import { policyWithChanges, untilArchived } from './archiving.ts';
@@ -28,7 +27,6 @@ export class Upgraded {
   #archivedSince: string | undefined;
   #clients: Clients | undefined;
   #processes: readonly string[] = [];
-  #wasGuarded = false;
   #data: readonly KeyValue[] = [];
 
   static async of(kubectl: Kubectl, engine: string, images: Images): Promise<Upgraded> {
@@ -64,7 +62,6 @@ export class Upgraded {
     });
     await this.#clients.more(20, patienceMs);
     this.#processes = await this.#listProcesses();
-    this.#wasGuarded = (await cluster.pods()).every(({ metadata }) => metadata.annotations?.[GUARDED] !== undefined);
   }
 
   /** Changes when a pod is replaced, or its container restarts. */
@@ -83,8 +80,7 @@ export class Upgraded {
   }
 
   /**
-   * Members of etcd have our image only in an init container. The operator does not replace them for that, so a user restarts them. But it
-   * does replace those that lack the namespace guard.
+   * Members of etcd have our image only in an init container. The operator does not replace them for that, so a user restarts them.
    */
   async #restart(): Promise<void> {
     const { kubectl } = this.#cluster;
@@ -103,7 +99,7 @@ export class Upgraded {
 
   /** Resolves when the new operator has replaced the members, and these have acknowledged writes. */
   async becomeNew(): Promise<void> {
-    if (this.#engine === 'Etcd' && this.#wasGuarded) await this.#restart();
+    if (this.#engine === 'Etcd') await this.#restart();
     await this.#cluster.until(`to run ${this.#images.to}`, patienceMs, async () => {
       const members = await this.images();
       return (

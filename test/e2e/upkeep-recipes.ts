@@ -182,27 +182,6 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     }
   });
 
-  test('a volume that an earlier restore test has left is deleted, and no other', async () => {
-    const volumes: string[] = [];
-    for (const name of ['data-proof-demo-1f3c-0', 'data-shop-0']) {
-      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } };
-      await kubectl.apply(
-        JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec }),
-      );
-      const volume = await until(
-        'a volume',
-        async () => (await kubectl.get('pvc', name))?.spec?.['volumeName'] as string,
-      );
-      await type(recipe('delete-left-volume').replace('NAME', volume).replace('Delete', 'Retain'));
-      await kubectl.run(['delete', 'pvc', name]);
-      await kubectl.run(['wait', `pv/${volume}`, '--for=jsonpath={.status.phase}=Released', '--timeout=5m']);
-      volumes.push(volume);
-    }
-    expect((await type(recipe('list-left-volumes'))).match(/^\S+/gm)).toEqual([volumes[0]]);
-    for (const volume of volumes) await type(recipe('delete-left-volume').replace('NAME', volume));
-    await kubectl.run(['wait', '--for=delete', ...volumes.map((volume) => `pv/${volume}`), '--timeout=5m']);
-  });
-
   test('a report without the plugin has objects, events and logs, and no Secret', async () => {
     const block = recipe('report-without-plugin');
     await type(block.replaceAll('--namespace shop', `--namespace ${kubectl.namespace}`));

@@ -15,7 +15,7 @@ import { differences, digest, type KeyValue, readData, writeData } from './data.
 import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { anywhere, example, newNamespace, removeNamespace } from './namespace.ts';
+import { anywhere, example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release, withOperator, withoutOperator } from './operator.ts';
 import { Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
@@ -212,6 +212,14 @@ describe(`a backup that was made under ${beforeGuards.version}, beside a product
       backup = await velero.backUp('old', production.clusters);
     });
     await suspendBackups(production);
+    const last = await bringReleased();
+    await install({ ...release(), ...last, values: localValues }, patienceMs);
+    const reader = await Reader.of(kubeconfig());
+    const isUpToDate = new RegExp(`${cluster.name} +UpToDate +${last.image}$`, 'm');
+    await cluster.until(`to run ${last.image}`, SETUP_MS, async () =>
+      isUpToDate.test(await reader.type(recipe('list-updates'))),
+    );
+    reader.leave();
     await withOperator();
     await cluster.until(`to run ${image}`, SETUP_MS, () => runs(image));
     archives = await listArchives(production);
@@ -230,8 +238,7 @@ describe(`a backup that was made under ${beforeGuards.version}, beside a product
     await expectHarmless(production, backup, 'old-unattended', ({ namespace }) =>
       withoutOperator(async () => {
         await velero.restoreWithVolumes(backup, namespace);
-        for (const member of backup.members)
-          await untilLogged(production.kubectl, member, /two processes claim the ID of one member/);
+        for (const member of backup.members) await untilLogged(production.kubectl, member, /names no process ID/);
         await delay(WATCH_MS);
       }),
     );

@@ -40,7 +40,6 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
     expect(parts).not.toMatch(/lineage|aside/i);
     const config = { formed: true, members: [{ name: 'c-0', host: 'h' }], joining: [], secured: false };
     expect(Object.keys(profile.writeConfig(config)).sort()).toEqual([
-      'formed',
       'initial-cluster',
       'initial-cluster-state',
       'joining',
@@ -87,9 +86,10 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
     expect(profile.readConfig(data).keepAside).toEqual(keepAside);
   });
 
-  test('read it from the cluster’s ConfigMap, with the time until which replaced data are kept', () => {
-    const config = { formed: true, members: [], joining: [], secured: false, lineage, keepAsideUntil: 'then' };
-    expect(profile.readConfig(profile.writeConfig(config))).toMatchObject({ lineage, keepAsideUntil: 'then' });
+  test('read it from the cluster’s ConfigMap, with a stored time until which replaced data are kept', () => {
+    const config = { formed: true, members: [], joining: [], secured: false, lineage };
+    const stored = { ...profile.writeConfig(config), 'keep-aside-until': 'then' };
+    expect(profile.readConfig(stored)).toMatchObject({ lineage, keepAsideUntil: 'then' });
     expect(profile.readConfig({ lineage: '{"number":"x"}' }).lineage).toBeUndefined();
   });
 });

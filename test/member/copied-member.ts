@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { expect } from '@jest/globals';
 import { freePorts } from '../setup/ports.ts';
 import { until } from '../setup/until.ts';
-import { bytes, type MemberProgram, TestCluster, TestMember } from './members.ts';
+import { bytes, TestCluster, TestMember } from './members.ts';
 
 const conflicts = 'raftsman_peer_id_conflicts_total';
 
@@ -34,8 +34,7 @@ function keepWriting(members: readonly TestMember[]): () => Promise<number> {
 
 const linesWith = ({ output }: TestMember, text: string) => output.split('\n').filter((line) => line.includes(text));
 
-/** `program`: what the copies run. Default: this version. */
-export async function expectCopiesHarmless(program?: MemberProgram): Promise<void> {
+export async function expectCopiesHarmless(): Promise<void> {
   const cluster = await TestCluster.create(3);
   const copies: TestMember[] = [];
   const { members } = cluster;
@@ -53,7 +52,6 @@ export async function expectCopiesHarmless(program?: MemberProgram): Promise<voi
 
     let stop = keepWriting(members);
     for (const copy of copies) {
-      copy.program = program ?? copy.program;
       copy.start();
     }
     const answers = ({ output }: TestMember) =>

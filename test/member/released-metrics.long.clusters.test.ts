@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { released } from '../e2e/released.ts';
 import { mainFile } from '../setup/program.ts';
-import { programAt } from './first-release.ts';
 import { bytes, programIn, TestCluster } from './members.ts';
+import { programAt } from './released-program.ts';
 
 /** Which handles, requests and collections a process has had differs from run to run. */
 const varying = /^nodejs_(active_\w+|gc_\w+)\{/;

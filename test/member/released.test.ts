@@ -50,7 +50,6 @@ function expectWritten(state: KeyValues): void {
 test('a data folder: every key, also those that are only in the log, and the hash that its own member had', async () => {
   const state = await releasedMember('again');
   expectWritten(state);
-  // Other members may still run the first version.
   expect(state.directory.level).toBe(0);
   expect(await state.hash()).toEqual({ hash: released.hash, hashRevision: released.revision, compactRevision: 20 });
 });

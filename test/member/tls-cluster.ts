@@ -73,7 +73,14 @@ export async function refuseStrangers({ cluster, tls }: Secured): Promise<number
     return ReloadingCertificates.open({ ...none, ...own, use: 'peer', trustedCaFile, clientCertAuth: true }, log);
   };
   const { clusterId, memberId } = await identity(leader);
-  const meeting: Meeting = { purpose: 'messages', clusterId, from: asMemberId('1'), to: memberId, peerUrls: [] };
+  const meeting: Meeting = {
+    purpose: 'messages',
+    process: 'stranger',
+    clusterId,
+    from: asMemberId('1'),
+    to: memberId,
+    peerUrls: [],
+  };
   const [none, foreign] = [await filesOf('none', first, false), await filesOf('foreign', strange)];
   const good = await filesOf('good', first);
   const elsewhere = { ...meeting, clusterId: 'bad' };

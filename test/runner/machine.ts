@@ -7,7 +7,7 @@ import { isBuilt } from '../../hack/kubernetes/go-settings.ts';
 import { oldestGlibc } from '../../hack/kubernetes/parts.ts';
 import { unpackReady } from '../../hack/kubernetes/ready.ts';
 import { probeMachine } from '../../hack/kubernetes/sandbox.ts';
-import { isInHistory } from '../member/first-release.ts';
+import { isInHistory } from '../member/released-program.ts';
 
 import type { Machine } from './needs.ts';
 

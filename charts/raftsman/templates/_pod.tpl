@@ -34,7 +34,7 @@ imagePullSecrets:
   - name: {{ kindIs "map" . | ternary (get (kindIs "map" . | ternary . dict) "name") . }}
   {{- end }}
 {{- end }}
-{{- $context := include "raftsman.earlier" . | fromYaml | dig "pod" dict | merge (deepCopy (.Values.podSecurityContext | default dict)) }}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
 {{- $ids := dict }}
 {{- range $id := list "runAsUser" "runAsGroup" }}
 {{- if eq (get $context $id | toString) "65532" }}
@@ -67,23 +67,6 @@ volumes:
 {{- with $pods.schedulerName }}
 schedulerName: {{ . }}
 {{- end }}
-{{- end -}}
-
-{{- /* Defaults for an upgrade from 0.1.0 with `helm upgrade --reuse-values`, which has only the values of 0.1.0. userIds was not among them. */ -}}
-{{- define "raftsman.earlier" -}}
-{{- if not .Values.userIds -}}
-pod:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  seccompProfile:
-    type: RuntimeDefault
-container:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities:
-    drop: [ALL]
-{{- end -}}
 {{- end -}}
 
 {{- /* Joins two lists. If two items have the same value in the field KEY, the first one wins. */ -}}
@@ -135,7 +118,7 @@ volumeMounts:
 resources:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with $values.containerSecurityContext | default (include "raftsman.earlier" .root | fromYaml | dig "container" dict) }}
+{{- with $values.containerSecurityContext }}
 securityContext:
   {{- toYaml . | nindent 2 }}
 {{- end }}

@@ -114,7 +114,7 @@ So a new field is guarded at any depth, if each plain field that is an object ha
 
 {{- include "raftsman.authorPolicy" (dict "root" . "name" "new-clusters" "resource" "raftrestores") }}
   matchConditions:
-    # Beside another target, newCluster is only a placeholder for older operators.
+    # Beside another target, a stored newCluster is ignored.
     - name: creates-a-cluster
       expression: "!has(object.spec.target.cluster) && !has(object.spec.target.keys) && !has(object.spec.target.objects)"
     - name: orders-it

@@ -78,7 +78,7 @@ subjects:
     namespace: {{ include "raftsman.namespace" . }}
 ---
 {{- end }}
-# The Lease for the leader election of the operator's pods, in their namespace. The Lease of version 0.1.0 is read as well.
+# The Lease for the leader election of the operator's pods, in their namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -91,7 +91,7 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: {{ list "raftsman-operator" (printf "%s-operator" $name) | uniq | toJson }}
+    resourceNames: {{ list (printf "%s-operator" $name) | toJson }}
     verbs: [get, update, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

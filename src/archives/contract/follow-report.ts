@@ -86,16 +86,13 @@ const clusterSchema = Type.Object({
   needsSnapshotAfter: Type.Optional(count),
   /** The newest moment can be restored, but the snapshots lack the present users, or the times of `undated`. */
   wantsSnapshotFor: Type.Optional(Type.Enum(['Users', 'Times'])),
-  /**
-   * The changes since the newest snapshot are larger than its data. It is no value of `wantsSnapshotFor`, because an
-   * operator of version 0.4 would refuse the whole report.
-   */
+  /** The changes since the newest snapshot are larger than its data. */
   isOutgrown: Type.Optional(Type.Boolean()),
   /** The changes of these stretches are archived, but nothing tells when they happened. */
   undated: Type.Optional(Type.Array(Type.Object({ from: time, until: time }))),
   /**
    * What the last `GET /changes?CLUSTER=STAMP` said. A new one makes the pod list the snapshots. If its part after a dot is new, the pod also
-   * reads their facts again. Older pods have none.
+   * reads their facts again. Absent until the pod was asked with one.
    */
   snapshotsStamp: Type.Optional(Type.String()),
   /** Received, and not in the store yet. */
@@ -112,8 +109,8 @@ export type ClusterReport = Type.Static<typeof clusterSchema>;
 
 const reportSchema = Type.Object({
   clusters: Type.Array(clusterSchema),
-  /** The time that a change would get now, in milliseconds. Absent before 0.6.0. */
-  now: Type.Optional(Type.Number()),
+  /** The time that a change would get now, in milliseconds. */
+  now: Type.Number(),
 });
 export type FollowReport = Type.Static<typeof reportSchema>;
 

@@ -61,7 +61,7 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly cluster?: string;
   /**
    * Bytes of the state, which each member's disk and quota must hold. With `changes`, members compact it, and the quota
-   * has to hold only `dbSizeInUse`. Absent in results of Raftsman 0.1.0.
+   * has to hold only `dbSizeInUse`. A stored result may lack it.
    */
   readonly stateBytes?: number;
   /** When the snapshot was taken. RFC 3339, UTC. */
@@ -177,7 +177,7 @@ export interface MomentFacts {
   /** The revisions that could have been chosen. */
   readonly oldestRevision: number;
   readonly newestRevision: number;
-  /** How many changes of keys follow the revision in the same history. Absent in results of Raftsman 0.3.0. */
+  /** How many changes of keys follow the revision in the same history. A stored result may lack it. */
   readonly newerChanges?: number;
   /** For `find --newest` and `moment`: which archives were skipped, and what to know about the choice. */
   readonly notes?: readonly string[];
@@ -277,10 +277,7 @@ export type JobOutcome = ArchiveResult | MomentResult | PutBackResult | DeleteRe
 /** Exit statuses. 2 is for wrong usage, as everywhere. */
 export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
 
-/**
- * An outcome as a termination message has it. Raftsman 0.3.0 knows no archived changes, and would restore the archive alone. It does not take a
- * result without `checksum` for that of an archive.
- */
+/** An outcome as a termination message stores it. With archived changes, the checksum is only that of their base, and is named so. */
 export function toWritten(outcome: JobOutcome): object {
   if (!isArchiveResult(outcome) || outcome.changes === undefined) return outcome;
   const { checksum: baseChecksum, ...rest } = outcome;

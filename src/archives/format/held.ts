@@ -7,13 +7,13 @@ export interface HeldFacts {
   readonly storageVersion?: string;
   /** Bytes that hold data, as the member reported. Defragmentation frees the rest. */
   readonly dbSizeInUse?: number;
-  /** For archives of etcd: what `StateHistory.recordsHash` gives at their revision. Absent before Raftsman 0.5.0. */
+  /** For archives of etcd: what `StateHistory.recordsHash` gives at their revision. An archive may lack it. */
   readonly recordsHash?: number;
-  /** For archives of the embedded engine: the `KeySum` at their revision. Absent before Raftsman 0.7.0. */
+  /** For archives of the embedded engine: the `KeySum` at their revision. An archive may lack it. */
   readonly sum?: string;
-  /** The embedded member that has sent the state, in hex. Absent before Raftsman 0.6.0. */
+  /** The embedded member that has sent the state, in hex. An archive may lack it. */
   readonly memberId?: string;
-  /** How many keys have a lease. Absent if none has, and before Raftsman 0.7.0. */
+  /** How many keys have a lease. Absent if none has, or if they were not counted. */
   readonly leasedKeys?: number;
   /** The state has every change since this revision, as `RevisionSpan.oldest` says. */
   readonly compactedRevision?: number | undefined;

@@ -112,7 +112,7 @@ function findPlace(
   const { folder, opening } = folders[place]!;
   const origin = origins.get(idOfFolder(folder));
   if (!idOfFolder(folder).includes('-')) return place;
-  // Earlier versions wrote no origins. The records of such a snapshot are compared with the changes.
+  // A stored snapshot may name no origin. Its records are then compared with the changes.
   const isOwn = origin ? time >= Date.parse(origin.time) : time >= opening.time || revision <= opening.revision;
   return isOwn ? place : place - 0.5;
 }

@@ -57,7 +57,7 @@ async function readSnapshot(
   }
 }
 
-/** What the etcd held before the first archived change. Followers before 0.8.0 did not note that. */
+/** What the etcd held before the first archived change. Stored changes may have no note of that. */
 async function readBeginning(
   store: Store,
   { folder, after }: Folder,

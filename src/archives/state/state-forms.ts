@@ -1,4 +1,4 @@
-/** Finds out from an archive's state what its metadata do not tell: the past, and some facts that Raftsman 0.1.0 left out. */
+/** Finds out from an archive's state what its metadata do not tell: the past, and facts that the earliest archives lack. */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../api/cluster.ts';
 import type { ReadAt } from '../format/etcd/bolt.ts';
@@ -25,7 +25,7 @@ interface EarlierHash {
 }
 
 export const stateForms: Readonly<Record<EngineType, StateForm>> = {
-  // The hash of Raftsman 0.1.0 is the CRC-32C over a member's history, which a restore does not keep.
+  // The hash in the earliest archives is the CRC-32C over a member's history, which a restore does not keep.
   Embedded: {
     openHistory: openEmbeddedHistory,
     earlierHash: { is: (hash) => hash.length === 8, renew: async (...state) => (await digestState(...state)).hash },

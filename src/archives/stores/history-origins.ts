@@ -1,6 +1,6 @@
 /**
  * Where a history of a cluster began, and from what: `NAMESPACE.changes/CLUSTER/ID.origin-xxxxxxxx.json`, beside the
- * folder of its changes. Earlier versions take such a file for the facts of an archive, and leave it alone.
+ * folder of its changes.
  */
 import { hash } from 'node:crypto';
 import * as Type from 'typebox';

@@ -143,10 +143,8 @@ function member(input: MemberInput): MemberParts {
     restore: input.archive && {
       args: [
         `--restore-archive=${archiveFile}`,
-        // A flag, since an older image has to stop: it would restore newer data.
         ...(input.archive.until === undefined ? [] : [`--restore-until=${input.archive.until}`]),
       ],
-      // A variable, since an older image stops at a flag that it does not know.
       env: [
         { name: 'RAFTSMAN_RESTORE_ARCHIVE_ONCE', value: 'true' },
         { name: 'RAFTSMAN_RESTORE_ARCHIVE_VERIFIED', value: 'true' },

@@ -9,12 +9,12 @@ export const protobufPackage = "raftsmanpb";
 
 export const protobufFileName = "raftsman.proto";
 
-/** Calls that only Raftsman's members have. etcd and older members answer UNIMPLEMENTED. */
+/** Calls that only Raftsman's members have. etcd answers UNIMPLEMENTED. */
 
 export interface HashKeysRequest {
   /** Hash at this revision. 0: the newest. */
   revision: number;
-  /** Members before 0.7.0 ignore these two: they answer with a hash, and without a sum. */
+  /** Which digests to compute. By default, only the hash. */
   withSum: boolean;
   withoutHash: boolean;
 }
@@ -26,7 +26,7 @@ export interface HashKeysResponse {
   keys: number;
   /** Hexadecimal. */
   hash: string;
-  /** How many of the keys have a lease. Members before 0.7.0 do not count them. */
+  /** How many of the keys have a lease. */
   leasedKeys: number;
   /** Hexadecimal: a KeySum of src/archives/format/key-sum.ts. */
   sum: string;

@@ -205,12 +205,7 @@ export const flags = {
   'keep-aside': {
     value: 'JSON',
     default: '',
-    help: 'set by the operator: which of the data that others have replaced are kept. The rest is deleted at a start. With this, --keep-aside-until has no effect',
-  },
-  'keep-aside-until': {
-    value: 'TIME',
-    default: '',
-    help: 'set by the operator: from then on, data that others have replaced are deleted at a start (RFC 3339). Empty: they are kept',
+    help: 'set by the operator: which of the data that others have replaced are kept. The rest is deleted at a start',
   },
   'log-level': { value: 'LEVEL', default: 'info', help: 'debug, info, warn or error' },
   'log-format': { value: 'json|text', default: 'json', help: 'format of the log' },

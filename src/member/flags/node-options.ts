@@ -58,10 +58,8 @@ export interface NodeOptions {
   readonly restoreEndLeases: boolean;
   /** Which history the cluster's data are of; undefined: its first. */
   readonly lineage: Lineage | undefined;
-  /** Which data of earlier lineages are kept. With this, `keepAsideUntil` does not count. */
+  /** Which data of earlier lineages are kept. */
   readonly keepAside: KeepAside | undefined;
-  /** When the data of earlier lineages may be deleted, in milliseconds since 1970; Infinity: never. */
-  readonly keepAsideUntil: number;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
   readonly logFormat: 'json' | 'text';
   /** `stderr`, `stdout`, or files. */
@@ -199,7 +197,6 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
     restoreRootPassword: text('restore-root-password'),
     lineage: text('lineage') === '' ? undefined : lineageOf(text('lineage')),
     keepAside: keepAsideIn(text('keep-aside')),
-    keepAsideUntil: text('keep-aside-until') === '' ? Number.POSITIVE_INFINITY : timeOf(text('keep-aside-until')),
     logLevel: logLevel(text('log-level')),
     logFormat: text('log-format') === 'console' ? 'text' : oneOf('log-format', text('log-format'), ['json', 'text']),
     logOutputs: logOutputs(listOf(text('log-outputs'))),
@@ -248,13 +245,6 @@ function lineageOf(text: string): Lineage {
   const lineage = lineageFrom(text);
   if (lineage === undefined) throw wrong('lineage', `${text} is no lineage that this version understands`);
   return lineage;
-}
-
-function timeOf(text: string): number {
-  const time = Date.parse(text);
-  if (Number.isNaN(time))
-    throw wrong('keep-aside-until', `${JSON.stringify(text)} is no time such as 2026-12-24T18:00:00Z`);
-  return time;
 }
 
 function parseInitialCluster(text: string): InitialMember[] {

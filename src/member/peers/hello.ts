@@ -32,8 +32,8 @@ export interface Meeting {
   readonly to: MemberId;
   /** The dialer's addresses, for a member that does not know it yet. */
   readonly peerUrls: readonly string[];
-  /** See `Party`. */
-  readonly process?: string | undefined;
+  /** See `Party`. Only a probe may lack it. */
+  readonly process?: string;
 }
 
 /** A member without data asks for its id. */
@@ -57,10 +57,10 @@ export interface Welcome {
   readonly knowsYou: boolean;
   /** The level of the answering member: see member-level.ts. */
   readonly level: number;
-  /** It accepts the purpose `urgent`, unlike 0.5.0 and earlier. This is no level, because nothing stored depends on it. */
+  /** It accepts the purpose `urgent`. This is no level, because nothing stored depends on it. */
   readonly takesUrgent: boolean;
   /** See `Party`. */
-  readonly process?: string | undefined;
+  readonly process: string;
 }
 
 export type No = { readonly ok: false; readonly reason: string; readonly why?: Refusal };
@@ -81,8 +81,7 @@ export class RefusedError extends Error {
 
 const nobody = 'the connection does not begin with a greeting';
 
-const processFrom = (value: unknown): string | undefined =>
-  typeof value === 'string' && value.length <= 100 ? value : undefined;
+const processFrom = (value: unknown): string => (typeof value === 'string' && value.length <= 100 ? value : '');
 
 export function parseHello(control: Record<string, unknown> | undefined): Hello {
   const { protocol, version: theirs, purpose, clusterId, from, to, name } = control ?? {};
@@ -96,7 +95,7 @@ export function parseHello(control: Record<string, unknown> | undefined): Hello 
     return { ...base, purpose: known, name, peerUrls };
   }
   if (!isId(clusterId) || !isId(from) || !isId(to)) throw new FrameError(nobody);
-  // A member with an earlier protocol sends no addresses. It gets an answer that says so, and is not just cut off.
+  // A member with another protocol may send no addresses. It gets an answer that says so, and is not just cut off.
   return {
     ...base,
     purpose: known,

@@ -1,6 +1,6 @@
 /** Holds a connection that claims a member's ID until judge-claim.ts has a verdict, and remembers the copies that it has found. */
 import type { MemberId } from '../raft/types.ts';
-import { type ClaimFacts, compareParties, judgeClaim, type Party } from './judge-claim.ts';
+import { type ClaimFacts, judgeClaim, type Party } from './judge-claim.ts';
 import { type Channel, signOfLifeEveryMs } from './peer-channel.ts';
 
 export interface Caller extends Party {
@@ -64,7 +64,7 @@ export class IdClaims {
   /** For the other connections: the address of the member, if the caller is another process. A member always dials the main one first. */
   findKeptAgainst(id: MemberId, caller: Party): string | undefined {
     const holder = this.#witnesses.holderOf(id);
-    const isOther = holder !== undefined && compareParties(caller, holder) === 'other';
+    const isOther = holder !== undefined && caller.process !== holder.process;
     return this.#findCopy(id, caller)?.keptAddress ?? (isOther ? holder.address : undefined);
   }
 
@@ -73,7 +73,7 @@ export class IdClaims {
   }
 
   #findCopy(id: MemberId, party: Party): Copy | undefined {
-    return this.#copies.get(id)?.find((copy) => compareParties(copy, party) === 'same');
+    return this.#copies.get(id)?.find((copy) => copy.process === party.process);
   }
 
   #settle(id: MemberId, claimant: Party, since: number, atUrl: ClaimFacts['atUrl'], outcomes: ClaimOutcomes): boolean {

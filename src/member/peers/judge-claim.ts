@@ -6,8 +6,8 @@
 /** The other end of a connection. */
 export interface Party {
   readonly address: string;
-  /** A random ID of its process. Members of 0.7.0 and earlier send none. */
-  readonly process?: string | undefined;
+  /** A random ID of its process. Addresses prove nothing: a machine can have several, and a proxy or NAT replaces them. */
+  readonly process: string;
 }
 
 /** The process that sends as the member now. */
@@ -32,23 +32,11 @@ export interface ClaimFacts {
 /** `copy`: refuse it, and remember it, because the member's URL leads to another process. */
 export type Verdict = 'admit' | 'refuse' | 'copy' | 'wait';
 
-/** Different addresses prove nothing: a machine can have several, and a proxy or NAT replaces them. */
-export function compareParties(a: Party, b: Party | undefined): 'same' | 'other' | 'unknown' {
-  if (b === undefined) return 'unknown';
-  if (a.process !== undefined || b.process !== undefined) return a.process === b.process ? 'same' : 'other';
-  return a.address === b.address ? 'same' : 'unknown';
-}
-
 export function judgeClaim(facts: ClaimFacts): Verdict {
   const { claimant, holder, linked, atUrl } = facts;
-  if (claimant.process !== undefined && claimant.process === holder?.process) return 'admit';
-  const is = (party: Party | undefined, witness: Party) => compareParties(witness, party) === 'same';
   const witness = typeof atUrl === 'object' ? atUrl : linked;
-  if (witness && is(claimant, witness) && !is(holder, witness)) return 'admit';
-  if (typeof atUrl === 'object') {
-    const isHolderProven = holder?.answers === true && is(holder, atUrl) && !is(claimant, atUrl);
-    if (isHolderProven || compareParties(claimant, atUrl) === 'other') return 'copy';
-  }
+  if (claimant.process === holder?.process || claimant.process === witness?.process) return 'admit';
+  if (typeof atUrl === 'object') return 'copy';
   // Both connections to a vanished machine time out, but not in the same moment.
   const isVacant = holder === undefined || (holder.isSilent && linked === undefined);
   if (isVacant) return judgeVacancy(facts);
@@ -56,9 +44,9 @@ export function judgeClaim(facts: ClaimFacts): Verdict {
 }
 
 /** No process sends as the member, so only a doubtful claimant has to wait for the answer at the member's URL. */
-function judgeVacancy({ claimant, linked, atUrl, isKnownCopy }: ClaimFacts): Verdict {
-  if (!isKnownCopy && compareParties(claimant, linked) !== 'other') return 'admit';
+function judgeVacancy({ linked, atUrl, isKnownCopy }: ClaimFacts): Verdict {
+  if (!isKnownCopy && linked === undefined) return 'admit';
   if (atUrl === undefined) return 'wait';
   // While the member's name is not resolved, this member would dial an admitted copy at its address, and make it a full member.
-  return isKnownCopy && atUrl === 'none' ? 'refuse' : 'admit';
+  return isKnownCopy ? 'refuse' : 'admit';
 }

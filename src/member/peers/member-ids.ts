@@ -16,7 +16,7 @@ export interface Genesis {
   readonly token: string;
   /** Its first voters, in the order of ids. */
   readonly members: readonly ClusterMember[];
-  /** The level that they had (member-level.ts). Clusters that an older version began have none. */
+  /** The level that they had (member-level.ts). A stored genesis may have none. */
   readonly level?: number;
 }
 

@@ -19,7 +19,7 @@ import {
   type Welcome,
 } from './hello.ts';
 import { type Caller, IdClaims } from './id-claims.ts';
-import { compareParties, type Party } from './judge-claim.ts';
+import type { Party } from './judge-claim.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
 import { knownLevel } from './member-level.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from './message-codec.ts';
@@ -251,7 +251,7 @@ export class PeerTransport {
         this.#welcomes.set(id, welcome);
         // A copy may have connected while there was nothing to compare it with. It dials again, and is judged then.
         const holder = this.#hearing.get(id);
-        if (holder && compareParties(holder, this.#linked(id)) === 'other') holder.channel.close();
+        if (holder && holder.process !== welcome.process) holder.channel.close();
         else this.#bothWays(id);
       },
       onDown: () => this.#down(id),
@@ -326,8 +326,8 @@ export class PeerTransport {
       void this.#handlers.onJoin(hello).then(answer);
       return;
     }
-    const { from, purpose } = hello;
-    const caller = { channel, address: channel.address, process: hello.process };
+    const { from, purpose, process = '' } = hello;
+    const caller = { channel, address: channel.address, process };
     const refuse = (keptAddress: string): void => answer(this.#conflict(from, keptAddress, caller.address));
     if (purpose === 'messages') {
       const admit = (atUrl: Party | undefined): void => {
@@ -357,7 +357,7 @@ export class PeerTransport {
   #leaveOtherProcess(id: MemberId, atUrl: Party): void {
     const linked = this.#linked(id);
     const urls = this.#links.get(id)?.urls;
-    if (!linked || !urls || compareParties(linked, atUrl) === 'same') return;
+    if (!linked || !urls || linked.process === atUrl.process) return;
     this.#unlink(id);
     this.#link(id, urls);
   }
@@ -438,6 +438,9 @@ export class PeerTransport {
     if (hello.clusterId !== clusterId)
       return no(`cluster ${hello.clusterId}; this is a member of cluster ${clusterId}`);
     if (hello.to !== memberId) return no(`member ${hello.to} was meant; this is member ${memberId}`);
+    // Without that ID, a copy of a member could take its place.
+    if (hello.purpose !== 'probe' && !hello.process)
+      return no(`Raftsman ${hello.version} is too old: it names no process ID`);
     if (hello.from === memberId) return no('it claims to be this very member');
     if (this.#handlers.wasRemoved(hello.from))
       return { ...no(`member ${hello.from} was removed from this cluster`), why: 'removed' };

@@ -48,12 +48,6 @@ export class Services {
     const { heartbeatMs, electionMs, leaseCheckpoints: checkpoints, limits, watchProgressMs } = parts.options;
     this.#auth = new Auth(keyValues, driver, auth, parts.log);
     const { access } = this.#auth;
-    // Version 0.3 stops at a log entry that changes users behind the door. It starts from a later snapshot without applying that entry.
-    keyValues.watchOpeningWithUsers(() =>
-      setImmediate(() =>
-        driver.takeSnapshot().catch((error: unknown) => parts.log.warn('could not take a snapshot', { error })),
-      ),
-    );
     this.#guard = new Guard({
       hasLeader: () => driver.leaderId() !== undefined,
       isLearner: () => membership.isLearner,

@@ -60,10 +60,10 @@ export interface DataOptions {
   readonly process?: number;
 }
 
-/** Written once, with the data directory. Data directories of version 0.1 have none; then the flags say it. */
+/** Written once, with the data directory. If a data directory has none, the flags say it. */
 interface GenesisFile {
   readonly version: 1;
-  /** As in the flags. Earlier versions require both to stay the same. */
+  /** As in the flags. */
   readonly name: string;
   readonly token: string;
   readonly genesis: Genesis;

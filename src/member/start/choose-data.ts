@@ -27,12 +27,11 @@ export interface MemberMachine extends StartPlace {
 /** How long a member asks the others whether it may join, if it should have begun their lineage. Clients may be waiting for its verdict. */
 const brieflyMs = 3_000;
 
-export const startOrderOf = ({ dataDir, name, lineage, keepAside, keepAsideUntil }: NodeOptions): StartOrder => ({
+export const startOrderOf = ({ dataDir, name, lineage, keepAside }: NodeOptions): StartOrder => ({
   folders: embeddedFolders(dataPaths(dataDir).root),
   name,
   lineage,
   keepAside,
-  keepAsideUntil,
 });
 
 /** Afterwards the member has data of its cluster's lineage. `isNew`: they have just been made. Throws why the member cannot start. */

@@ -28,7 +28,6 @@ import { leastIndexToServe, StartGate } from '../serve/start-gate.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
 import { diskRoom, realDisk } from '../storage/disk.ts';
-import { deleteExpired } from '../storage/settle-data.ts';
 import { ValueFile } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
@@ -338,8 +337,6 @@ export class RunningMember {
   #markCaughtUp(): void {
     this.#caughtUp = true;
     this.#services.onCaughtUp();
-    if (!this.#opened.keyValues.alarms.isShut)
-      void deleteExpired(startOrderOf(this.#options), Date.now(), { disk: realDisk, log: this.#log });
     this.#log.info('ready', { revision: this.#opened.keyValues.revision });
   }
 

@@ -25,7 +25,7 @@ const readOnlyDisk: Disk = {
 export async function readCommittedState(folder: string, values?: ValueFile): Promise<Iterable<Uint8Array>> {
   const paths = dataPaths(dirname(folder), folder);
   const { contents } = await readLog(readOnlyDisk, paths.wal);
-  // Members of the first release wrote no such file. Keys do not depend on the list of members.
+  // A stored folder may have no such file. Keys do not depend on the list of members.
   const written = (await existsOnDisk(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
   const { members = [], level = 0 } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
   const keyValues = new KeyValues({ genesis: members, level });

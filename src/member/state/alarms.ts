@@ -38,7 +38,7 @@ export interface ActiveAlarm {
 export class Alarms {
   readonly #causes = new Map<MemberId, ReadonlySet<AlarmCause>>();
 
-  /** The alarms in a snapshot. Snapshots of older versions have none. Throws `KV_SNAPSHOT_ATTACHMENT`. */
+  /** The alarms in a snapshot. A stored snapshot may lack that section. Throws `KV_SNAPSHOT_ATTACHMENT`. */
   static from(attachment: unknown): Alarms {
     const alarms = new Alarms();
     const { alarms: kept = {} } = (attachment ?? {}) as { alarms?: Readonly<Record<string, unknown>> };

@@ -23,10 +23,7 @@ export type MembershipAction =
   | { readonly type: 'promote'; readonly id: MemberId }
   | { readonly type: 'remove'; readonly id: MemberId };
 
-/**
- * What a snapshot keeps. In snapshots of an older version, members have no `peerUrls` and no `toVote`, and there is no `removed`. Versions
- * that know no levels drop the cluster's.
- */
+/** What a snapshot keeps. A stored one may lack `removed` and `level`, and its members `peerUrls` and `toVote`. */
 interface Attachment {
   readonly members: Readonly<Record<string, KnownMember>>;
   readonly removed: readonly string[];

@@ -1,6 +1,5 @@
 /**
- * Reads what `etcdctl snapshot save` wrote: the database of an etcd. Members of Raftsman 0.2.0 and before sent a stream of their own
- * instead.
+ * Reads what `etcdctl snapshot save` wrote: the database of an etcd, or a state in the engine's own form.
  */
 import { open, stat } from 'node:fs/promises';
 import { factsIn } from '../../archives/format/etcd/backend-facts.ts';

@@ -34,8 +34,6 @@ export interface StartOrder {
   /** Absent: the cluster's first. */
   readonly lineage?: Lineage | undefined;
   readonly keepAside?: KeepAside | undefined;
-  /** When all data of earlier lineages may be deleted, in milliseconds since 1970. It counts only without `keepAside`. */
-  readonly keepAsideUntil?: number;
 }
 
 /** The functions that know an engine's own files. Each takes a folder of data, and may throw `damagedLog(…)`. */
@@ -119,7 +117,7 @@ async function addWords(
   };
 }
 
-export const isSurvivor = ({ lineage, name }: StartOrder): boolean =>
+const isSurvivor = ({ lineage, name }: StartOrder): boolean =>
   lineage?.origin !== undefined && 'survivor' in lineage.origin && lineage.origin.survivor === name;
 
 /** Deletes what is not needed any more. A member that cannot delete something starts all the same. */
@@ -141,23 +139,6 @@ export async function freeRoom({ folders, lineage, keepAside }: StartOrder, { di
     log.warn('could not delete data that others have replaced', { error });
   }
 }
-
-/**
- * Deletes the data of all earlier lineages if their time is over. Call it when the member has data of the present one, and never while the
- * alarm `CORRUPT` keeps clients out: they may be wanted back.
- */
-export async function deleteExpired(order: StartOrder, now: number, { disk, log }: StartPlace): Promise<void> {
-  if (!hasExpired(order, now)) return;
-  try {
-    const deleted = await deleteAside(order.folders.root, () => true, disk);
-    if (deleted.length > 0) log.info('deleted data that others have replaced', { deleted });
-  } catch (error) {
-    log.warn('could not delete data that others have replaced', { error });
-  }
-}
-
-export const hasExpired = ({ keepAside, keepAsideUntil }: StartOrder, now: number): boolean =>
-  keepAside === undefined && keepAsideUntil !== undefined && keepAsideUntil <= now;
 
 /** Why no member starts while the survivor is chosen. Its data do not change. */
 async function reportLogEnd({ folders, name, lineage }: StartOrder, files: DataFiles, disk: Disk): Promise<Error> {

@@ -32,7 +32,7 @@ interface MetaFile {
   readonly ConfigurationIndex: number;
   readonly Size: number;
   readonly CRC: string;
-  /** Our own field: CRC-64 of the JSON of everything above. Absent in snapshots of earlier versions. */
+  /** Our own field: CRC-64 of the JSON of everything above. A stored snapshot may lack it. */
   readonly MetaCRC?: string;
 }
 

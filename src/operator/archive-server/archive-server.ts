@@ -44,7 +44,7 @@ export function nameServer({ owner, cluster, store, archive }: Omit<ArchiveServe
 
 export const hostOfServer = (name: string, namespace = 'default'): string => `${name}.${namespace}.svc`;
 
-/** The store as members see it through a server. It is a bucket to them, so members of earlier releases can read it too. */
+/** The store as members see it through a server. It is a bucket to them. */
 export function storeBehind(server: string, { metadata, spec }: RaftSnapshotStore): RaftSnapshotStoreSpec {
   const { encryption, earlierArchives, podTemplate } = spec;
   const env: PodTemplate['env'] = [

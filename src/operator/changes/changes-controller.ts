@@ -227,9 +227,9 @@ const hashContent = (secret: Live): string => hashOf([secret.metadata.uid, (secr
 
 /** The report was made between `from` and `until`. A pod that cannot reach the API server dates changes by its node's clock. */
 function compareClocks({ clusters, now }: FollowReport, from: number, until: number): FollowReport {
-  const seconds = now === undefined ? 0 : Math.round((now - Math.min(until, Math.max(from, now))) / 1000);
-  if (Math.abs(seconds) < NOTABLE_SECONDS) return { clusters };
-  return { clusters: clusters.map((one) => ({ ...one, datesAheadSeconds: seconds })) };
+  const seconds = Math.round((now - Math.min(until, Math.max(from, now))) / 1000);
+  if (Math.abs(seconds) < NOTABLE_SECONDS) return { clusters, now };
+  return { clusters: clusters.map((one) => ({ ...one, datesAheadSeconds: seconds })), now };
 }
 
 function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {

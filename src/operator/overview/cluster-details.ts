@@ -19,7 +19,6 @@ import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
 import { findAdvice } from '../resources/advice.ts';
 import { secretsOf } from '../resources/certificates.ts';
-import { CONFIRMED } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
 import { holdsData } from '../resources/replacement/kept-aside.ts';
@@ -177,7 +176,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     restorableSpans,
     momentCommands: changes && formatRestores(cluster, 'TIME', 'TIME', isKubernetes),
     keptAside: keptAsideRows(cluster),
-    upcoming: upcoming(cluster, policies, runs, now),
+    upcoming: upcoming(cluster, policies, now),
     policies,
     stores: stores.map(storeRow),
   };
@@ -309,28 +308,20 @@ function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {
 }
 
 /** The restores whose data of before the members keep. */
-function undoable(status: AnyCluster['status'], runs: readonly Run[]): { name: string; until?: string }[] {
-  const { keptAside, pastRestores = [], lineage } = status ?? {};
-  if (keptAside !== undefined)
-    return pastRestores.flatMap(({ name, uid }) =>
-      keptAside.filter((kept) => kept.uid === uid && holdsData(kept)).map(({ until }) => ({ name, until })),
-    );
-  // With an operator of version 0.3, only the RaftRestore says so.
-  return runs.flatMap((run) => {
-    if (run.kind !== 'RaftRestore' || run.metadata.annotations?.[CONFIRMED] !== undefined) return [];
-    const { replacement } = run.status ?? {};
-    const isKept = outcomeOf(run) === 'Succeeded' && replacement?.lineage?.number === lineage;
-    return isKept ? [{ name: run.metadata.name, until: replacement?.undoUntil }] : [];
-  });
+function undoable(status: AnyCluster['status']): { name: string; until?: string }[] {
+  const { keptAside = [], pastRestores = [] } = status ?? {};
+  return pastRestores.flatMap(({ name, uid }) =>
+    keptAside.filter((kept) => kept.uid === uid && holdsData(kept)).map(({ until }) => ({ name, until })),
+  );
 }
 
-function upcoming({ status }: AnyCluster, policies: readonly PolicyRow[], runs: readonly Run[], now: number) {
+function upcoming({ status }: AnyCluster, policies: readonly PolicyRow[], now: number) {
   const all = [
     ...policies.map(({ kind, name, next }) => ({
       time: next,
       what: `${kind === 'RaftCompactionPolicy' ? 'Compaction' : 'Snapshot'} by policy ${name}`,
     })),
-    ...undoable(status, runs)
+    ...undoable(status)
       .filter(({ until = '' }) => Date.parse(until) > now)
       .map(({ name, until }) => ({ time: until, what: `Last chance to undo restore ${name}` })),
     { time: status?.certificatesChecked?.until, what: 'Renewal of certificates' },

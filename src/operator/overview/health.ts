@@ -2,7 +2,6 @@
 
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
-import { findProofFailure } from '../../api/verification.ts';
 import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { KEYS_DROPPED } from '../resources/holds.ts';
 import { isLasting } from '../resources/labels.ts';
@@ -98,7 +97,7 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
     const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : findBadArchive([run]);
     const archive = run.kind === 'RaftSnapshot' && judgeArchive(run);
     const status = run.kind === 'RaftSnapshot' ? run.status : undefined;
-    const failure = findProofFailure(status);
+    const failure = status?.verification?.running?.failure;
     const proof = `${failure?.needsYou && failure.time} ${status?.verification?.time}`;
     return {
       summary: `${outcomeOf(run)} ${archive} ${trouble?.title} ${proof}`,

@@ -31,7 +31,7 @@ function listLost(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): read
   const earlier = good.filter((one) => takenAt(one) < created);
   // A cluster that is created again on its old volumes keeps its ID and its data.
   if (earlier.some((one) => ownIds.includes(one.status!.clusterId))) return [];
-  // Copies, and the snapshots of earlier versions, do not name their Kubernetes.
+  // Copies, and some stored snapshots, do not name their Kubernetes.
   const named = good.filter((one) => one.status!.kubernetesId);
   const readId = ({ status }: RaftSnapshot) =>
     status!.kubernetesId ?? named.find((one) => one.status!.clusterId === status!.clusterId)?.status?.kubernetesId;

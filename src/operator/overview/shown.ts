@@ -296,7 +296,7 @@ const absenceWords: Readonly<Partial<Record<ArchiveState, string>>> = {
 
 export interface RestoreTestRow {
   readonly lastPassed?: string;
-  /** How long that test took. An operator before 0.5 does not record it. */
+  /** How long that test took. A stored status may lack it. */
   readonly seconds?: number;
   readonly next?: string;
   /** Without a schedule: the number of snapshots from one test to the next. */

@@ -14,7 +14,7 @@ export const advise = (words: string, ...commands: readonly string[]): Advised =
         advice: { words, steps: commands.map((command) => ({ command })) },
       };
 
-/** Empty for the status of an operator before 0.10. A screen then prints the message whole. */
+/** Empty if the condition advises nothing. A screen then prints its message whole. */
 export function findAdvice({ status }: Pick<AnyCluster, 'status'>, type: string): Advice {
   const source = repeatsProgress({ status }, type) ? 'Progressing' : type;
   const { condition: _, ...advice } = status?.advice?.find(({ condition }) => condition === source) ?? {};

@@ -108,15 +108,8 @@ export const lineageOn = ({ annotations }: Pick<KubeObject['metadata'], 'annotat
   Number(annotations?.[LINEAGE] ?? 1);
 /** On member pods and Jobs: a hash of what they run. A pod whose hash differs from the StatefulSet's is out of date. */
 export const TEMPLATE = 'raftsman.dev/runs';
-/**
- * On member pods: a hash of what the spec asks of members. For pods of the first version, this hash and that of what they run
- * are on the configuration.
- */
+/** On member pods and the cluster's ConfigMap: a hash of what the spec asks of members. */
 export const ASKED = 'raftsman.dev/asked';
-/** On member pods that have the namespace guard in an init container: their namespace. The hash of what members run leaves these containers out. */
-export const GUARDED = 'raftsman.dev/guarded-namespace';
-/** On member pods of the first version: a hash of their whole template. */
-export const FIRST_TEMPLATE = 'raftsman.dev/template';
 /** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */
 export const RESTART = 'raftsman.dev/restart';
 /** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */

@@ -9,7 +9,6 @@ import { kinds } from '../../api/kinds.ts';
 import type { RunStatus } from '../../api/scheduled.ts';
 import { isObject } from '../../base/is-object.ts';
 import type { KubeClient } from '../../kube/contract.ts';
-import { ApiError } from '../../kube/errors.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType, refOf } from '../../kube/objects.ts';
 import type { Latest } from '../runtime/latest.ts';
 import { same } from '../runtime/manifests.ts';
@@ -129,13 +128,8 @@ export async function writeRecord<R extends OnceRecord>(
   const { deletionTimestamp, resourceVersion } = record.metadata;
   if (status.completionTime !== undefined && deletionTimestamp === undefined && !provenOutcome(record)) {
     const metadata = { resourceVersion, annotations: { [OUTCOME]: outcomeOf(record, status) } };
-    try {
-      current = await client.patch<R>(type, refOf(keyOf(record)), { metadata });
-      latest.wrote(current);
-    } catch (error) {
-      // The operator may have the Role of an earlier version, if users maintain it by hand. A run must end all the same.
-      if (!(error instanceof ApiError) || error.status !== 403) throw error;
-    }
+    current = await client.patch<R>(type, refOf(keyOf(record)), { metadata });
+    latest.wrote(current);
     if (same(status, current.status)) return current;
   }
   return writeStatus(client, type, latest, current, status);

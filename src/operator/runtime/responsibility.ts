@@ -52,8 +52,6 @@ export interface ResponsibilityOptions {
   readonly patience?: LeaseTimings;
   /** Whether a watched namespace exists, and has the operator's Role. */
   readonly isReadable?: (namespace: string) => boolean;
-  /** What has to end before anything is done here. */
-  readonly before?: (signal: AbortSignal) => Promise<void>;
   /** Called when another installation, or this one, has begun to act in this namespace; in all if absent. */
   readonly changed: (namespace?: string) => void;
 }
@@ -178,7 +176,6 @@ export function createResponsibility(options: ResponsibilityOptions): Responsibi
       ...(claims?.list() ?? []),
     ],
     async run(signal) {
-      await options.before?.(signal);
       await Promise.all([...tenures].map(([place, tenure]) => hold(place, tenure, signal)));
     },
   };

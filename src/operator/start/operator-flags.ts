@@ -11,8 +11,8 @@ import { profileOf } from '../../engines/register.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
 import type { PodSettings } from '../resources/pods/restricted.ts';
 
-/** The Lease that every installation of the first version uses. */
-export const RELEASED_LEASE = 'raftsman-operator';
+/** The Lease of the operator's pods, unless a flag names another. */
+export const DEFAULT_LEASE = 'raftsman-operator';
 
 /**
  * A release that does not start takes one member from each of this many clusters before a person notices, and all of them go on serving. A

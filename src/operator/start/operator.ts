@@ -49,7 +49,6 @@ import { severalIn } from '../runtime/cache.ts';
 import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';
 import { plainGet, RefusedAnswer } from '../runtime/plain-get.ts';
-import { predecessorEnded } from '../runtime/predecessor.ts';
 import { measureProcess } from '../runtime/process-metrics.ts';
 import { createResponsibility, type LeaseTimings } from '../runtime/responsibility.ts';
 import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
@@ -63,13 +62,13 @@ import { inheritanceController, withInheritance } from './inheriting.ts';
 import { type MetricsSource, registerMetrics } from './metrics/metrics.ts';
 import {
   CLUSTERS_AT_ONCE,
+  DEFAULT_LEASE,
   type Environment,
   type OperatorFlags,
   OperatorUsageError,
   operatorUsage,
   ownDomain,
   parseOperatorFlags,
-  RELEASED_LEASE,
 } from './operator-flags.ts';
 import { readAccountUid } from './own-account.ts';
 
@@ -137,13 +136,6 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     clock,
     instance: options.leader?.identity ?? `raftsman-${process.pid}`,
   });
-  const released = {
-    client: options.client,
-    log,
-    clock,
-    lease: { namespace: options.leader?.namespace ?? '', name: RELEASED_LEASE },
-    label: MANAGED_BY,
-  };
   const responsibility =
     options.leader === undefined
       ? undefined
@@ -156,7 +148,6 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
           namespaces: namespace?.split(','),
           isReadable: manager.namespaces.isReadable,
           patience: options.patience,
-          before: options.leader.name === RELEASED_LEASE ? undefined : (signal) => predecessorEnded(released, signal),
           changed: (where) => gate?.changed(where),
         });
   const { isReadable } = manager.namespaces;
@@ -321,7 +312,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   };
 }
 
-/** On every Lease of an operator, so that other operators recognize it. The Lease of the first version has none. */
+/** On every Lease of an operator, so that other operators recognize it. */
 const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/version': version.replace(/[^\w.-]/g, '_') };
 
 /** The size of the heap with some hundred clusters. It may be collected at once: an operator can well pause for a tenth of a second. */
@@ -371,7 +362,7 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
       clustersAtOnce: given.clustersAtOnce,
       storeSecrets: given.storeSecrets,
       namespace: given.namespace,
-      leader: given.elect ? { namespace, name: given.lease ?? RELEASED_LEASE, identity } : undefined,
+      leader: given.elect ? { namespace, name: given.lease ?? DEFAULT_LEASE, identity } : undefined,
       httpAddress: given.httpAddress,
       page: given.page && { ...given.page, connection },
       listening: (url) => log.info('serving health and metrics', { url }),

@@ -19,7 +19,7 @@ import type { Live, ObjectRef } from '../../kube/objects.ts';
 import { ARCHIVE_FINALIZER } from '../resources/expired-snapshots.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { PATIENCE } from '../runtime/responsibility.ts';
-import { OperatorUsageError, parseOperatorFlags, RELEASED_LEASE } from './operator-flags.ts';
+import { DEFAULT_LEASE, OperatorUsageError, parseOperatorFlags } from './operator-flags.ts';
 
 const usage = `usage: raftsman uninstall [flags]       release what an operator holds, before it is removed
 
@@ -193,7 +193,7 @@ export async function runUninstall(argv: readonly string[], env = process.env): 
     const work = letGo({
       client,
       log,
-      lease: { namespace, name: given.lease ?? RELEASED_LEASE },
+      lease: { namespace, name: given.lease ?? DEFAULT_LEASE },
       operator: `${namespace}/${given.name ?? 'raftsman'}`,
       namespaces: given.namespace?.split(','),
       signal,

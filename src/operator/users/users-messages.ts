@@ -50,9 +50,6 @@ export function shutOutInPlainText(cluster: RaftCluster, hasPassword: boolean, i
   );
 }
 
-/** Operators up to 0.3 refused `users.enabled` without TLS, by the second reason. */
-export const AWAITING_SECRET: readonly string[] = ['RootSecretRequired', 'CertificatesRequired'];
-
 export const rootSecretRequired = (cluster: RaftCluster): UsersReport =>
   no(
     'RootSecretRequired',

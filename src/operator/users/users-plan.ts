@@ -20,7 +20,6 @@ import {
   wantsUsers,
 } from '../resources/users-state.ts';
 import {
-  AWAITING_SECRET,
   asTheyAre,
   describeRoot,
   foundOn,
@@ -48,8 +47,8 @@ export type PasswordUse = 'new' | 'halfRecorded' | 'recorded';
 
 /** What the steps of one reconcile have found and done. An absent field: its step has not run. */
 export interface Found {
-  /** The last step has failed. `alarm`: embedded members of version 0.3 change no users while clients are kept out. */
-  readonly failure?: 'silence' | 'refusal' | 'alarm';
+  /** The last step has failed. */
+  readonly failure?: 'silence' | 'refusal';
   readonly access?: 'accepted' | 'forbidden';
   /** The result of `enter`. The report says what a person has to do. */
   readonly entry?: 'entered' | UsersReport;
@@ -147,7 +146,7 @@ function planAfterFailure(observed: UsersObserved): UsersPlan {
   const report = lastReport(observed);
   if (found.failure === 'silence' || turn === 'arriving') return { ...wait(observed, retryPace(turn)), report };
   // Clients gain nothing by waiting for a change that the members refuse.
-  const admission = admitUnless({ users: false, authentication: found.failure !== 'alarm' });
+  const admission = admitUnless({ users: false, authentication: true });
   return { step: { kind: 'rest', pace: turn === 'opening' ? 'inASecond' : 'soon' }, report, admission };
 }
 
@@ -232,9 +231,7 @@ function rootStateOf({ written, rootSecret, use, isPasswordRefused }: Found): Ro
 }
 
 /** Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree. */
-const awaitsConsent = ({ status }: RaftCluster): boolean =>
-  status?.servedWithoutUsers === true ||
-  AWAITING_SECRET.includes(findCondition(status?.conditions, 'UsersReady')?.reason ?? '');
+const awaitsConsent = ({ status }: RaftCluster): boolean => status?.servedWithoutUsers === true;
 
 /** The operator has done all that it can. */
 function conclude({ cluster, turn, found }: UsersObserved, report: UsersReport | undefined): UsersPlan {

@@ -199,10 +199,7 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   }
 }
 
-function failureOf({ code, cause }: EngineError): Found['failure'] {
-  if (code !== 'ENGINE_REFUSED') return 'silence';
-  return (cause as { code?: string } | undefined)?.code === 'ETCD_CORRUPT' ? 'alarm' : 'refusal';
-}
+const failureOf = ({ code }: EngineError): Found['failure'] => (code === 'ENGINE_REFUSED' ? 'refusal' : 'silence');
 
 async function readRoster({ users, endpoints, options }: Asked): Promise<Roster> {
   const [areOn, names] = await Promise.all([users.areOn(endpoints, options), users.names(endpoints, options)]);

@@ -9,7 +9,7 @@ import { type StateForm, stateForms } from '../../archives/state/state-forms.ts'
 import { writeAll } from '../../base/durable-files.ts';
 
 /**
- * Finds out what an archive does not say about its state: archives of Raftsman 0.1.0 say less. For that, the state is kept in
+ * Finds out what an archive does not say about its state. For that, the state is kept in
  * a file while the archive is verified.
  *
  * What it holds beside its keys is not essential: if there is no room for the file, that stays unknown. The hash of its keys

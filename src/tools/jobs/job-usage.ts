@@ -35,7 +35,6 @@ environment:
   RAFTSMAN_INITIAL_CLUSTER   the members of the cluster, in the format of etcd's --initial-cluster, for data that are made here (prepare)
   RAFTSMAN_LINEAGE           which history the member's data have to be of, and where they come from, as JSON (fetch, prepare)
   RAFTSMAN_KEEP_ASIDE        which data of earlier histories are kept, as JSON (prepare, fetch)
-  RAFTSMAN_KEEP_ASIDE_UNTIL  without that: when data of earlier histories may be deleted, as RFC 3339 (prepare)
 
 exit status: 0 succeeded, 1 failed, 2 wrong usage, 3 failed, and another attempt would fail too
 `;

@@ -19,7 +19,6 @@ export async function moveLeader(session: Session, { words: [name = '', given], 
   if (isExternal(cluster))
     throw new Failure(`Raftsman does not run the members of ${name}, so it does not move their leader`);
   if (cluster.spec.paused) throw new Failure(`spec.paused of ${name} is true, so the operator changes nothing`);
-  await session.expectNewOperator(name, 'move-leader');
   const { members = [], leader: from } = cluster.status ?? {};
   const names = members.map((member) => member.name);
   const odd = listOddMembers(cluster);

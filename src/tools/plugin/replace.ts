@@ -29,7 +29,6 @@ export async function replace(
   if (isExternal(cluster))
     throw new Failure(`Raftsman does not run the members of ${name}, so it does not replace them`);
   if (cluster.spec.paused) throw new Failure(`spec.paused of ${name} is true, so the operator changes nothing`);
-  await session.expectNewOperator(name, 'replace', 4);
   const names = memberNames(name, cluster.spec.replicas);
   const member = /^\d+$/.test(given) ? `${name}-${given}` : given;
   if (!names.includes(member))

@@ -1,17 +1,14 @@
 /** One command's connection to Kubernetes, and what every command looks up there. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
-import { apiVersion } from '../../api/meta.ts';
 import { systemClock } from '../../base/clock.ts';
 import { type ApiTransport, createTransport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
 import type { KubeClient, ListSelection } from '../../kube/contract.ts';
 import { ApiError, isNotFound } from '../../kube/errors.ts';
-import { services } from '../../kube/kinds.ts';
 import { fromKubeconfig, type KubeconfigConnection } from '../../kube/kubeconfig.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import type { Named } from '../../operator/overview/shown.ts';
-import { clusterNames } from '../../operator/resources/names.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { parseRequestTimeout, pickOverrides } from './flags/connection-flags.ts';
 import type { PluginCommand, PluginFlags } from './flags/plugin-flags.ts';
@@ -99,7 +96,7 @@ export class Session {
     return (await this.client.listAll(anyCluster, { ...where, signal: this.signal }).catch(explainAbsence)).items;
   }
 
-  /** The objects of a kind in the namespace. None if the user may not list them, or an older Raftsman lacks the kind. */
+  /** The objects of a kind in the namespace. None if the user may not list them, or the kind is not installed. */
   async visible<T extends KubeObject>(type: ResourceType<T>, where: ListSelection = {}): Promise<readonly Live<T>[]> {
     try {
       return (await this.client.listAll(type, { namespace: this.namespace, ...where, signal: this.signal })).items;
@@ -114,19 +111,6 @@ export class Session {
 
   /** The kinds that `visible` was not allowed to list, each with its namespace if that is another one. */
   readonly hidden = new Set<string>();
-
-  /** An older operator would ignore the object, or refuse it with a message about something else. `what` begins a sentence. */
-  async expectNewOperator(cluster: string, what: string, minor = 3): Promise<void> {
-    const call = { method: 'GET', path: `/apis/${apiVersion}`, ...patiently } as const;
-    const { resources } = (await this.transport.json(call).catch(explainAbsence)) as { resources: { name: string }[] };
-    // After a step back the CRDs are newer than the operator, which writes its version on what it makes.
-    const made = await this.client.find(services, this.ref(clusterNames(cluster).client)).catch(() => undefined);
-    const isOld = Number(/^0\.(\d+)\./.exec(made?.metadata.labels?.['app.kubernetes.io/version'] ?? '')?.[1]) < minor;
-    if (isOld || !resources.some(({ name }) => name === 'raftrecoveries'))
-      throw new Failure(
-        `${what} needs Raftsman 0.${minor}.0 or newer, and this Kubernetes has an older one: upgrade its Helm release`,
-      );
-  }
 
   close(): void {
     this.#interruptLogin();

@@ -49,7 +49,7 @@ export async function printVersions(command: PluginCommand, screen: Screen): Pro
 }
 
 /** The operator writes its version on the Lease by which it manages a namespace, and on the Services of its clusters. */
-export async function findOperator(session: Session): Promise<Operator> {
+async function findOperator(session: Session): Promise<Operator> {
   const { client, namespace, signal } = session;
   const unlessHidden = (error: unknown) =>
     isForbidden(error) || isNotFound(error) ? undefined : Promise.reject(error);

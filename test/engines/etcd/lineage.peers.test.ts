@@ -1,6 +1,5 @@
 /** An earlier state takes the place of a cluster's data, and is undone again: etcds, in the containers of their pods. */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
+import { afterAll, beforeAll, test } from '@jest/globals';
 import { joinWithoutData, type Members, returnWithOldData, takeUpAndGiveBack, takeUpArchive } from '../lineages.ts';
 import { formedEtcds } from './etcd-members.ts';
 import { Pods } from './pods.ts';
@@ -12,12 +11,6 @@ beforeAll(async () => {
   members = await formedEtcds(pods);
 });
 afterAll(() => pods?.close());
-
-test('a member that does not know the question about its volume, as embedded ones of 0.3.0, gives no report', async () => {
-  const engine = new EmbeddedEngine();
-  expect(await engine.volume(members.endpoint('e-0'), { timeoutMs: 60_000 })).toBeUndefined();
-  engine.close();
-});
 
 test('members take up an earlier state of their own data, and give it back', () => takeUpAndGiveBack(members));
 

@@ -72,6 +72,7 @@ const heartbeat = (round: number): WireMessage => ({
 
 const meeting = (purpose: Meeting['purpose']): Meeting => ({
   purpose,
+  process: 'dialer',
   clusterId: 'c1',
   from: asMemberId('a1'),
   to: asMemberId('a0'),
@@ -290,23 +291,23 @@ describe('members that come and go', () => {
 });
 
 describe('two processes with one ID', () => {
-  /** A main connection of a1 as 0.7.0 opens it, from this address. It sends a heartbeat without waiting for the answer. */
-  function dialAsOld(port: number, localAddress: string, round: number, purpose: Meeting['purpose'] = 'messages') {
+  /** A main connection of a1 from this address, which also names its process. It sends a heartbeat without waiting for the answer. */
+  function dialFrom(port: number, localAddress: string, round: number, purpose: Meeting['purpose'] = 'messages') {
     const socket = connect({ port, host: '127.0.0.1', localAddress });
     const { promise: answer, resolve } = Promise.withResolvers<unknown>();
     const channel = new Channel(socket, { onPayload: (payload) => resolve(controlOf(payload)), onClose: resolve });
-    channel.sendControl({ protocol: protocolVersion, version: '0.7.0', ...meeting(purpose) });
+    channel.sendControl({ protocol: protocolVersion, version: 'test', ...meeting(purpose), process: localAddress });
     channel.send(encodeMessage({ ...heartbeat(round), from: asMemberId('a1'), to: asMemberId('a0') }));
     channel.flush();
     return { channel, answer };
   }
 
-  /** The member a0, and a listener of 0.7.0 at the URL of a1, which is 127.0.0.1. */
-  async function besideOld() {
+  /** The member a0, and a listener at the URL of a1, which is 127.0.0.1. */
+  async function besideListener() {
     const { members, make, ports } = await twoMembers();
     const server = createServer((socket) => {
       const channel: Channel = new Channel(socket, {
-        onPayload: () => channel.sendControl({ ok: true, knowsYou: true }),
+        onPayload: () => channel.sendControl({ ok: true, knowsYou: true, process: '127.0.0.1' }),
         onClose: () => {},
       });
     });
@@ -316,12 +317,12 @@ describe('two processes with one ID', () => {
     return { first, server, port: ports[0]! };
   }
 
-  test('both of 0.7.0: the one that answers stays, and nothing of the other is heard on any connection', async () => {
-    const { first, server, port } = await besideOld();
-    const real = dialAsOld(port, '127.0.0.1', 1);
+  test('the one that answers stays, and nothing of the other is heard on any connection', async () => {
+    const { first, server, port } = await besideListener();
+    const real = dialFrom(port, '127.0.0.1', 1);
     expect(await real.answer).toMatchObject({ ok: true });
     for (const purpose of ['messages', 'messages', 'urgent', 'snapshot', 'leases'] as const)
-      expect(await dialAsOld(port, '127.0.0.2', 2, purpose).answer).toMatchObject({ ok: false });
+      expect(await dialFrom(port, '127.0.0.2', 2, purpose).answer).toMatchObject({ ok: false });
     expect(real.channel.isClosed).toBe(false);
     expect(first.received).toMatchObject([{ round: 1 }]);
     expect(first.events.filter((event) => event !== 'up a1')).toEqual([]);
@@ -332,13 +333,13 @@ describe('two processes with one ID', () => {
     server.close();
   });
 
-  test('both of 0.7.0: a copy that came first gives way to the one at the member’s URL', async () => {
-    const { server, port } = await besideOld();
-    const copy = dialAsOld(port, '127.0.0.2', 1);
+  test('a copy that came first gives way to the one at the member’s URL', async () => {
+    const { server, port } = await besideListener();
+    const copy = dialFrom(port, '127.0.0.2', 1);
     await copy.answer;
-    expect(await dialAsOld(port, '127.0.0.1', 2).answer).toMatchObject({ ok: true });
+    expect(await dialFrom(port, '127.0.0.1', 2).answer).toMatchObject({ ok: true });
     await until('the copy is cut off', async () => copy.channel.isClosed);
-    expect(await dialAsOld(port, '127.0.0.2', 3).answer).toMatchObject({ ok: false });
+    expect(await dialFrom(port, '127.0.0.2', 3).answer).toMatchObject({ ok: false });
     server.close();
   });
 
@@ -353,6 +354,20 @@ describe('two processes with one ID', () => {
     await until('both ways', async () => again.events.includes('up a0') && first.events.includes('up a1'));
     await until('the earlier connection has ended', async () => channel.isClosed);
     expect(first.transport.counters.idConflicts).toBe(0);
+  });
+
+  test('one that names no process may only probe', async () => {
+    const { members, make } = await twoMembers();
+    const first = make(members[0]!);
+    await first.start();
+    const dialFor = (purpose: Meeting['purpose']) => {
+      const { process: _, ...nameless } = meeting(purpose);
+      return dial(members[0]!.peerUrls[0]!, nameless, 60_000);
+    };
+    for (const purpose of ['messages', 'urgent', 'snapshot', 'leases'] as const)
+      await expect(dialFor(purpose)).rejects.toThrow('is too old: it names no process ID');
+    (await dialFor('probe')).channel.close();
+    expect(first.events).toEqual([]);
   });
 
   test('one with the ID of the member that it dials is refused', async () => {

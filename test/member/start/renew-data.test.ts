@@ -213,16 +213,13 @@ test.each([false, true])(
   },
 );
 
-test.each([false, true])(
-  'a member has the ids that version 0.6 takes, unless it ends all leases: %s',
-  async (endsLeases) => {
-    await start(optionsOf(surviving));
-    const open = optionsOf({ number: 4, origin: { aside: 3, until: surviving.revision! }, endsLeases });
-    const { wal, identity } = await readDataDir(paths, open, await start(open));
-    await wal.close();
-    expect(identity.clusterId !== identityOf(open.options).clusterId).toBe(endsLeases);
-  },
-);
+test.each([false, true])('a member has the ids of its flags, unless it ends all leases: %s', async (endsLeases) => {
+  await start(optionsOf(surviving));
+  const open = optionsOf({ number: 4, origin: { aside: 3, until: surviving.revision! }, endsLeases });
+  const { wal, identity } = await readDataDir(paths, open, await start(open));
+  await wal.close();
+  expect(identity.clusterId !== identityOf(open.options).clusterId).toBe(endsLeases);
+});
 
 test('a member deletes the data that its cluster’s record gives up', async () => {
   await start(optionsOf(surviving));

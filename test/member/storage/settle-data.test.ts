@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { type KeepAside, keepAsideIn, type Lineage, parseAlarmVerdict } from '../../../src/base/lineage.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { embeddedFolders, markLineage, readMark } from '../../../src/member/storage/lineage-folders.ts';
-import { type DataFiles, damagedLog, deleteExpired, settleData } from '../../../src/member/storage/settle-data.ts';
+import { type DataFiles, damagedLog, settleData } from '../../../src/member/storage/settle-data.ts';
 import { measureVolume } from '../../../src/member/storage/volume-report.ts';
 import { type Fate, MemoryDisk } from './memory-disk.ts';
 
@@ -245,16 +245,6 @@ describe('the record of what is kept aside', () => {
     await expect(start(disk, { number: 5 }, { below: 5, keep: [] })).rejects.toMatchObject({ code: 'LINEAGE_AHEAD' });
     await start(disk, { number: 6 }, keepAsideIn('{"below":6}'));
     expect(await names(disk)).toEqual(Object.keys(all).sort());
-  });
-
-  test('takes the place of the time until which all is kept', async () => {
-    const disk = await diskWith({ member: 2, 'before-1': 1 });
-    const order = { folders, name: 'c-1', keepAsideUntil: 100 };
-    await deleteExpired({ ...order, keepAside: { below: 2, keep: [1] } }, 200, { disk, log });
-    await deleteExpired(order, 99, { disk, log });
-    expect(await names(disk)).toEqual(['before-1', 'member']);
-    await deleteExpired(order, 200, { disk, log });
-    expect(await names(disk)).toEqual(['member']);
   });
 
   test('keeps no member from starting if a folder cannot be deleted', async () => {

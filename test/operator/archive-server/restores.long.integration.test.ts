@@ -179,9 +179,8 @@ test('bootstrap.restore names a wrong key, and starts once it is corrected. A re
     await untilServersAreGone(ground);
   }));
 
-test(`restores that ${released.version} has begun keep their mount, and no formed cluster restarts`, () =>
+test(`restores that ${released.version} has begun go on, and no member restarts`, () =>
   server.on('upgrade', async (ground) => {
-    const { client, namespace } = ground;
     const { saved } = await afterSnapshot(ground);
     await ground.stopOperator();
     const stop = await startReleased(server, ground, released.commit);
@@ -196,41 +195,21 @@ test(`restores that ${released.version} has begun keep their mount, and no forme
       });
       await ground.create(kinds.restore, 'r', { source: { snapshotName: 'n' }, target: inPlace });
       await ground.until(pods, 'begun-0', (pod) => pod !== undefined);
-      await ground.until(pods, 'c-0', (pod) => pod !== undefined && listClaims(pod.spec).includes('s'));
+      await ground.until(pods, 'c-0', (pod) => JSON.stringify(pod?.spec ?? '').includes('c-archive-'));
     } finally {
       await stop();
     }
     const listMembers = async () => {
       const members = await Promise.all(['formed-0', 'begun-0', 'c-0'].map((name) => ground.get(pods, name)));
-      return members.map((pod) => [pod?.metadata.uid, listClaims(pod!.spec).includes('s')]);
+      return members.map((pod) => pod!.metadata.uid);
     };
     const before = await listMembers();
     await ground.startOperator();
-    await ground.until(kinds.store, 's', (store) => store?.status?.accessMode === 'ReadWriteOnce');
     ground.node.holdsMembers = false;
     for (const name of ['begun', 'r']) expect(await awaitEnd(ground, name)).toMatchObject(succeeded);
     for (const member of ['formed-0', 'begun-0', 'c-0']) expect(await everythingOf(ground, member)).toEqual(saved);
-    expect(await listMembers()).toEqual(before.map(([uid]) => [uid, true]));
-    expect((await client.listAll(secrets, { namespace, labelSelector: ARCHIVE_SERVER })).items).toEqual([]);
-  }));
-
-test(`${released.version} finishes a restore whose members fetch from a server`, () =>
-  server.on('downgrade', async (ground) => {
-    const { saved } = await afterSnapshot(ground);
-    ground.node.holdsMembers = true;
-    await ground.create(kinds.restore, 'new', { source: { snapshotName: 'n' }, target: newCluster('d', embedded) });
-    await ground.create(kinds.restore, 'r', { source: { snapshotName: 'n' }, target: inPlace });
-    await ground.until(pods, 'd-0', (pod) => pod !== undefined);
-    await ground.until(pods, 'c-0', (pod) => JSON.stringify(pod?.spec ?? '').includes('c-archive-'));
-    await ground.stopOperator();
-    const stop = await startReleased(server, ground, released.commit);
-    try {
-      ground.node.holdsMembers = false;
-      for (const name of ['new', 'r']) expect(await awaitEnd(ground, name)).toMatchObject(succeeded);
-      for (const member of ['d-0', 'c-0']) expect(await everythingOf(ground, member)).toEqual(saved);
-    } finally {
-      await stop();
-    }
+    expect(await listMembers()).toEqual(before);
+    await untilServersAreGone(ground);
   }));
 
 test('members mount a ReadWriteMany claim themselves', () =>

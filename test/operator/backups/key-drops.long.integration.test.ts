@@ -1,11 +1,11 @@
 /**
- * A mass deletion, with a real API server, real members and Jobs, and the operator of 0.6.0.
+ * A mass deletion, with a real API server, real members and Jobs.
  * @needs root conda history
  */
 
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
@@ -18,7 +18,6 @@ import { clusterDetails } from '../../../src/operator/overview/cluster-details.t
 import { ACCEPT_KEY_DROP, POLICY } from '../../../src/operator/resources/labels.ts';
 import { runName } from '../../../src/operator/schedule/index.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
-import { installKinds, without } from '../../api/install-kinds.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
@@ -27,7 +26,6 @@ import { createCluster } from '../changes/archiving.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
 import { newCluster, restore } from '../restores/changes/archiving.ts';
-import { startReleased } from '../restores/released-operator.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -194,29 +192,4 @@ test('status shows the drop, and the hold returns after all objects were lost', 
     await accept();
     await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'last' && !one.status.heldFor);
     expect(readFileSync(join(disk, keyOfFacts(key)!), 'utf8')).not.toMatch(/heldFor|endsHold/);
-  }));
-
-test('the operator and the CRDs of 0.6.0 keep a held snapshot, and it can be released afterwards', () =>
-  server.on('rollback', async (on) => {
-    const { disk, key, accept } = await loseKeys(on);
-    await on.stopOperator();
-    await installKinds(on.client, (crd) =>
-      without(crd, ['held', 'heldFor', 'keyDrops', 'returnedKeyDrops', 'keysComparedTime']),
-    );
-    await on.until(kinds.snapshot, full, (one) => one?.spec.held === undefined);
-    const stopReleased = await startReleased(server, on, '7906b834');
-    try {
-      await take(on, later);
-      await on.until(kinds.snapshot, empty, (one) => one === undefined);
-      await on.until(kinds.snapshot, full, (one) => one?.status?.keptFor === 'in-use');
-    } finally {
-      await stopReleased();
-    }
-    expect(existsSync(join(disk, key))).toBe(true);
-
-    await installKinds(on.client);
-    await accept();
-    await on.startOperator();
-    await on.until(kinds.snapshot, full, (one) => one === undefined);
-    expect(existsSync(join(disk, key))).toBe(false);
   }));

@@ -6,10 +6,9 @@ import { cpSync, readdirSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { until } from '../../setup/until.ts';
-import { archiving, createCluster, listJobs, waitForReason, write } from '../changes/archiving.ts';
+import { archiving, createCluster, waitForReason, write } from '../changes/archiving.ts';
 import { everythingOf } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { startReleased } from '../restores/released-operator.ts';
 
 let server: Plane;
 let production: Ground;
@@ -76,7 +75,7 @@ async function restoreLast(on: Ground): Promise<void> {
   await on.condition(kinds.restore, 'r', 'Complete', { status: 'True' });
 }
 
-test('with a read-only store it gets the data at once, and changes no file, and 0.6.0 leaves the archives too', () =>
+test('with a read-only store it gets the data at once, and changes no file', () =>
   server.on('careful', async (on) => {
     const { client, namespace } = on;
     const before = await applyFiles(on, { readOnly: true });
@@ -97,18 +96,6 @@ test('with a read-only store it gets the data at once, and changes no file, and 
     await client.delete(kinds.snapshot, { namespace, name });
     await on.until(kinds.snapshot, name, (one) => one === undefined);
     expect(describeFiles(on)).toEqual(before);
-
-    await on.stopOperator();
-    const stopReleased = await startReleased(server, on, '7906b834');
-    try {
-      await on.condition(kinds.policy, 'p', 'Ready', { reason: 'StoreNotReady' });
-      await on.condition(kinds.snapshot, 'mine', 'Complete', { reason: 'StoreNotReady' });
-      expect(await listJobs(on)).toEqual([]);
-    } finally {
-      await stopReleased();
-    }
-    // Its check may write a test file into the root of the volume.
-    expect(describeFiles(on).slice(1)).toEqual(before.slice(1));
   }));
 
 test('without it, the second cluster continues the past, while production names it and keeps its own last moment', () =>

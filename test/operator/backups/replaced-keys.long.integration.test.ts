@@ -206,39 +206,32 @@ test.concurrent('autoRestore fails and names the key, takes nothing older, and w
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
   }));
 
-test.concurrent.each(places)(
-  `in a %s, the archives of ${beforeKeyTrials.version} are tried, and going back harms none`,
-  (place) =>
-    server.on(`upgrade-${place}`, async (ground) => {
-      await ground.stopOperator();
-      let stop = await startReleased(server, ground, beforeKeyTrials.commit);
-      try {
-        await begin(ground, place, '2026-12');
-        await takeSnapshot(ground, 'one');
-        await setKeys(ground, { second: keyOf(2), third: keyOf(3) });
-        await setKeyId(ground, 'second');
-        const data = await takeSnapshot(ground, 'two');
-        await setKeyId(ground, 'third');
-        await takeSnapshot(ground, 'three');
-        await setKeys(ground, { '2026-12': null, second: keyOf(4) });
-        await awaitHealth(ground, 'Healthy');
-        await stop();
+test.concurrent.each(places)(`in a %s, the archives of ${beforeKeyTrials.version} are tried`, (place) =>
+  server.on(`upgrade-${place}`, async (ground) => {
+    await ground.stopOperator();
+    const stop = await startReleased(server, ground, beforeKeyTrials.commit);
+    try {
+      await begin(ground, place, '2026-12');
+      await takeSnapshot(ground, 'one');
+      await setKeys(ground, { second: keyOf(2), third: keyOf(3) });
+      await setKeyId(ground, 'second');
+      const data = await takeSnapshot(ground, 'two');
+      await setKeyId(ground, 'third');
+      await takeSnapshot(ground, 'three');
+      await setKeys(ground, { '2026-12': null, second: keyOf(4) });
+      await awaitHealth(ground, 'Healthy');
+      await stop();
 
-        await ground.startOperator();
-        await awaitHealth(ground, '1 archive lacks the encryption key second');
-        await ground.condition(kinds.snapshot, 'one', 'Decrypts', { reason: 'EncryptionKeyRemovedEarlier' });
-        await ground.stopOperator();
+      await ground.startOperator();
+      await awaitHealth(ground, '1 archive lacks the encryption key second');
+      await ground.condition(kinds.snapshot, 'one', 'Decrypts', { reason: 'EncryptionKeyRemovedEarlier' });
 
-        stop = await startReleased(server, ground, beforeKeyTrials.commit);
-        await setKeys(ground, { second: keyOf(2) });
-        await expectRestore(ground, 'back', { snapshotName: 'two' }, data);
-        await stop();
-
-        await ground.startOperator();
-        await ground.until(kinds.snapshot, 'two', (one) => judgeArchive(one!) === 'Good');
-        await awaitHealth(ground, 'Healthy');
-      } finally {
-        await stop();
-      }
-    }),
+      await setKeys(ground, { second: keyOf(2) });
+      await expectRestore(ground, 'back', { snapshotName: 'two' }, data);
+      await ground.until(kinds.snapshot, 'two', (one) => judgeArchive(one!) === 'Good');
+      await awaitHealth(ground, 'Healthy');
+    } finally {
+      await stop();
+    }
+  }),
 );

@@ -155,7 +155,7 @@ export function change(observed: ChangesObserved, at: number, does: Does): Chang
   const answer =
     typeof does === 'string'
       ? { failures: does === 'silent' ? 2 : 0, error: new Error('no answer within 5000 ms') }
-      : { value: { clusters: [...does] }, at: observed.monotonic, failures: 0 };
+      : { value: { clusters: [...does], now: 0 }, at: observed.monotonic, failures: 0 };
   return {
     ...observed,
     pods: [...observed.pods.filter(({ metadata }) => metadata.name !== name), ...(does === 'podless' ? [] : [pod])],

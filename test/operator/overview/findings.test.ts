@@ -472,12 +472,6 @@ const deniedStore = {
   status: { conditions: [is('Ready False AccessDenied', 20, 'check Secret default/keys')] },
 };
 
-test("with the status of 0.9, a start that waits for a store has the cure of that store's Secret", () => {
-  const { said } = advised('Reconciling', 'StoreNotReady', []);
-  const status = { health: { state: 'NeedsYou', about: 'RaftSnapshotStore/s' } };
-  expect(readStatus({ said, status, stores: [deniedStore] })).toContain('edit secret keys');
-});
-
 test("the cure of a store's Secret does not displace the restores from other stores", () => {
   const showWith = (steps: readonly object[]) =>
     readStatus({
@@ -490,13 +484,6 @@ test("the cure of a store's Secret does not displace the restores from other sto
 
 test('both commands for missed data have a line to be copied from', () => {
   expect(readStatus(cases.MissedData[1])).toMatch(/\n {2}kubectl annotate .*\n.*\n {2}kubectl raftsman restore /);
-});
-
-test("with the status of 0.9, the notice about root's password has the whole message", () => {
-  const message = `its Secret is wrong: ${hint}`;
-  const said = [is('Progressing False UpToDate'), is('UsersReady True Enabled', 1, message)];
-  expect(readStatus({ said, status: { commands: [hint] } })).toContain(`Root's password\n  ${message}`);
-  expect(readStatus({ said })).not.toContain("Root's password");
 });
 
 test('check has the message of each trouble for which status points to it', () => {

@@ -208,7 +208,7 @@ describe('the command at the end of a message', () => {
   test.each([
     ['is advised if the operator has recorded it', { advice }, 'to restore now:', line],
     [
-      'stays in the whole message of 0.9',
+      'stays in the message if the status has only commands',
       { commands: [line] },
       `to restore now: ${line}`,
       'kubectl edit raftcluster c -n default',

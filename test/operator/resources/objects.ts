@@ -22,6 +22,7 @@ import type { Job, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts
 import { keyOf, type Live, type OwnerReference } from '../../../src/kube/objects.ts';
 import type { MemberViews } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import {
+  ASKED,
   CLUSTER,
   COMPONENT,
   FORMED,
@@ -138,6 +139,7 @@ export function ownerOf(kind: string, name: string, uid = `uid-of-${name}`): Own
 }
 
 export interface PodLook {
+  readonly asked?: string;
   readonly ready?: boolean;
   readonly template?: string;
   readonly deleting?: boolean;
@@ -145,13 +147,13 @@ export interface PodLook {
 }
 
 export function memberPod(cluster: string, ordinal: number, look: PodLook = {}): Live<Pod> {
-  const { ready = true, template = 't1', deleting = false, waiting } = look;
+  const { ready = true, template = 't1', deleting = false, waiting, asked } = look;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: meta(`${cluster}-${ordinal}`, {
       labels: { [MANAGED_BY]: 'raftsman', [CLUSTER]: cluster, [COMPONENT]: 'member' },
-      annotations: { [TEMPLATE]: template },
+      annotations: { [TEMPLATE]: template, ...(asked && { [ASKED]: asked }) },
       ...(deleting ? { deletionTimestamp: '2026-11-22T02:13:00Z' } : {}),
     }),
     spec: {},

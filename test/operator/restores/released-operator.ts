@@ -1,15 +1,14 @@
-/** A released operator, by default that of 0.3.0, as after a downgrade. */
+/** The operator of a release, which writes the objects that today's operator must read. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { beforeChanges } from '../../e2e/released.ts';
-import { programAt } from '../../member/first-release.ts';
+import { programAt } from '../../member/released-program.ts';
 import type { Ground, Plane } from '../resources/plane.ts';
 
 /** Returns the function that stops it. */
 export async function startReleased(
   server: Plane,
   { namespace }: Ground,
-  commit: string = beforeChanges.commit,
+  commit: string,
 ): Promise<() => Promise<unknown>> {
   const flags = [`--watch-namespace=${namespace}`, '--leader-elect=false', '--http-address=', '--clusters-at-once=0'];
   const child = spawn(process.execPath, [await programAt(commit), 'operator', ...flags], {

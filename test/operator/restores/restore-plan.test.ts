@@ -625,11 +625,6 @@ describe('after verification', () => {
     expect(ended?.message).not.toContain('Do not use this cluster');
   });
 
-  test('nor is a hash of another kind, from an archive that was verified before the operator was updated', () => {
-    const ended = complete(look({ ...serving, fingerprints: fingerprints('ab'.repeat(32)) }));
-    expect(ended).toMatchObject({ reason: 'Failed', message: expect.stringContaining('No difference was seen') });
-  });
-
   test('a refusal by Kubernetes is reported while it is tried again', () => {
     const refused = look({ restore, refused: 'exceeded quota: objects' });
     expect(kinds(refused)).toEqual(['status', 'event', 'createCluster']);

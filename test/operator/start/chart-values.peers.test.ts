@@ -228,7 +228,7 @@ describe('values that a platform team sets', () => {
   });
 });
 
-test('values of 0.1.0 give the same pods as then, also on OpenShift', async () => {
+test('few values keep the other defaults, also on OpenShift', async () => {
   const values = { replicas: 2, resources: { requests: { cpu: '2' } } };
   const objects = await render(values, 'raftsman', chart, ['--api-versions=security.openshift.io/v1']);
   expect(objects.map(({ kind }) => kind)).not.toContain('PodDisruptionBudget');
@@ -276,21 +276,6 @@ test('a field of extraPodSpec takes precedence over every other value', async ()
       ),
     ).toMatchObject(extraPodSpec);
   await expect(render({ extraPodSpec: { containers: [] } })).rejects.toThrow('extraPodSpec.containers would replace');
-});
-
-test('`helm upgrade --reuse-values` from 0.1.0 gives the same pods as a new release', async () => {
-  const reused = join(folder, 'reused');
-  await cp(chart, reused, { recursive: true });
-  await cp(join(import.meta.dirname, '../resources/testdata/released-values.yaml'), join(reused, 'values.yaml'));
-  const podsOf = (objects: readonly Rendered[]) =>
-    ['Deployment', 'Job'].map((kind) => {
-      const found = objects.find((object) => object.kind === kind);
-      const security = (path: string) => at(found, `spec.template.spec.${path}securityContext`);
-      return [security(''), security('containers.0.')];
-    });
-  const wanted = podsOf(await render({}));
-  expect(wanted.flat()).not.toContain(undefined);
-  expect(podsOf(await render({}, 'raftsman', reused))).toEqual(wanted);
 });
 
 test('the schema has the fields of pods that the operator accepts', async () => {

@@ -276,25 +276,6 @@ test('after an uninstall no Lease is left, and a new installation begins at once
   await runs(namespace, 'raftsman:after');
 });
 
-test('an operator beside one of the first version, whose Lease has no label, waits', async () => {
-  const home = await fresh('ops');
-  const namespace = await team('team');
-  const spec = { holderIdentity: 'old-pod', leaseDurationSeconds: 2 };
-  const lease = await server.client.create(leases, {
-    apiVersion: 'coordination.k8s.io/v1',
-    kind: 'Lease',
-    metadata: { namespace: home, name: 'raftsman-operator' },
-    spec,
-  });
-  const newer = await installation(home, 'second', 'raftsman:second', namespace);
-  await until(async () => newer.log.some((line) => line.includes('waits for an operator of an earlier version')));
-  await newer.look(namespace);
-  expect(newer.writes(namespace)).toEqual([]);
-  expect(await server.client.find(leases, { namespace, name: NAMESPACE_LEASE })).toBeUndefined();
-  await server.client.replace(leases, { ...lease, spec: { ...spec, holderIdentity: '' } });
-  await runs(namespace, 'raftsman:second');
-});
-
 test('several namespaces are watched at once, and no other', async () => {
   const home = await fresh('ops');
   const [a, b, c] = [await team('a'), await team('b'), await team('c')];

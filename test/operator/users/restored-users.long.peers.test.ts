@@ -8,7 +8,6 @@ import { OPERATOR_USER } from '../../../src/engines/engine.ts';
 import { admitClients } from '../../../src/operator/resources/replacement/admit-clients.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';
 import { describeUserChanges } from '../../../src/operator/users/users-messages.ts';
-import { beforeChanges } from '../../e2e/released.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { embedded, type Members } from './secured-members.ts';
 import { type Secured, UsersWorld } from './users-world.ts';
@@ -197,31 +196,6 @@ describe.each([
     await restored.engine.recordsHash(restored.as(OPERATOR_USER)[0]!, 1);
   });
 });
-
-test.each(['holds', 'has released'])(
-  'members of 0.3 admit clients first, and get users then: a restore %s the lock',
-  async (lock) => {
-    const members = await embedded(beforeChanges.commit);
-    try {
-      const world = new UsersWorld(members, {
-        engine: { embedded: { users: { enabled: true } } },
-        tls: { mode: 'Managed' },
-      });
-      // Authentication is off in the first round, and on in the second.
-      for (const lineage of [2, 3]) {
-        await members.engine.shut(members.as(OPERATOR_USER));
-        world.hold('RaftRestore', 'Opening', { wanted: lineage, lineage });
-        if (lock !== 'holds') world.release();
-        await world.look();
-        await admit(world);
-        await members.engine.proveWrite(members.as(OPERATOR_USER));
-        expect(await world.look()).toBe('Enabled');
-      }
-    } finally {
-      await members.close();
-    }
-  },
-);
 
 test('a message names at most ten users', () => {
   const names = Array.from({ length: 12 }, (_, at) => String.fromCharCode(97 + at));

@@ -5,8 +5,7 @@ import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 import { versions } from '../../../hack/kubernetes/parts.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
-import { programAt } from '../../member/first-release.ts';
-import { programIn, TestCluster } from '../../member/members.ts';
+import { TestCluster } from '../../member/members.ts';
 import { bundle, clientOf, MountedSecret, serving } from '../../member/tls-files.ts';
 import { newFolder } from '../../setup/folder.ts';
 import type { Secured } from './users-world.ts';
@@ -16,14 +15,13 @@ export interface Members extends Secured {
   close(): Promise<void>;
 }
 
-export async function embedded(commit?: string): Promise<Members> {
+export async function embedded(): Promise<Members> {
   const authority = newAuthority('secured');
   const mount = (commonName: string) =>
     MountedSecret.create(join(newFolder(), 'tls'), { pair: serving(authority, commonName), authorities: [authority] });
   const [own, anybody] = [await mount('member'), await mount('anybody')];
   const tls = { flags: [...own.flags('client'), ...own.flags('peer')], client: clientOf(authority) };
   const cluster = await TestCluster.create(1, ['--bcrypt-cost=4'], 'test', tls);
-  if (commit) cluster.members[0]!.program = programIn(await programAt(commit));
   await cluster.start();
   const url = cluster.members[0]!.clientUrl;
   const engine = new EmbeddedEngine();

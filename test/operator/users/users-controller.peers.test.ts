@@ -202,12 +202,9 @@ describe('users of a cluster of etcd without TLS', () => {
     expect(await world.look()).toBe('LeftAsTheyAre');
   });
 
-  test.each([
-    ['root exists, and has no password', (_: UsersWorld) => etcd.ctl('', 'user', 'add', 'root', '--no-password')],
-    ['version 0.3 has left them off', async (world: UsersWorld) => world.show({ UsersReady: 'CertificatesRequired' })],
-  ])('stay off until a person chooses root’s password if %s', async (_, arrange) => {
+  test('stay off until a person chooses root’s password if root exists, and has no password', async () => {
     const world = new UsersWorld(etcd, plain(true));
-    await arrange(world);
+    await etcd.ctl('', 'user', 'add', 'root', '--no-password');
     expect(await world.look()).toBe('RootSecretRequired');
     world.show({ UsersReady: 'RootSecretRequired' });
     expect(await world.look()).toBe('RootSecretRequired');

@@ -33,7 +33,7 @@ const values: { readonly [K in keyof Case]: readonly Case[K][] } = {
   wanted: [true, false, undefined],
   identity: ['certificate', 'password', 'pending', 'nameless'],
   cluster: ['running', 'paused', 'forming'],
-  members: ['accepting', 'locked', 'barred', 'silence', 'refusal', 'alarm'],
+  members: ['accepting', 'locked', 'barred', 'silence', 'refusal'],
   areOn: [true, false],
   secret: ['holds', 'missing', 'wrong'],
   annotation: ['none', 'new', 'used'],
@@ -69,7 +69,7 @@ function observe({ turn, wanted, identity, cluster, data, past }: Case): UsersOb
 
 function answer(step: Work, given: Case, found: Found): Found {
   const { members, areOn, secret, annotation } = given;
-  if (members === 'silence' || members === 'refusal' || members === 'alarm') return { failure: members };
+  if (members === 'silence' || members === 'refusal') return { failure: members };
   const access = members === 'accepting' || found.entry === 'entered' ? 'accepted' : 'forbidden';
   const answers: Record<Work, Found> = {
     noteRoster: access === 'accepted' ? { isRosterRead: true } : { access },
@@ -158,7 +158,6 @@ test.each<[Partial<Case>, string]>([
   [{ turn: 'arriving', members: 'barred' }, 'greet enter | AuthenticationRequired | users | soon'],
   [{ turn: 'opening', members: 'silence' }, 'greet | - | users+authentication | atOnce'],
   [{ turn: 'opening', members: 'refusal' }, 'greet | - | authentication | inASecond'],
-  [{ turn: 'opening', members: 'alarm' }, 'greet | - | admit | inASecond'],
   [
     { turn: 'opening', data: 'restored', secret: 'wrong' },
     `greet askWhetherOn ${check} fitRoot ${end} | Enabled | authentication | calmly`,
@@ -269,12 +268,10 @@ describe('in every combination', () => {
         plans.slice(0, -1).every(({ admission }) => admission.kind === 'wait' && admission.why.length === 2),
     ],
     [
-      'clients enter without a proof of authentication only if it is on, was off before, or cannot be turned on first',
+      'clients enter without a proof of authentication only if it is on, or was off before',
       (_, { admission }) => !waitsFor(admission, 'authentication'),
-      ({ members, past }, { found, report }) =>
-        found.access === 'forbidden' ||
-        members === 'alarm' ||
-        (past === 'servedWithoutUsers' && report?.status === 'False'),
+      ({ past }, { found, report }) =>
+        found.access === 'forbidden' || (past === 'servedWithoutUsers' && report?.status === 'False'),
     ],
     [
       'clients wait for users while the data are not final',

@@ -5,7 +5,7 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { run, tail } from '../../../hack/kubernetes/command.ts';
-import { keepAsideVariable, type Lineage, lineageVariable, tokenOf } from '../../../src/base/lineage.ts';
+import { type Lineage, lineageVariable, tokenOf } from '../../../src/base/lineage.ts';
 import { EtcdClient } from '../../../src/etcd/client.ts';
 import { Lock } from './lock.ts';
 import type { Network } from './network.ts';
@@ -16,7 +16,6 @@ const program = ['--disable-warning=ExperimentalWarning', join(root, 'src/main.t
 const loopbackUrl = 'http://127.0.0.1:2381';
 export const token = 'torture';
 /** Longer than any round. */
-const keepAside = new Date(Date.now() + 86_400_000).toISOString();
 /** Enough for the log, snapshots and the room that the alarm reserves. */
 const diskMegabytes = 512;
 /** A kubelet does the same, but waits longer. */
@@ -126,7 +125,7 @@ export class Member {
         ...compiledIn(this.#options.folder),
         NODE_OPTIONS: `--disable-warning=ExperimentalWarning --import=${slowDisk} --report-on-signal --report-directory=${this.#options.folder}`,
         RAFTSMAN_BENCH_FSYNC_FILE: this.#slowness,
-        ...(this.lineage && { [lineageVariable]: JSON.stringify(this.lineage), [keepAsideVariable]: keepAside }),
+        ...(this.lineage && { [lineageVariable]: JSON.stringify(this.lineage) }),
       },
     });
     closeSync(descriptor);

@@ -12,7 +12,7 @@ import { openStore } from '../../../src/archives/stores/open-store.ts';
 import { bucketKinds, startBucket, type TestBucket } from '../../archives/stores/three-buckets.ts';
 import { digest, readData, writeData } from '../../e2e/data.ts';
 import { startSingle } from '../../etcd/single.ts';
-import { programAt } from '../../member/first-release.ts';
+import { programAt } from '../../member/released-program.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { startMember } from './moment/rebuilt-moments.ts';

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { configMaps, services } from '../../../src/kube/kinds.ts';
+import { configMaps } from '../../../src/kube/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { LEADER } from '../../../src/operator/resources/labels.ts';
 import { describeUndo } from '../../../src/operator/resources/replacement/undo-words.ts';
@@ -60,10 +60,6 @@ beforeAll(async () => {
     here.put(kinds.cluster, 'asleep', { ...small, replicas: 0, paused: true, tls: { mode: 'Secrets', secrets } }),
     here.put(kinds.cluster, 'limping', small, { leader: 'limping-0', members }),
     here.put(kinds.cluster, 'alone', small, { leader: 'alone-0', members: [{ name: 'alone-0', ready: true }] }),
-    here.put(kinds.cluster, 'old', small, serving('old')),
-    here.put(services, 'old-client', { clusterIP: 'None' }, undefined, {
-      labels: { 'app.kubernetes.io/version': '0.2.0' },
-    }),
     here.put(kinds.cluster, 'mended', small, { pastRestores, keptAside: [kept(1, 'first'), kept(2, 'deleted')] }),
     here.put(kinds.cluster, 'settled', small, { pastRestores, keptAside: [kept(1, 'first')] }),
     here.put(kinds.cluster, 'rebuilt', small, { pastRestores, keptAside: [{ ...kept(2, 'deleted'), members: [] }] }),
@@ -123,10 +119,7 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore theirs last moment', 'docs/recover/control-plane.md'],
   ['restore theirs snapshot good --into copy', 'say how large its volumes are'],
   ['restore order snapshot good', '(did you mean "orders"?)'],
-  ['restore old revision 5', 'needs Raftsman 0.3.0'],
   ['recover absent', 'RaftCluster "absent" does not exist'],
-  ['recover old', 'needs Raftsman 0.3.0'],
-  ['move-leader old', 'needs Raftsman 0.3.0'],
   ['move-leader theirs', 'does not move their leader'],
   ['move-leader asleep', 'spec.paused of asleep is true'],
   ['move-leader alone', 'has no other member'],

@@ -44,7 +44,6 @@ async function run({
     now: 0,
     signal: new AbortController().signal,
     cluster: async () => (looks.length > 1 ? looks.shift() : looks[0]),
-    expectNewOperator: async () => {},
     ref: (name: string) => ({ namespace: 'default', name }),
     visible: async ({ kind }: { kind: string }) => (kind === 'Node' ? parseNodes(nodes) : volumes),
     client: {

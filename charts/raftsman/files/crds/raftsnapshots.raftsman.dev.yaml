@@ -200,8 +200,7 @@ spec:
                       message: "spec.lockDays is immutable: create another RaftSnapshot instead"
                       reason: FieldValueForbidden
                 held:
-                  description: Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it,
-                    so that an older operator keeps the snapshot too.
+                  description: Whether retention holds this snapshot after a drop in the number of keys. The operator sets and removes it.
                   type: boolean
             status:
               description: The progress and result of the snapshot, and what is in the archive.

@@ -1,5 +1,5 @@
 /**
- * Reads what `etcdctl snapshot save` wrote from members of Raftsman 0.2.0 and before: the state in the engine's own form. The state has a
+ * Reads a file of `etcdctl snapshot save` that has the state in the engine's own form, and no database of etcd. The state has a
  * checksum of its own, whether etcdctl's follows or not.
  */
 

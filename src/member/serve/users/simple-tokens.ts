@@ -49,7 +49,7 @@ export class SimpleTokens implements SignInWatcher {
   }
 
   onSignIn(token: string, user: string, at: number | undefined): void {
-    // Version 0.6 does not date its entries, so an old one's token may have expired.
+    // A stored entry may have no date. Its token may then have expired.
     if (at === undefined && madeAt(token)! <= this.#options.startedAt) return;
     this.onUse([[digestOf(token), user]], at);
   }

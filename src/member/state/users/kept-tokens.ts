@@ -1,5 +1,5 @@
 /**
- * The tokens in a member's own snapshot. They are a field in the section of the users: version 0.6 ignores that field, and `Users` drops it
+ * The tokens in a member's own snapshot. They are a field in the section of the users, which `Users` drops
  * when a restore changes root's password.
  */
 import { isKeptToken, type KeptToken } from './user-changes.ts';

@@ -27,7 +27,7 @@ export interface SignIn {
   readonly revision: number;
   /** Drawn at random. Secret and index of the entry are the token. */
   readonly secret: string;
-  /** When the entry was proposed, in milliseconds since 1970. Version 0.6 does not say. */
+  /** When the entry was proposed, in milliseconds since 1970. A stored entry may lack it. */
   readonly at?: number;
   /** If present, the entry makes no token. It says that these tokens were used, and were valid at this revision of the users. */
   readonly used?: { readonly revision: number; readonly tokens: readonly TokenUse[] };
@@ -37,7 +37,7 @@ export type TokenUse = readonly [digest: string, user: string];
 /** `usedAt`: in milliseconds since 1970. */
 export type KeptToken = readonly [digest: string, user: string, usedAt: number];
 
-/** Has the form of a sign-in at a revision that never exists. So version 0.6 refuses it and goes on, while a new kind would stop it. */
+/** A use is stored as a sign-in at a revision that never exists. */
 export const useEntry = (used: NonNullable<SignIn['used']>, at: number): SignIn => ({
   user: '',
   revision: -1,

@@ -1,6 +1,5 @@
 /**
- * A policy whose `clusterName` has changed leaves the snapshots of its former cluster alone. They get a label that names no policy, so that
- * an older operator spares them too. Pure.
+ * A policy whose `clusterName` has changed leaves the snapshots of its former cluster alone. They get a label that names no policy. Pure.
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';

@@ -1,5 +1,5 @@
 /**
- * Objects of a restore test that exist without their test. A backup that an earlier version has not kept them out of brings them back
+ * Objects of a restore test that exist without their test. A backup that includes them brings them back
  * without owners, and often without their RaftCluster. Pure.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';

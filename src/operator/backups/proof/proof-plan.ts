@@ -2,7 +2,7 @@
 
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { findProofFailure, type ProofMode } from '../../../api/verification.ts';
+import type { ProofMode } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
 import { VERIFY } from '../../resources/labels.ts';
@@ -23,11 +23,10 @@ const knownModes = modes.join(' or ');
 export function planProof(observed: ProofObserved, now: Date): ProofPlan {
   const { snapshot, store } = observed;
   const { storeName } = snapshot.spec;
-  const recorded = snapshot.status?.verification?.running;
+  const running = snapshot.status?.verification?.running;
   if (!hasArchive(snapshot)) return { actions: planRemovals(observed) };
-  if (!recorded) return planRequested(observed, now);
-  const failure = findProofFailure(snapshot.status);
-  const running = { ...recorded, ...(failure && { failure }) };
+  if (!running) return planRequested(observed, now);
+  const { failure } = running;
   const found = storeFor('read', store, { ...snapshot.metadata, name: storeName });
   if (found.reason === 'StoreNotFound') return planAbandoned(observed, found.message, now);
   const answered = failure?.needsYou && planAnswer(observed, running.mode, failure.message, now);

@@ -2,7 +2,7 @@
 import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { findProofFailure, type ProofMode, type SnapshotProofs } from '../../../api/verification.ts';
+import type { ProofMode, SnapshotProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 
 export const VERIFIED = 'Verified';
@@ -49,7 +49,7 @@ export function markWanted(
   request?: string,
 ): RaftSnapshotStatus {
   // Only a result ends the report of a failure.
-  const failure = findProofFailure(snapshot.status);
+  const failure = snapshot.status?.verification?.running?.failure;
   const status = underProof(
     snapshot,
     { mode, since: timestamp(now), ...(failure && { failure }) },

@@ -112,7 +112,7 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
   const { snapshot, settings } = observed;
   const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
   const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
-  // Earlier versions add the finalizer in more namespaces.
+  // A stored snapshot may have the finalizer where it would get none today.
   if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
     actions.push({ kind: 'removeFinalizer' });
   const isFound = [FOUND_BY, INHERITED_IN].some((one) => snapshot.metadata.annotations?.[one] !== undefined);

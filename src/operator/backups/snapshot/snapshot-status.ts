@@ -82,10 +82,10 @@ export function archiveFacts(result: ArchiveResult) {
 /** Whether the snapshot's Job failed with this code. */
 export function failedWith({ status }: RaftSnapshot, code: string): boolean {
   if (status?.failureCode !== undefined) return status.failureCode === code;
-  // Older versions wrote the code into the message only, and older CRDs have no field for it. Users cannot write text at that place.
+  // A stored status may have the code only in its message. Users cannot write text at that place.
   const complete = findCondition(status?.conditions, 'Complete');
   return complete?.reason === 'Failed' && complete.message.endsWith(formatOldFailureEnd(code));
 }
 
-/** How those versions ended the message. It is a stored format, whatever today's messages say. */
+/** How such a message ends. It is a stored format, whatever today's messages say. */
 const formatOldFailureEnd = (code: string) => ` (${code}). To try again, create another RaftSnapshot`;

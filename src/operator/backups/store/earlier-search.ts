@@ -46,10 +46,9 @@ export function advanceSearch(
   left: number | undefined,
 ): SearchStatus {
   const byName = new Map([...(status?.earlierChanges ?? []), ...changes].map((one) => [one.clusterName, one]));
-  // A CRD of an earlier release drops the field, and each Job would then report the same archives.
-  const earlierSearch = status?.earlierSearch && { ...status.earlierSearch, left };
+  const earlierSearch = { ...status!.earlierSearch!, left };
   return {
-    earlierArchives: earlierSearch?.left ? 'Awaited' : 'Returned',
+    earlierArchives: left ? 'Awaited' : 'Returned',
     earlierSearch,
     ...(byName.size > 0 && { earlierChanges: [...byName.values()].slice(-MAX_EARLIER_CHANGES) }),
   };

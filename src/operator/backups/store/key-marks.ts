@@ -29,7 +29,7 @@ export function planKeyMarks(
   const newest = new Map(oldestFirst.map((one) => [one.spec.clusterName, one]));
   const judge = (snapshot: RaftSnapshot, id: string) => {
     if (entries.includes(id)) return KEY_REASONS.replaced;
-    // No earlier release has said that an entry must stay, so a user may have removed it on purpose.
+    // No operator had said that this entry must stay, so a user may have removed it on purpose.
     // A store that was created again has no `triedKeys` either, but it is younger than the archive.
     const isUpgraded = !store.status?.triedKeys && !isYounger(store, snapshot);
     const isFirst = isUpgraded && resultOf(newest.get(snapshot.spec.clusterName)!) === true;

@@ -258,7 +258,7 @@ function protectionBy(policy: RaftSnapshotPolicy): unknown {
   ];
 }
 
-/** The label only keeps an alert quiet. So a role from before 0.8.0, which lacks the right, is no trouble of the cluster. */
+/** The label only keeps an alert quiet. So a refusal, as by an admission rule, is no trouble of the cluster. */
 async function labelPod(
   client: Dependencies['client'],
   memory: Pick<ClusterMemory, 'labelRefusedAt'>,

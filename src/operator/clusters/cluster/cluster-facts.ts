@@ -10,8 +10,7 @@ import { type Live, ownedBy } from '../../../kube/objects.ts';
 import { type ArchiveServer, nameServer, needsServer, storeBehind } from '../../archive-server/archive-server.ts';
 import { RESTORE_TEMPLATE } from '../../resources/labels.ts';
 import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
-import { listClaims, podReady } from '../../resources/pods/pods.ts';
-import { describeStoreAccess } from '../../resources/stores/store-access.ts';
+import { podReady } from '../../resources/pods/pods.ts';
 import { isReadable, whyNotReady } from '../../resources/stores/store-readiness.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { lineageOf, superseded, variableIn, withoutOldMarks } from './cluster-lineage.ts';
@@ -24,7 +23,7 @@ import { type Ownership, ownershipOf } from './objects/cluster-ownership.ts';
 import { bornWith } from './objects/disks.ts';
 import type { Bootstrap } from './objects/member-template.ts';
 import { leadership } from './shared-status.ts';
-import { beforeOf } from './updates/first-version.ts';
+import { beforeOf } from './updates/template-record.ts';
 
 export interface ClusterFacts {
   readonly ownership: Ownership;
@@ -139,18 +138,13 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
   const { key, checksum, until, changes } = restore;
   const endsLeases = endsLeasesIn(children.statefulSet) ?? cluster.spec.endLeasesOnRestore;
   const served = { owner: cluster, cluster, store, archive: restore };
-  const isServed = needsServer(store) && !mountsStore(children.statefulSet, store);
-  const server = isServed ? { ...served, name: nameServer(served) } : undefined;
+  const server = needsServer(store) ? { ...served, name: nameServer(served) } : undefined;
   const archive = { store: reachStore(store, server?.name), key, checksum, until, changes };
   return { archive: { ...archive, ...(endsLeases && { endsLeases }) }, ...(server && { server }) };
 }
 
 const reachStore = (store: RaftSnapshotStore, server: string | undefined) =>
   server === undefined ? store.spec : storeBehind(server, store);
-
-/** Members that an operator before 0.10.0 has created may be in the middle of their restore. */
-const mountsStore = (statefulSet: Live<StatefulSet> | undefined, { spec }: RaftSnapshotStore): boolean =>
-  listClaims(statefulSet?.spec.template?.spec ?? {}).some((claim) => claim === describeStoreAccess(spec).claim);
 
 /** What the first members were told. A later change of spec must not give a late member other data than the others have. */
 function endsLeasesIn(statefulSet: Live<StatefulSet> | undefined): boolean | undefined {
@@ -178,7 +172,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     born: bornWith(children.statefulSet),
     trust: tls?.trust,
     bootstrap: start.archive,
-    before: beforeOf(cluster, children),
+    before: beforeOf(children.config),
     lineage: facts.lineage,
     isForEmptyDisks: observed.replacement?.isForEmptyDisks,
     mayBeginEmpty: observed.replacement?.isForEmptyDisks && observed.replacement.step === 'Replacing',

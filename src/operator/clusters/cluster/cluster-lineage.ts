@@ -11,7 +11,7 @@ import type { ClusterObserved } from './cluster-observe.ts';
 type LineageInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'pods' | 'replacement'>;
 
 /**
- * The highest that any record has. The ConfigMap may have come out of a backup, and version 0.2 writes it without the lineage: then the
+ * The highest that any record has. The ConfigMap may have come out of a backup, or lack the lineage: then the
  * members' template or their disks know better. If all of these are from a backup, only the members do. Absent: the data were never replaced.
  */
 export function lineageOf({ cluster, children, disks, pods, replacement }: LineageInput): Lineage | undefined {

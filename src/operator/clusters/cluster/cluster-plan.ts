@@ -12,7 +12,6 @@ import type { ServerAction } from '../../archive-server/server-plan.ts';
 import { recordHealth } from '../../overview/health.ts';
 import { shutService } from '../../resources/client-gate.ts';
 import {
-  ASKED,
   DATA_VERSION,
   EXTRA,
   FORMED,
@@ -117,7 +116,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const facts = factsOf(observed);
   const decision = decide(observed, facts, now);
   const { acts, blocked, work } = decision;
-  const { remembered, keeping } = remember(observed, facts, decision, now);
+  const { remembered, keepAside } = remember(observed, facts, decision, now);
   const reported = statusOf(observed, facts, decision, remembered, now);
   const { related = { runs: [], policies: [] } } = observed;
   const { status, changesAt } = recordHealth(cluster, reported.status, related, now.getTime(), observed.clockAheadMs);
@@ -136,7 +135,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
           ? [
               ...unbound(observed),
               ...extraDisks(observed, facts),
-              ...applies(observed, objectsOf(observed, facts, decision, keeping), decision),
+              ...applies(observed, objectsOf(observed, facts, decision, keepAside), decision),
               ...podsToEnd(observed, facts.lineage),
             ]
           : [],
@@ -233,7 +232,7 @@ function remember(
   const config = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
   const input = { cluster, lineage, configured: config, clockAheadMs, restores: [], recoveries: [], ...replacers };
   const remembered = { lineage, keptAside: keptAside(input, now), pastRestores: pastRestores(input) };
-  return { remembered, keeping: keepingOrder(input, remembered.keptAside, now) };
+  return { remembered, keepAside: keepingOrder(input, remembered.keptAside) };
 }
 
 function statusOf(
@@ -299,25 +298,23 @@ function objectsOf(
   observed: ClusterObserved,
   facts: ClusterFacts,
   { membership, update, work, bypass }: Decision,
-  keeping: ClusterInput['keeping'],
+  keepAside: ClusterInput['keepAside'],
 ): ClusterObjects {
-  const { config, statefulSet } = observed.children;
+  const { statefulSet } = observed.children;
   const comes = newcomersOf(work.step);
   const names = facts.formed ? (membership.names ?? namesWithoutLeader(observed, facts)) : undefined;
-  // What the first version left is removed only once the cache shows that it has been recorded (first-version.ts): caches are not in step.
-  const isKnown = config?.metadata.annotations?.[ASKED] !== undefined;
   const input = objectsInput({ ...observed, cluster: withVersion(observed.cluster, update.firstVersion) }, facts);
   const goes = observed.disks
     .filter(({ metadata }) => (ordinalOf(observed.cluster.metadata.name, metadata.name, `${DISK}-`) ?? 0) >= facts.size)
     .every((disk) => mayGo(disk, membership.marks.find((one) => one.disk === disk.metadata.name)?.member));
   return clusterObjects({
     ...input,
-    keeping,
+    keepAside,
     shrinks: input.shrinks && goes && bypass === undefined,
     names: names && [...names, ...comes],
     joining: [...membership.joining, ...comes],
-    isMet: isKnown && facts.members.some(({ pod }) => pod !== undefined) && update.outdated.length === 0,
-    keptTemplate: update.keepsTemplate || !isKnown ? statefulSet?.spec.template : undefined,
+    isMet: facts.members.some(({ pod }) => pod !== undefined) && update.outdated.length === 0,
+    keptTemplate: update.keepsTemplate ? statefulSet?.spec.template : undefined,
   });
 }
 

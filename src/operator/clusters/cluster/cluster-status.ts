@@ -106,7 +106,6 @@ export function clusterStatus(input: StatusInput): StatusReport {
       ? [{ ...given, condition: type, ...(given.words && { words: upTo(4096, given.words) }) }]
       : [],
   );
-  // For the plugins of 0.9 and before.
   const commands = advice.flatMap(({ steps = [] }) => steps.map(({ command }) => command));
   const status: RaftClusterStatus = defined({
     observedGeneration: metadata.generation,

@@ -73,7 +73,7 @@ async function ask(
     if (isNotFound(error)) return 'done';
     if (!(error instanceof ApiError)) throw error;
     if (error.status === 429) return 'refused';
-    // A role from before 0.8.0 lacks the right, an admission rule can forbid evictions, and Kubernetes evicts no pod that a user's budget selects too.
+    // A Role or an admission rule can forbid evictions, and Kubernetes evicts no pod that a user's budget selects too.
     if (isApiRefusal(error) || error.message.includes('more than one PodDisruptionBudget')) return 'delete';
     throw error;
   }

@@ -107,7 +107,7 @@ export function listFindings(
 /** What the operator has concluded from an object that the caller does not see. */
 function readRecorded({ status }: AnyCluster, { runs, policies, stores = [] }: Related): Finding | undefined {
   const { state, summary: title = '', about, command = '' } = status?.health ?? {};
-  // Older plugins take each summary with `about` for a trouble, so this one has none.
+  // A summary with `about` stands for a trouble, so this one has none.
   if (state === 'Healthy' && title !== '' && policies.length === 0)
     return { id: 'KeysDropped', title, message: 'the condition KeysDropped of its policy says more' };
   if (about === undefined || [...runs, ...policies, ...stores].some((one) => nameWithKind(one) === about))

@@ -103,16 +103,7 @@ function listOfClients(cluster: AnyCluster): (Finding | false)[] {
       command: first.command,
       steps,
     },
-    findOldRootAdvice(cluster),
   ];
-}
-
-/** An operator before 0.10 records only commands. If the cluster is up to date, they are those of `UsersReady`. */
-function findOldRootAdvice({ status }: AnyCluster): Finding | false {
-  const { advice, commands, conditions } = status ?? {};
-  const { message } = findCondition(conditions, 'UsersReady') ?? {};
-  const isOfRoot = !advice && !!commands && findCondition(conditions, 'Progressing')?.reason === 'UpToDate';
-  return isOfRoot && message !== undefined && { id: 'RootPassword', title: "Root's password", message };
 }
 
 function describeCrowding(cluster: AnyCluster): string | undefined {

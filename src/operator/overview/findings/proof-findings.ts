@@ -1,7 +1,6 @@
 /** Restore tests and checksums that cannot run. They say nothing about an archive, and hold up the policy's later ones. Pure. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { findProofFailure } from '../../../api/verification.ts';
 import { isSound, newestFirst } from '../../resources/restorable.ts';
 import { namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Finding, Trouble } from '../finding.ts';
@@ -18,7 +17,7 @@ export function findProofTrouble(cluster: AnyCluster, runs: readonly Run[]): Tro
   return {
     id: 'PolicyFails',
     title: isTest ? 'A restore test cannot run' : 'A backup cannot be verified',
-    message: `RaftSnapshot "${metadata.name}" still counts as good. Cause: ${findProofFailure(status)?.message}. After you have fixed that, try again`,
+    message: `RaftSnapshot "${metadata.name}" still counts as good. Cause: ${status?.verification?.running?.failure?.message}. After you have fixed that, try again`,
     command: pluginCommand('verify', namedAs(cluster), `${metadata.name}${isTest ? '' : ' --mode Checksum'}`),
     about: nameWithKind(stuck),
     follows: [`store/${spec.storeName}`],
@@ -26,7 +25,7 @@ export function findProofTrouble(cluster: AnyCluster, runs: readonly Run[]): Tro
 }
 
 function isStuck({ status }: RaftSnapshot, all: readonly RaftSnapshot[]): boolean {
-  const failure = findProofFailure(status);
+  const failure = status?.verification?.running?.failure;
   if (!failure?.needsYou) return false;
   // A checksum does not show that restore tests work again.
   const modes = ['Restore', status?.verification?.running?.mode];

@@ -155,9 +155,7 @@ function findStandstill(cluster: AnyCluster, { stores = [] }: Related, patience:
   if (limit === 'own') return undefined;
   const limitMs = limitsMs[limit] + (limit === 'step' ? allowTimeFor(sizeBytes) : 0);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
-  // An operator before 0.10 names the store only in its verdict.
-  const recorded = reason === 'StoreNotReady' ? cluster.status?.health?.about : undefined;
-  const { about = recorded } = findAdvice(cluster, 'Progressing');
+  const { about } = findAdvice(cluster, 'Progressing');
   const store = stores.find((one) => !isReadable(one) && nameWithKind(one) === about);
   const stuck = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
   return {

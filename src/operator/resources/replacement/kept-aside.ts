@@ -12,7 +12,7 @@ import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
-import type { ClusterConfig } from '../../../engines/profile.ts';
+import type { ClusterConfig, StoredConfig } from '../../../engines/profile.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { keyOf } from '../../../kube/objects.ts';
 import { hashOf } from '../../runtime/manifests.ts';
@@ -40,8 +40,8 @@ export interface Remembered extends Replacers {
   readonly lineage: number | undefined;
   /** By how much the clock of the operator's machine is ahead of `now`, which is the API server's. A time is over only by both. */
   readonly clockAheadMs?: number | undefined;
-  /** What the members were told so far. It counts for data that no record speaks of, as after an update from version 0.3. */
-  readonly configured: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
+  /** What the ConfigMap has told the members so far. It counts for data that no record speaks of. */
+  readonly configured: Pick<StoredConfig, 'keepAside' | 'keepAsideUntil'>;
 }
 
 /** Until when the members keep the data that this restore has replaced, if it ends at `endedAt`. */
@@ -139,7 +139,7 @@ function factsOf(record: Replacer): Omit<KeptAside, 'lineage'> {
   const facts = { revision: before!.revision, since, record: holderName(record), uid: record.metadata.uid };
   if (record.kind === raftRecovery.kind) return facts;
   const { replacement } = record.status!;
-  // Version 0.3 named the members only once.
+  // A stored status may name the members only in its lineage.
   return { ...facts, members: replacement!.before!.members ?? replacement!.lineage!.members ?? [] };
 }
 
@@ -169,29 +169,18 @@ export function nextExpiryMs(entries: readonly KeptAside[] = [], now: Date): num
   return waits.length === 0 ? undefined : Math.min(...waits, 24 * HOUR_MS);
 }
 
-/**
- * What the members are told. They keep what the stored status still names, too: a restore that takes the lock relies on that one.
- * `keepAsideUntil` is for pods and images of version 0.3, which keep all or nothing.
- */
+/** What the members are told. They keep what the stored status still names, too: a restore that takes the lock relies on that one. */
 export function keepingOrder(
-  { cluster, lineage, configured }: Pick<Remembered, 'cluster' | 'lineage' | 'configured'>,
+  { cluster, lineage }: Pick<Remembered, 'cluster' | 'lineage'>,
   next: readonly KeptAside[] = [],
-  now: Date,
-): Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'> {
-  if (lineage === undefined) return { keepAsideUntil: configured.keepAsideUntil };
+): ClusterConfig['keepAside'] {
+  if (lineage === undefined) return undefined;
   const stored = cluster.status?.keptAside?.filter((one) => !next.some(({ lineage }) => lineage === one.lineage));
   const entries = [...(stored ?? []), ...next];
   const keep = entries.flatMap((one) =>
     Array.from({ length: lastLineageOf(one) - one.lineage + 1 }, (_, at) => one.lineage + at),
   );
-  const keepAside = { below: lineage, keep: keep.sort((a, b) => a - b) };
-  if (entries.some(({ until }) => until === undefined)) return { keepAside };
-  const isPast = Date.parse(configured.keepAsideUntil ?? '') <= now.getTime();
-  const latest = entries
-    .map(({ until }) => until!)
-    .sort()
-    .at(-1);
-  return { keepAside, keepAsideUntil: latest ?? (isPast ? configured.keepAsideUntil : timestamp(now)) };
+  return { below: lineage, keep: keep.sort((a, b) => a - b) };
 }
 
 /** The next `status.pastRestores`. */

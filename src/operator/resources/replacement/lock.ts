@@ -29,7 +29,7 @@ export interface WantedData extends Pick<Replacement, 'lineage' | 'server'> {
   readonly isForEmptyDisks?: boolean;
 }
 
-/** Version 0.3 finds no holder with such a name, and releases the lock. It might never end a restore whose target it does not know. */
+/** This suffix is stored in `status.operation.holder`. */
 const PUT_BACK = ' (put-back)';
 
 /** The name of a holder in the status. */

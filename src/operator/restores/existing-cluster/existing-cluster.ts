@@ -34,7 +34,7 @@ export interface ExistingFacts {
 export interface Volumes {
   /** By member. `isOld`: it is from the member's start. */
   readonly reports: ReadonlyMap<string, VolumeReport & { readonly isOld: boolean }>;
-  /** The members that have not answered. One of version 0.3 may answer without a report. */
+  /** The members that have not answered. */
   readonly silent: readonly string[];
   /** A member is still being asked for the first time. */
   readonly isPending: boolean;
@@ -71,7 +71,7 @@ export function suspensionOf(target: Live<RaftCluster>): Obstacle | undefined {
 export function isOrderedFor({ status }: Live<RaftRestore>, { metadata }: Live<RaftCluster>): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
   if (status?.orderedFor) return status.orderedFor.uid === metadata.uid;
-  // Version 0.3 recorded no UID.
+  // A stored status may name no UID.
   return (
     status?.replacement === undefined || metadata.creationTimestamp <= (status.startTime ?? metadata.creationTimestamp)
   );

@@ -67,7 +67,7 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
     .sort(compareBeginnings)
     .at(-1);
   const best = namesOf(reporting.filter((member) => isSameBeginning(begunWith(member)!, most!)));
-  // Pods that version 0.3 has made tell nothing.
+  // Without a report, there is nothing to choose by.
   if (best.length === members.length || reporting.length === 0) return undefined;
   const others = members.filter((name) => !best.includes(name)).join(', ');
   const lacking = `${others} may lack changes of users or roles`;

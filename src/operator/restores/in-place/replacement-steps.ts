@@ -152,7 +152,7 @@ export function reviveRefused(underway: Underway, isLastChance: boolean): Restor
   const beginners = listBeginners(underway);
   const kept = Math.max(0, ...beginners.map(({ alarmVerdict }) => alarmVerdict?.keptLineage ?? 0));
   if (kept === 0) return undefined;
-  // An earlier version has no record.
+  // A stored status may lack `returnsFrom`.
   const isRestored = kept <= (returnsFrom?.lineage ?? before!.lineage + 1);
   const { members: names = namesOf(beginners) } = (kept === returnsFrom?.lineage ? returnsFrom : before) ?? {};
   const holders = names.filter((name) => {

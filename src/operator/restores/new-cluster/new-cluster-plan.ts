@@ -83,12 +83,6 @@ export function planRestoredCluster(observed: NewClusterObserved, archive: Archi
   const { restore, target } = observed;
   const name = targetName(restore);
   const mine = target && isOfRestore(restore, target) ? target : undefined;
-  // Version 0.3 drops the record of an archive with changes.
-  if (archive.revision === undefined) {
-    const first = mine ? `delete RaftCluster "${name}" and its disks, and ` : '';
-    const message = `an older version of the operator has run meanwhile, and has dropped what was verified: ${first}create another RaftRestore`;
-    return planEnd(observed, 'Failed', message, now);
-  }
   if (!mine && restore.status?.clusterName === undefined) return createCluster(observed, archive, now);
   if (!mine || mine.metadata.deletionTimestamp !== undefined) {
     const message = `RaftCluster "${name}" was deleted while it was restored: create another RaftRestore`;
@@ -296,11 +290,7 @@ export function compare(
     if (fingerprint) {
       const { keys, hash } = fingerprint;
       if (keys === archive.keys && hash === archive.hash) continue;
-      const has = `${member} has ${counted(keys, 'key')} with hash ${hash}`;
-      // The archive was verified before an update of the operator, and members now compute another kind of hash.
-      if (keys === archive.keys && hash.length !== archive.hash?.length)
-        findings.unprovable.push(`${has}, but the archive has a hash of another kind`);
-      else findings.differs.push(has);
+      findings.differs.push(`${member} has ${counted(keys, 'key')} with hash ${hash}`);
     } else if (code === 'ENGINE_REVISION_UNAVAILABLE') {
       // It is no difference if a client has compacted the revision away. It is one if the member never reached it.
       // The word is from etcd's protocol (`ETCD_COMPACTED`), which both engines speak.

@@ -5,7 +5,7 @@ type Seal = NonNullable<ArchiveResult['seal']>;
 
 /**
  * Vault keeps the type of its seal and its key counts until it restarts, and then wants the seal of its configuration to be that of its data.
- * `present`: undefined in results of Raftsman 0.3.0.
+ * `present`: undefined if the comparison did not find it out.
  */
 export function describeUnsealing(isOpenBao: boolean, archived: Seal = {}, present: Seal = archived): string {
   const [name, command] = isOpenBao ? ['OpenBao', 'bao operator unseal'] : ['Vault', 'vault operator unseal'];

@@ -54,7 +54,6 @@ function recordOrder(putting: PutBackContext, now: Date): RestorePlan {
   if (obstacle) return stopFor(putting, obstacle, now);
   const { clusterId, lineage = 1 } = cluster.status ?? {};
   const plan = planProgress(putting, 'Planning', 'the source is compared with the cluster', now, {
-    // Version 0.3 creates no cluster for a restore that has named one (docs/internals/restores.md).
     clusterName: cluster.metadata.name,
     orderedFor: { uid: cluster.metadata.uid, lineage },
     ...(undone && { archive: undone.archive, moment: undone.moment }),

@@ -18,7 +18,7 @@ export const MAX_LOST = 3;
 /** The log of the Job is the only list of the objects that came back. An undo needs it. */
 const KEEP_NAMES_SECONDS = 24 * 3600;
 
-/** For a restore that has ended. A pod with a member's volume must not stay for long: an earlier operator would not free that volume. */
+/** For a restore that has ended. A pod with a member's volume must not stay for long, since it keeps the claim in use. */
 export function expireJobs({ spec, status }: RaftRestore, jobs: RestoreObserved['jobs'], now: Date): ExpireJob[] {
   const { written, job } = status?.putBack ?? {};
   const keepsNames = written && spec.target.objects && status?.moment?.lineage === undefined;

@@ -18,7 +18,7 @@ import { holdsData, type RestoreDisk } from '../../resources/restore-disk.ts';
 import { inUnits } from '../../resources/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
-/** What an archive holds, as its verification found it. Older Jobs did not look for all of these fields. */
+/** What an archive holds, as its verification found it. A stored status may lack some of these fields. */
 export interface ArchiveHoldings {
   readonly engine?: string;
   readonly engineVersion?: string;
@@ -60,7 +60,7 @@ export function restoredSpec(spec: NewClusterSpec, archived: string | undefined)
   return version === undefined ? spec : { ...spec, engine: { ...engine, version } };
 }
 
-/** How many bytes of the data count towards the quota; undefined if an older Job did not look for them. */
+/** How many bytes of the data count towards the quota; undefined if the stored status does not say. */
 function boundedBytes(
   { engine }: NewClusterSpec,
   { stateBytes, dbSizeInUse, changes }: ArchiveHoldings,

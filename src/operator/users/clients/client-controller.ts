@@ -102,7 +102,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       const message = `spec.cluster: RaftCluster "${key}" does not exist. Create it, or create this RaftClient again with the right name and namespace`;
       return { state: 'Reconciling', reason: 'ClusterNotFound', message };
     }
-    // The schema refuses the names of a cluster's other Secrets. It took this one in 0.6.0, so an existing Secret stays.
+    // The schema refuses the names of a cluster's other Secrets. A stored RaftClient may have this one, so an existing Secret stays.
     if (!there && client.metadata.name.endsWith(SEED_SUFFIX)) {
       const message = `metadata.name must not end with ${SEED_SUFFIX}: a cluster keeps its CA in a Secret of such a name. Create the RaftClient with another name`;
       return { state: 'Stalled', reason: 'NameTaken', message };

@@ -120,7 +120,7 @@ export function clientSecret({ client, cluster, user: { name: username, password
 }
 
 /**
- * Version 0.6 wrote no `host`, `port` and `address`. A change of the data can restart the application, so these keys wait for
+ * A stored Secret may lack `host`, `port` and `address`. A change of the data can restart the application, so these keys wait for
  * another change.
  */
 export function withoutNeedlessChange(wanted: Secret, there: Secret | undefined): Secret {

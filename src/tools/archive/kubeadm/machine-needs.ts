@@ -30,7 +30,7 @@ export interface MachineNeeds {
   readonly pods: readonly string[];
   /** See `Carried.leftOut`. */
   readonly leftOut: readonly string[];
-  /** See `Carried.unsorted`. The records of 0.9.0 lack it. */
+  /** See `Carried.unsorted`. A stored record may lack it. */
   readonly unsorted?: readonly string[];
 }
 

@@ -7,7 +7,7 @@ import type { Disk } from '../../../member/storage/disk.ts';
 import { beginEmpty, type MemberFolders, presentLineage } from '../../../member/storage/lineage-folders.ts';
 import type { Env } from '../command-io.ts';
 
-/** Marks the disk as one of the lineage before. The member then replaces its data as usual, also if it runs an older release. */
+/** Marks the disk as one of the lineage before. The member then replaces its data as usual. */
 export async function admitEmptyDisk(folders: MemberFolders, env: Env, disk: Disk): Promise<void> {
   const { number } = wantedLineage(env) ?? {};
   if (number === undefined || env[emptyBeginVariable] !== String(number)) return;

@@ -20,7 +20,6 @@ import { continueAlone, readSurvivor } from './survivor.ts';
 export interface EtcdFiles extends Required<Omit<DataFiles, 'make'>> {
   /** A text for people; undefined if etcd can start with the data. */
   findDamage(folder: string): Promise<string | undefined>;
-  isShut(folder: string): Promise<boolean>;
   readUsers(folder: string): Promise<FirstUsers>;
   /** Resolves to why the data in `from` do not lead to revision `until`, if they do not. */
   makeFromFolder(into: string, from: string, until: number, member: NewMember): Promise<string | undefined>;
@@ -37,7 +36,6 @@ export interface PrepareMachine {
   readonly meter: Meter;
   readonly files: EtcdFiles;
   /** In milliseconds since 1970. */
-  now(): number;
   /** Writes the container's termination message. */
   leaveMessage(path: string, text: string): Promise<void>;
   readonly awaitEarlier: typeof awaitEarlier;
@@ -48,7 +46,6 @@ export const realMachine: PrepareMachine = {
   meter: realMeter,
   files: {
     findDamage: damageIn,
-    isShut,
     readUsers,
     makeFromFolder: renewMember,
     // Each start of a member waits for this container, so it loads the stores only when it needs one.
@@ -63,7 +60,6 @@ export const realMachine: PrepareMachine = {
     isDisarmed: async (folder) => (await readWhole(folder)).log.isDisarmed || !(await isShut(folder)),
     continueAlone: async (folder) => continueAlone(await readWhole(folder)),
   },
-  now: () => Date.now(),
   leaveMessage: (path, text) => writeFile(path, text),
   awaitEarlier,
 };

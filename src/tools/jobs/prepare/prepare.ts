@@ -13,14 +13,7 @@ import {
   type MemberFolders,
   putAside,
 } from '../../../member/storage/lineage-folders.ts';
-import {
-  deleteExpired,
-  hasExpired,
-  isSurvivor,
-  type Settled,
-  type StartOrder,
-  settleData,
-} from '../../../member/storage/settle-data.ts';
+import { type Settled, type StartOrder, settleData } from '../../../member/storage/settle-data.ts';
 import type { PrepareMachine } from './prepare-machine.ts';
 
 export interface Preparation extends StartOrder {
@@ -91,10 +84,6 @@ export async function prepare(preparation: Preparation, machine: PrepareMachine,
       const damage = await files.findDamage(data);
       if (damage !== undefined)
         throw new PrepareError('ETCD_DATA_DAMAGED', `the data of ${name} cannot be used: ${damage}`);
-      const now = machine.now();
-      // The alarm that keeps clients out of a survivor may not be in its database yet.
-      if (hasExpired(preparation, now) && !isSurvivor(preparation) && !(await files.isShut(data)))
-        await deleteExpired(preparation, now, { disk, log });
     }
   }
   if (adopt !== undefined) for (const path of [remove ?? [], adopt].flat()) await disk.remove(path);

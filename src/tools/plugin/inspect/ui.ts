@@ -79,9 +79,7 @@ async function tryProxy({ transport, signal }: Session, operator: Named): Promis
         formatBinding(namespace, `${name}-page-narrow`),
       );
     if (isNotFound(error))
-      throw new Failure(
-        `operator ${namespace}/${name} serves no page: it is older than 0.3.0, or its chart has page.enabled=false`,
-      );
+      throw new Failure(`operator ${namespace}/${name} serves no page: its chart has page.enabled=false`);
     if (error instanceof TransportError || (error instanceof ApiError && error.status >= 500)) return undefined;
     throw error;
   }

@@ -6,7 +6,7 @@ import { adviseRestart, CACHES_NEED_RESTART, nameClients } from '../../../operat
 import type { Fact } from '../consent.ts';
 import type { Session } from '../session.ts';
 
-/** An operator before 0.7.0 does not say which RaftClients a put-back affects, so all of them are named. */
+/** Only a put-back says which RaftClients it affects. Otherwise all of them are named. */
 export const nameAffected = (cluster: AnyCluster | undefined, run?: RaftRestore): string =>
   run?.status?.putBack?.affectedClients ?? nameClients(cluster?.status?.clients);
 

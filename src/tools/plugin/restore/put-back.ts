@@ -26,7 +26,6 @@ import { explained } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
 import { describeAffected, hasAdvice, nameAffected, tellAffected } from './affected-clients.ts';
 import { readHint, readNames } from './put-back-log.ts';
-import { expectPutBackSupport } from './put-back-support.ts';
 import {
   formatDirectPutBack,
   formatEarlierUndelete,
@@ -42,7 +41,6 @@ export async function findWritableCluster(session: Session, name: string): Promi
       `${name} is ${productOf(cluster)}, which takes only whole archives. To replace all of its data:`,
       pluginCommand('restore', session.ref(name), 'newest backup'),
     );
-  await expectPutBackSupport(session);
   // With --dry-run, the user may apply the manifest together with that field.
   if (isExternal(cluster) && !cluster.spec.external.allowPutBack && !session.flags['dry-run'])
     throw new Failure(

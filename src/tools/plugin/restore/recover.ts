@@ -15,7 +15,6 @@ const asks = (recovery: RaftRecovery) => awaitedValue(recovery) !== undefined;
 export async function recover(session: Session, { words: [clusterName = ''], flags }: PluginCommand): Promise<void> {
   const { client } = session;
   await session.cluster(clusterName);
-  await session.expectNewOperator(clusterName, 'recover');
   const manifest = await manifestOf(session, raftRecovery, clusterName, { clusterName });
   if (flags['dry-run']) return printManifest(session, manifest);
   // The user may have looked first, and comes back with the answer.

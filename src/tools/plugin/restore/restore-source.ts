@@ -21,7 +21,6 @@ import { refuseClusterId } from '../flags/plugin-flags.ts';
 import { storeFor } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { otherNamespace } from './clone.ts';
-import { expectCloneSupport } from './put-back-support.ts';
 
 const FOUND_LATER = 'not known yet: the operator looks it up';
 
@@ -81,7 +80,6 @@ async function findInNamespace(
   clusterName: string,
   wanted: Exclude<PastMoment, { snapshot: unknown }>,
 ): Promise<DescribedSource> {
-  await expectCloneSupport(session);
   const found =
     'newest' in wanted
       ? await findNewestArchive(session, clusterName, wanted.newest, undefined)

@@ -22,7 +22,6 @@ import { quoteWord } from '../../../operator/overview/context-flag.ts';
 import { describeRestoredData } from '../../../operator/overview/past-words.ts';
 import { areOfKubernetes } from '../../../operator/overview/put-back-words.ts';
 import { outcomeOf, runRow } from '../../../operator/overview/rows.ts';
-import type { RunRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
 import { holdsData } from '../../../operator/resources/replacement/kept-aside.ts';
@@ -89,10 +88,9 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
   if (!isNew) expectReplaceable(cluster, flags);
   const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
   const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
-  if (!isNew || !('snapshot' in moment || 'newest' in moment)) await session.expectNewOperator(name, 'this restore');
   const found =
     'undo' in moment
-      ? await undoOf(session, isNew ? undefined : cluster, moment.of)
+      ? undoOf(session, isNew ? undefined : cluster, moment.of)
       : await findSource(session, name, moment, isNew || hasNoData ? undefined : cluster);
   const wanted = await manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   const manifest = await fitToAuthor(session, wanted, copy?.isOtherEngine === true);
@@ -351,25 +349,20 @@ async function planNewCluster(
   return { spec: { ...spec, ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut };
 }
 
-async function undoOf(
-  session: Session,
-  cluster: AnyCluster | undefined,
-  named: string | undefined,
-): Promise<DescribedSource> {
+function undoOf(session: Session, cluster: AnyCluster | undefined, named: string | undefined): DescribedSource {
   if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
   const { metadata, status } = cluster;
-  const remembered = status?.pastRestores?.findLast(({ name }) => name === (named ?? name));
-  const last = remembered ?? (await lastRestoreOf(session, metadata.name, named));
+  const last = status?.pastRestores?.findLast(({ name }) => name === (named ?? name));
   if (!last)
     throw new Failure(
       `no RaftRestore ${named === undefined ? '' : `"${named}" `}has replaced the data of ${metadata.name}, so there is nothing to undo`,
     );
-  const kept = remembered && status?.keptAside?.find(({ uid }) => uid === remembered.uid);
+  const kept = status?.keptAside?.find(({ uid }) => uid === last.uid);
   if (kept && !holdsData(kept))
     throw new Failure(
       `no member of ${metadata.name} had usable data before RaftRestore ${last.name}, so there is no undo`,
     );
-  if (remembered && !kept)
+  if (!kept)
     throw new Failure(
       `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a time before it instead, or else a snapshot. To see what the store has:`,
       pluginCommand('status', session.ref(metadata.name)),
@@ -378,20 +371,6 @@ async function undoOf(
     source: { undoOf: last.name },
     data: `those from before RaftRestore ${last.name}`,
     time: describeTime(session, Date.parse(last.time)),
-    revision: remembered?.from.revision,
+    revision: last.from.revision,
   };
-}
-
-/** With an operator of version 0.3, a cluster does not remember its restores. */
-async function lastRestoreOf(
-  session: Session,
-  cluster: string,
-  named: string | undefined,
-): Promise<RunRow | undefined> {
-  const number = ({ status }: RaftRestore) => status?.replacement?.lineage?.number ?? 0;
-  const [last] = (await session.visible(raftRestore))
-    .filter((one) => targetName(one) === cluster && one.status?.replacement?.undoUntil !== undefined)
-    .filter(({ metadata }) => metadata.name === (named ?? metadata.name))
-    .sort((a, b) => number(b) - number(a));
-  return last && runRow(last);
 }

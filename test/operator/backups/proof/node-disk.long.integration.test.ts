@@ -3,14 +3,10 @@
  *
  * @needs root conda go history
  */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { pods, statefulSets } from '../../../../src/kube/kinds.ts';
-import { NO_CLAIM, PROOF, VERIFY } from '../../../../src/operator/resources/labels.ts';
+import { afterAll, beforeAll, test } from '@jest/globals';
+import { pods } from '../../../../src/kube/kinds.ts';
+import { NO_CLAIM, PROOF } from '../../../../src/operator/resources/labels.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../../resources/plane.ts';
-import { startReleased } from '../../restores/released-operator.ts';
-
-/** 0.6.0, which gives each member a claim. */
-const beforeNodeDisks = '7906b8348add1d48258ba2a90f8d691caed047ac';
 
 let server: Plane;
 beforeAll(async () => {
@@ -46,18 +42,3 @@ test.each(['Embedded', 'Etcd'])('%s: a member that loses its data with its pod d
     });
   }),
 );
-
-test('the operator of 0.6.0 finishes such a test, and removes it', () =>
-  server.on('downgrade', async (ground) => {
-    await takeSnapshot(ground, 'Embedded', { annotations: { [VERIFY]: 'Restore' } });
-    const members = await ground.until(statefulSets, 'proof-n', (one) => one !== undefined);
-    await ground.stopOperator();
-    expect(members?.spec.volumeClaimTemplates).toBeUndefined();
-    const stop = await startReleased(server, ground, beforeNodeDisks);
-    try {
-      await ground.condition(kinds.snapshot, 'n', 'Verified', { reason: 'Restored' });
-      await ground.until(statefulSets, 'proof-n', (one) => one === undefined);
-    } finally {
-      await stop();
-    }
-  }));

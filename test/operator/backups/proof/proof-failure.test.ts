@@ -172,12 +172,4 @@ describe('a restore test that cannot run', () => {
     const asked = { ...failed, metadata: { ...failed.metadata, annotations: { [VERIFY]: 'Restore' } } };
     expect(healthOf(follow(asked, [61, { policy: undefined }]))).toBe('NeedsYou');
   });
-
-  test('is reported from the condition that an older operator has written', () => {
-    const { status, ...rest } = timedOut();
-    const { mode, since, tried, next } = status!.verification!.running!;
-    const old = { ...rest, status: { ...status, verification: { running: { mode, since, tried, next } } } };
-    expect(readScreens(...sceneOf(old)).status).toContain('exceeded quota');
-    expect(healthOf(follow(old, [120]))).toBe('NeedsYou');
-  });
 });

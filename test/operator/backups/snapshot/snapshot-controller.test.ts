@@ -1,7 +1,6 @@
 /** The order in which a snapshot's plan is carried out: names are recorded before anything is made. */
 
 import { expect, test } from '@jest/globals';
-import { ApiError } from '../../../../src/kube/errors.ts';
 import { type KubeObject, keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { snapshotController } from '../../../../src/operator/backups/snapshot/snapshot-controller.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
@@ -22,17 +21,11 @@ import {
 } from '../../resources/objects.ts';
 
 /** Reconciles once, and returns the requests in order. `fails` is the first one that the server refuses. */
-async function requests(
-  snapshot: Live,
-  jobs: readonly Live[] = [],
-  pods: readonly Live[] = [],
-  fails?: string,
-  failure: Error = new Error('the connection broke'),
-) {
+async function requests(snapshot: Live, jobs: readonly Live[] = [], pods: readonly Live[] = [], fails?: string) {
   const sent: string[] = [];
   const send = (what: string) => {
     sent.push(what);
-    if (what === fails) throw failure;
+    if (what === fails) throw new Error('the connection broke');
   };
   const snapshots = view(snapshot);
   const deps = fakeDependencies({
@@ -85,9 +78,6 @@ test('the outcome is in the metadata before the status has it, and the Job may b
   const pods = [endedPod(job, JSON.stringify(archiveResult))];
   expect(await requests(snapshotOf(), [job], pods)).toEqual(['outcome', 'status', 'Job patch']);
   expect(await requests(snapshotOf(), [job], pods, 'outcome')).toEqual(['outcome']);
-  // A Role without this right must not lead to endless tries.
-  const forbidden = new ApiError('PATCH raftsnapshots', 403, { reason: 'Forbidden' });
-  expect(await requests(snapshotOf(), [job], pods, 'outcome', forbidden)).toEqual(['outcome', 'status', 'Job patch']);
 });
 
 test('the store of a failed snapshot is checked again, once the failure is recorded', async () => {

@@ -106,8 +106,7 @@ describe('a cluster whose data a RaftRestore replaces', () => {
     const again = { ...asked, children: { ...asked.children, config: { ...config!, data } } };
     const keeps = (observed: ClusterObserved) => (objectIn(observed, 'config') as unknown as ConfigMap).data;
     expect(keeps(again)).not.toHaveProperty('keep-aside-until');
-    const { replacement: _, ...ended } = again;
-    expect(keeps(ended)).toHaveProperty('keep-aside-until', '2026-01-01T00:00:00Z');
+    expect(keeps(again)).toHaveProperty('keep-aside', '{"below":2,"keep":[1]}');
   });
 
   test('is neither damaged nor in need of a person meanwhile', () => {
@@ -149,7 +148,7 @@ describe('a cluster whose data a RaftRestore replaces', () => {
       expect(mark).toMatchObject({ [LINEAGE]: '2', [MEMBER]: expect.stringMatching(/^beef\//) });
   });
 
-  test('keeps its lineage if the ConfigMap comes out of a backup, or 0.2.0 has written it', () => {
+  test('keeps its lineage if the ConfigMap comes out of a backup, or lacks the lineage', () => {
     const { replacement: _, ...done } = applying(asked);
     const old = { ...done, children: { ...done.children, config: running().children.config! } };
     expect(lineageOf(old)).toEqual(lineage);

@@ -7,7 +7,7 @@ import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/
 import { type ClusterAction, planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { clusterObjects } from '../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { GUARDED, SERVED_WITH, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
+import { SERVED_WITH, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, meta, now, settings, viewsOf } from '../../resources/objects.ts';
 
 export const token = 'default-c-uid-of-c';
@@ -61,12 +61,8 @@ export function running({ formed = true, spec = {}, status = formedStatus, ...re
   const cluster = clusterOf('c', spec, formed ? status : undefined);
   const input = { cluster, owner: ownedBy(cluster), settings, token, formed, size: cluster.spec.replicas, isMet: true };
   const objects = clusterObjects(input);
-  const { [TEMPLATE]: template, [GUARDED]: guarded } = memberTemplate(input).metadata.annotations;
-  const podOf = (ordinal: number) => {
-    const { metadata, ...pod } = memberPod('c', ordinal, { template: template! });
-    const annotations = { ...metadata.annotations, ...(guarded && { [GUARDED]: guarded }) };
-    return { ...pod, metadata: { ...metadata, annotations } };
-  };
+  const { [TEMPLATE]: template } = memberTemplate(input).metadata.annotations;
+  const podOf = (ordinal: number) => memberPod('c', ordinal, { template: template! });
   const children = {
     config: applied<ConfigMap>(objects.config),
     peers: applied(objects.peers),

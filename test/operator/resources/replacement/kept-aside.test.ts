@@ -41,7 +41,7 @@ function next(status: Partial<RaftClusterStatus>, more: Partial<Remembered> = {}
   const cluster = clusterOf('c', {}, { ...serving, ...status }, metadata);
   const input = { cluster, lineage: status.lineage, configured: {}, restores: [], recoveries: [], ...more };
   const entries = keptAside(input, now);
-  return { entries, order: keepingOrder(input, entries, now), past: pastRestores(input) };
+  return { entries, order: keepingOrder(input, entries), past: pastRestores(input) };
 }
 
 const first = restore('first', 1, 2, { undoUntil: inAMonth });
@@ -49,7 +49,7 @@ const afterFirst = next({}, { lineage: 2, restores: [first] }).entries!;
 const confirmed = { annotations: { [CONFIRMED]: 'yes' } };
 
 test('a cluster whose data were never replaced has no record', () =>
-  expect(next({})).toEqual({ entries: undefined, order: {}, past: undefined }));
+  expect(next({})).toEqual({ entries: undefined, order: undefined, past: undefined }));
 
 describe('what a restore has replaced', () => {
   test('is listed with its size, its time and the members that have it', () =>
@@ -75,7 +75,7 @@ describe('what a restore has replaced', () => {
     const { status, ...rest } = restore('first', 1, 2, { step: 'Replacing' }, confirmed);
     const restores = [{ ...rest, status: { ...status, completionTime: undefined } }];
     const operation = { type: 'Restore', holder: 'RaftRestore/first', since: earlier } as const;
-    expect(next({ operation }, { lineage: 2, restores }).order).toEqual({ keepAside: { below: 2, keep: [1] } });
+    expect(next({ operation }, { lineage: 2, restores }).order).toEqual({ below: 2, keep: [1] });
   });
 
   test('stays when the restore is deleted', () =>
@@ -88,7 +88,7 @@ describe('what a restore has replaced', () => {
       [1, inAMonth],
       [2, '2026-11-23T01:00:00Z'],
     ]);
-    expect(order).toEqual({ keepAside: { below: 4, keep: [1, 2] }, keepAsideUntil: inAMonth });
+    expect(order).toEqual({ below: 4, keep: [1, 2] });
     expect(past?.map(({ name }) => name)).toEqual(['first']);
   });
 
@@ -96,8 +96,8 @@ describe('what a restore has replaced', () => {
     const restores = [first, restore('second', 2, 3, { undoUntil: soon }, confirmed)];
     const both = [...afterFirst, { lineage: 2, since: earlier, until: soon, uid: 'uid-of-second' }];
     const { entries, order } = next({ lineage: 3, keptAside: both }, { restores });
-    expect([entries, order.keepAside?.keep]).toEqual([afterFirst, [1, 2]]);
-    expect(next({ lineage: 3, keptAside: entries }, { restores }).order.keepAside?.keep).toEqual([1]);
+    expect([entries, order?.keep]).toEqual([afterFirst, [1, 2]]);
+    expect(next({ lineage: 3, keptAside: entries }, { restores }).order?.keep).toEqual([1]);
   });
 
   const over = [{ lineage: 1, since: earlier, until: earlier }];
@@ -117,7 +117,7 @@ describe('what a recovery has left behind', () => {
 
   test('is one entry without a time', () => {
     expect(entries).toMatchObject([{ lineage: 1, lastLineage: 3, record: 'RaftRecovery/y' }]);
-    expect(order).toEqual({ keepAside: { below: 4, keep: [1, 2, 3] } });
+    expect(order).toEqual({ below: 4, keep: [1, 2, 3] });
   });
 
   test.each<[string, Partial<Remembered>, string | undefined, number]>([
@@ -136,10 +136,10 @@ test('a cluster that was created again keeps what is on its disks, whatever time
   const restores = [restore('old', 1, 2, { undoUntil: earlier })];
   const { entries, order, past } = next({}, { lineage: 2, restores }, { creationTimestamp: '2026-11-22T02:00:00Z' });
   expect(entries).toEqual([{ lineage: 1, since: '2026-11-22T02:14:00Z' }]);
-  expect([order, past]).toEqual([{ keepAside: { below: 2, keep: [1] } }, undefined]);
+  expect([order, past]).toEqual([{ below: 2, keep: [1] }, undefined]);
 });
 
-test('after an update from version 0.3, its restore can be undone, and older data keep the time that members were told', () => {
+test('a restore that the status does not record can be undone, and older data keep the time that members were told', () => {
   const released = restore('old', 2, 3, {
     undoUntil: soon,
     lineage: { number: 3, members },
@@ -151,12 +151,6 @@ test('after an update from version 0.3, its restore can be undone, and older dat
     { lineage: 2, until: soon, members, record: 'RaftRestore/old' },
   ]);
   expect(past).toMatchObject([{ name: 'old', lineage: 3, from: { lineage: 2, revision: 90 } }]);
-});
-
-test('members of version 0.3 get a time in the past once nothing is kept, and it does not move', () => {
-  const status = { lineage: 2, keptAside: [] };
-  expect(next(status, { configured: { keepAsideUntil: inAMonth } }).order.keepAsideUntil).toBe('2026-11-22T02:14:00Z');
-  expect(next(status, { configured: { keepAsideUntil: earlier } }).order.keepAsideUntil).toBe(earlier);
 });
 
 test('a cluster remembers its last 32 restores, each once', () => {
@@ -177,5 +171,5 @@ test('a recovery that goes on with the data of a failed restore keeps them', () 
     { lineage: 4, keptAside: afterFirst },
     { lineage: 5, configured, recoveries: [recovery(2, 5)] },
   );
-  expect(order.keepAside).toEqual({ below: 5, keep: [1, 2, 3, 4] });
+  expect(order).toEqual({ below: 5, keep: [1, 2, 3, 4] });
 });

@@ -25,7 +25,6 @@ data:
   initial-cluster-state: new
   initial-cluster: demo-0=http://demo-0.demo-peers.default.svc:2380
   joining: ""
-  formed: "false"
 ---
 apiVersion: v1
 kind: Service

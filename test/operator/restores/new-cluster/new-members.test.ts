@@ -5,10 +5,8 @@ import { inheritedAlarms, restoredMembers } from '../../../../src/operator/resto
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, condition, formedStatus, listOf, memberPod, restoreOf, viewsOf } from '../../resources/objects.ts';
 
-test.each([
-  ['at the revision to which the restore has raised them', 1_000_000_009, 1_000_000_007],
-  ['at the archive’s own revision, if an image of 0.1.0 has restored them', 9, 7],
-])('members are asked for their data %s', async (_, revision, expected) => {
+test('members are asked for their data at the revision to which the restore has raised them', async () => {
+  const [revision, expected] = [1_000_000_009, 1_000_000_007];
   const archive = { storeName: 's', key: 'k', revision: 7, keys: 5, hash: 'cafe' };
   const restore = restoreOf({ snapshotName: 'n' }, { archive });
   const status = { ...formedStatus, conditions: [condition('Ready', 'True', 'AllServe')] };

@@ -86,7 +86,7 @@ const missing = (message: string) => ({ error: { code: 'ARCHIVE_MOMENT_MISSING',
 const gap = missing('it lies in a gap. The nearest moments are revision 30 and revision 50');
 
 describe('a new cluster', () => {
-  test('the status has base and changes, and no key that an older operator would restore alone', () => {
+  test('the status has base and changes, and no key of its own', () => {
     const { status, verified } = decide(restoreOf(last), ended('r-verify', result));
     expect(status?.archive).toMatchObject(recorded);
     for (const field of ['storeName', 'key']) expect(status?.archive).not.toHaveProperty(field);
@@ -102,12 +102,6 @@ describe('a new cluster', () => {
     expect(decide(restoreOf(last, { ...verified, archive })).created).toHaveProperty('bootstrap', {
       restore: { storeName: 's', key, checksum: checksumHex, ...more },
     });
-  });
-
-  test('is not created once an older operator has dropped the changes from the status', () => {
-    const { created, complete } = decide(restoreOf(last, { ...verified, archive: { revision: 41 } }));
-    expect(created).toBeUndefined();
-    expect(complete).toMatchObject({ reason: 'Failed', message: expect.stringContaining('an older version') });
   });
 
   test('a moment in a gap is refused, with the nearest moments', () => {

@@ -11,14 +11,12 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { ownerlessLabels } from '../../../../src/operator/resources/labels.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { restore as restoreCommand } from '../../../../src/tools/plugin/restore/restore.ts';
-import { beforeSeeds } from '../../../e2e/released.ts';
 import { until } from '../../../setup/until.ts';
 import { start } from '../../../tools/plugin/typing.ts';
 import { allKinds, bringBack, removeObjects, saveObjects } from '../../resources/bring-back.ts';
 import { put, valueAt } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { last, roomy } from '../../restores/changes/archiving.ts';
-import { startReleased } from '../../restores/released-operator.ts';
 import { application, right, rightsOf, use } from './application.ts';
 
 let server: Plane;
@@ -72,23 +70,6 @@ test.concurrent('a RaftClient takes back its Secret with new credentials, which 
         expect(event.object).toEqual(after[at]);
         break;
       }
-    }
-
-    await ground.stopOperator();
-    const stop = await startReleased(server, ground, beforeSeeds.commit);
-    try {
-      for (const { apply, spec } of apps) await apply({ ...spec, access: [right('/shop/', 'Read')] });
-      // That release writes the Secret again, without the keys that it does not know.
-      const rewritten = after.map(({ metadata, data = {} }) => {
-        const { address: _, host: __, port: ___, ...known } = data;
-        return [metadata.uid, metadata.ownerReferences, known];
-      });
-      expect((await read()).map(({ metadata, data }) => [metadata.uid, metadata.ownerReferences, data])).toEqual(
-        rewritten,
-      );
-      expect(await rightsWith(ground, [...before, ...after])).toEqual(['--', '--', 'r-', 'r-']);
-    } finally {
-      await stop();
     }
   }));
 

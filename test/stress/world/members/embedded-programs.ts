@@ -12,7 +12,6 @@ import { chooseData, type MemberFiles, startOrderOf } from '../../../../src/memb
 import { type Peers, removedMember } from '../../../../src/member/start/join.ts';
 import { lastLineOf } from '../../../../src/member/start/last-words.ts';
 import { dataPaths } from '../../../../src/member/storage/data-dir.ts';
-import { deleteExpired } from '../../../../src/member/storage/settle-data.ts';
 import { measureVolume } from '../../../../src/member/storage/volume-report.ts';
 import { fetchIfDue } from '../../../../src/tools/jobs/prepare/prepare-fetch.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
@@ -49,7 +48,7 @@ export async function runFetch(process: Process, bucket: Bucket): Promise<Exit> 
 }
 
 export async function runNode(process: Process, members: Members): Promise<Exit> {
-  const { args, env, disk, life, ip } = process;
+  const { args, env, disk, life } = process;
   const files = new DataFiles('Embedded', process);
   try {
     const { options } = parseFlags(args.slice(1), env) as { readonly options: NodeOptions };
@@ -60,11 +59,6 @@ export async function runNode(process: Process, members: Members): Promise<Exit>
     const data = files.get(dataPaths(options.dataDir).member);
     if (options.restoreArchiveOnce && options.restoreArchive !== undefined) await disk.remove(options.restoreArchive);
     data.lineage = options.lineage?.number ?? 1;
-    const tidyOnceCaughtUp = (): void => {
-      if (!members.at(ip)?.hasServed) life.after(2 * SECOND, tidyOnceCaughtUp);
-      else if (!data.state.isShut) void deleteExpired(order, life.now(), { disk, log });
-    };
-    life.after(SECOND, tidyOnceCaughtUp);
     life.after(SECOND, () => watchRoom(process, members));
     await members.serve(process, data, () => measureVolume(order.folders, disk, files.meter));
     throw removedMember(data.memberId, options.dataDir);

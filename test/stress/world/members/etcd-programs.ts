@@ -20,7 +20,6 @@ export async function runModelPrepare(process: Process, bucket: Bucket): Promise
     disk: process.disk,
     meter: files.meter,
     files: etcdFiles(files, process, bucket),
-    now: process.life.now,
     leaveMessage: async (_, text) => {
       left = text;
     },
@@ -47,7 +46,6 @@ function etcdFiles(files: DataFiles, process: Process, bucket: Bucket): EtcdFile
     isDisarmed: files.isDisarmed,
     readUsers: files.readUsers,
     findDamage: async () => undefined,
-    isShut: async (folder) => files.get(folder).state.isShut,
     sync: () => process.turn(),
     async makeFromFolder(into, from, until, member) {
       const old = files.getSource(from, until);

@@ -77,7 +77,7 @@ export class Followers {
       needsSnapshotAfter: lacksBase ? folder.runsFrom : undefined,
       waitingBytes: pod.state === 'StoreAway' ? 1 : 0,
     };
-    return { clusters: [report] };
+    return { clusters: [report], now: this.#ground.time.now() };
   }
 
   #findBase(clusterId: string | undefined, minRevision: number) {

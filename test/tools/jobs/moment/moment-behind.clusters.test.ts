@@ -123,7 +123,7 @@ describe('moment', () => {
     expect(await find('--last', '--restores=1,oops:6:8')).toMatchObject({ ...held.get(6), changes: { count: 2 } });
   });
 
-  test('leaves a message in which Raftsman 0.3.0 finds no checksum, so that it does not restore the snapshot alone', async () => {
+  test('leaves a message with `checksum` only if the snapshot alone has the data', async () => {
     expect(JSON.parse(formatTerminationMessage(await find('--last')))).not.toHaveProperty('checksum');
     expect(JSON.parse(formatTerminationMessage(await find('--revision=4')))).toHaveProperty('checksum');
   });

@@ -1,5 +1,5 @@
 /** The disk of an etcd member whose cluster gets other data: each state in which a start can find it, on real files. */
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { cp, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
@@ -89,7 +89,7 @@ describe('a member whose cluster gets another lineage', () => {
     await expectRenewed();
   });
 
-  test('has other ids if it ends all leases, so that a member of version 0.6 is not its peer', async () => {
+  test('has other ids if it ends all leases, so that a member that keeps them is not its peer', async () => {
     const firstLogOf = async (lineage: Lineage) => {
       disk = newFolder();
       await cp(join(samples, 'shut'), join(disk, 'etcd'), { recursive: true });
@@ -220,28 +220,11 @@ describe('a member whose cluster gets another lineage', () => {
 });
 
 describe('data that were replaced', () => {
-  const yesterday = { RAFTSMAN_KEEP_ASIDE_UNTIL: new Date(Date.now() - 86_400_000).toISOString() };
-  const tomorrow = { RAFTSMAN_KEEP_ASIDE_UNTIL: new Date(Date.now() + 86_400_000).toISOString() };
-
-  test('are deleted as the cluster’s record says, whatever the time, and while clients are kept out', async () => {
+  test('are deleted as the cluster’s record says, also while clients are kept out', async () => {
     await prepare(second);
-    await prepare(second, { ...yesterday, RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[1]}' });
+    await prepare(second, { RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[1]}' });
     expect(folders()).toEqual(['before-1', 'etcd']);
-    await prepare(second, { ...tomorrow, RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[]}' });
-    expect(folders()).toEqual(['etcd']);
-  });
-
-  test('are deleted at a start after their time, unless clients are still kept out', async () => {
-    await prepare(second, yesterday);
-    await prepare(second, yesterday);
-    expect(folders()).toEqual(['before-1', 'etcd']);
-    // The operator has let clients in.
-    rmSync(join(disk, 'etcd/member/snap'), { recursive: true });
-    await cp(join(samples, 'open/member/snap'), join(disk, 'etcd/member/snap'), { recursive: true });
-    await prepare(second, tomorrow);
-    await prepare(second);
-    expect(existsSync(join(disk, 'before-1'))).toBe(true);
-    expect(await prepare(second, yesterday)).toMatchObject({ status: 0 });
+    await prepare(second, { RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[]}' });
     expect(folders()).toEqual(['etcd']);
   });
 });

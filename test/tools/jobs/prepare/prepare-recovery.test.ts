@@ -159,10 +159,9 @@ describe('the survivor', () => {
     expect(readFileSync(wal(firstFile)).equals(before)).toBe(true);
   });
 
-  test('keeps data of older lineages, although their time is over: clients are kept out', async () => {
+  test('keeps data of older lineages', async () => {
     await cp(sample, join(disk, 'before-1'), { recursive: true });
-    const env = { RAFTSMAN_KEEP_ASIDE_UNTIL: new Date(Date.now() - 86_400_000).toISOString() };
-    for (let start = 0; start < 2; start++) expect(await prepare(surviving, env)).toMatchObject({ status: 0 });
+    for (let start = 0; start < 2; start++) expect(await prepare(surviving)).toMatchObject({ status: 0 });
     expect(readdirSync(disk)).toEqual(['before-1', 'etcd']);
   });
 

@@ -353,13 +353,13 @@ const rows: Row[] = [
   ],
   ['the store is away', { stores: [storeOf('s', false)] }, 'data', /^Problem no backup can be read/],
   [
-    'an operator of 0.4',
+    'a restore test without its duration',
     { runs: [snapshot('n', {}, { verification: { mode: 'Restore', time: ago(500) } })] },
     'data',
     /^Good.*passed 8 minutes ago/,
   ],
   [
-    'an operator of 0.4',
+    'stores without a trial',
     { stores: [storeOf('s'), storeOf('far')] },
     'store',
     /^Unknown s and far: ready, but the operator has not tried/,

@@ -1,8 +1,6 @@
 /** What `restore --from-namespace` orders. No operator runs. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { services } from '../../../../src/kube/kinds.ts';
-import { clusterNames } from '../../../../src/operator/resources/names.ts';
 import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
 import { Place, small } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
@@ -72,12 +70,3 @@ test.each([
   ['last moment', 'far/demo', 'use the name of a namespace'],
   ['last moment --into staging/demo', 'far', '-n staging --into demo --from-namespace'],
 ])('refuses %s from %s', (words, from, message) => expect(type(words, from)).rejects.toThrow(message));
-
-test('refuses an operator that would ignore the namespace', async () => {
-  const old = await Place.in(server, 'clone-old');
-  await old.put(kinds.cluster, 'demo', small, { operator: 'system/raftsman' });
-  const labels = { 'app.kubernetes.io/version': '0.5.0' };
-  const metadata = { namespace: old.namespace, name: clusterNames('demo').client, labels };
-  await server.client.create(services, { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None' } });
-  await expect(type('last moment', 'far', old)).rejects.toThrow('needs Raftsman 0.6.0');
-});

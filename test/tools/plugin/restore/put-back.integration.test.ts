@@ -1,9 +1,7 @@
 /** `undelete` and `restore --prefix` against a real API server. The tests write each status in the operator's place. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { services } from '../../../../src/kube/kinds.ts';
 import { runRow } from '../../../../src/operator/overview/rows.ts';
-import { clusterNames } from '../../../../src/operator/resources/names.ts';
 import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
 import { undelete } from '../../../../src/tools/plugin/restore/undelete.ts';
 import { formatDeletions } from '../../../../src/tools/plugin/restore/undo-objects.ts';
@@ -168,14 +166,6 @@ test.each([
   ['restore replaced undo typo', 'no RaftRestore "typo"'],
 ])('%s is refused: %s', async (line, words) => {
   await expect(begin(line).ended).rejects.toThrow(words);
-});
-
-test('an older operator is named', async () => {
-  const old = await Place.in(server, 'plugin-put-back-old');
-  await old.put(kinds.cluster, 'demo', small, { operator: 'system/boss' });
-  const labels = { 'app.kubernetes.io/version': '0.2.0' };
-  await old.put(services, clusterNames('demo').client, { clusterIP: 'None' }, undefined, { labels });
-  await expect(start(old, undelete, 'undelete demo ns/shop').ended).rejects.toThrow('system/boss has version 0.2.0');
 });
 
 test.concurrent('it shows the preview, asks again for a changed plan, and ends with the result and the undo', async () => {

@@ -257,7 +257,7 @@ export interface HeldMember {
   readonly as: 'in' | 'left' | 'apart';
 }
 
-/** Version 0.2 reads these marks too. To it, a disk marked `left` may be deleted, and one marked `apart` belongs to another cluster. */
+/** The mark as it is stored on a claim. A disk marked `left` may be deleted, and one marked `apart` may not. */
 export function markFor({ clusterId, memberId, as }: HeldMember): string {
   return `${clusterId}${as === 'apart' ? ' apart' : ''}/${memberId}${as === 'left' ? ' left' : ''}`;
 }
@@ -287,7 +287,7 @@ interface Parting {
 /**
  * New marks for members that are no longer on the list while their disks still say `in`. They get `left` if a majority of the members that
  * had pods is still on the list. `members`: the IDs on the list. `hadPod`: whether the disk's member had a pod at the last look. One
- * without a pod gets `left` as well: version 0.2 deleted pods only after a majority had removed their members, and did not write that down.
+ * without a pod gets `left` as well: a pod is deleted only after a majority has removed its member, and a stored mark may not say so.
  */
 function markRemovedMembers(
   disks: readonly Live<PersistentVolumeClaim>[],

@@ -46,7 +46,7 @@ import {
   schemeOf,
 } from '../../../resources/names.ts';
 import { wantsUsers } from '../../../resources/users-state.ts';
-import { buildVersionRecord } from '../updates/first-version.ts';
+import { buildVersionRecord } from '../updates/template-record.ts';
 import type { Born } from './disks.ts';
 import { countAllPods, ignoreLeavingPods } from './leaving-pods.ts';
 import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
@@ -80,7 +80,7 @@ export interface ClusterInput extends TemplateInput {
   readonly isMet?: boolean;
   readonly mayBeginEmpty?: ClusterConfig['mayBeginEmpty'];
   /** Which data of earlier lineages the members keep. */
-  readonly keeping?: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
+  readonly keepAside?: ClusterConfig['keepAside'];
 }
 
 export interface ClusterObjects {
@@ -143,7 +143,7 @@ function config(input: ClusterInput, wanted: Labels): ConfigMap {
       secured: schemeOf(cluster) === 'https',
       lineage: input.lineage,
       mayBeginEmpty: input.mayBeginEmpty,
-      ...input.keeping,
+      keepAside: input.keepAside,
     }),
   };
 }

@@ -26,7 +26,6 @@ import { certificatesMount, certificatesVolume, memberTls, rootSecretName } from
 import {
   ASKED,
   backupLabels,
-  GUARDED,
   IMAGE,
   type Labels,
   LINEAGE,
@@ -86,10 +85,9 @@ export interface TemplateInput {
 /** What pods are compared with. `has`: the annotations of the StatefulSet's template, into which `kubectl rollout restart` writes. */
 export function wantedOf(input: TemplateInput, has: Labels = {}): WantedTemplate {
   const restartedAt = has[RESTARTED_AT];
-  const isNew = restartedAt !== undefined && restartedAt !== input.before?.restartedAt;
   const { annotations } = memberTemplate(input).metadata;
   return {
-    annotations: isNew ? { ...annotations, [RESTARTED_AT]: restartedAt } : annotations,
+    annotations: restartedAt === undefined ? annotations : { ...annotations, [RESTARTED_AT]: restartedAt },
     before: input.before,
     crash: profileOf(input.cluster.spec.engine.type).crash,
   };
@@ -122,7 +120,6 @@ export function memberTemplate(input: TemplateInput): {
     [TEMPLATE]: runsHash(pods, parts.container),
     [ASKED]: askedHash(cluster),
     [IMAGE]: String(container.image),
-    ...(isGuardedByInit && { [GUARDED]: namespace }),
     ...(restore ? { [RESTORE_TEMPLATE]: hashOf(restore) } : {}),
     ...(input.lineage ? { [LINEAGE]: String(input.lineage.number) } : {}),
   };
@@ -151,7 +148,7 @@ export function memberTemplate(input: TemplateInput): {
     spec: {
       ...pod,
       ...(init.length > 0 ? ({ initContainers: init } satisfies Partial<PodSpec>) : {}),
-      // The hash leaves the guard out: members get it with the image that knows it, and a fixed older image has no use for it.
+      // The stored hash leaves the guard out. To count it would replace members.
       containers: [isGuardedByInit ? whole : withNamespaceGuard(whole, namespace)],
       volumes,
     },

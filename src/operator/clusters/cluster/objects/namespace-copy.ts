@@ -1,6 +1,6 @@
 /**
  * Recognises the objects of a cluster that were copied from another namespace, and decides which of them stop. Their members have the IDs and
- * addresses of the original's. Pods that version 0.7 made lack the guard of namespace-guard.ts, and would connect to the original. Pure.
+ * addresses of the original's. Pods from an old backup may lack the guard of namespace-guard.ts, and would connect to the original. Pure.
  */
 import { maxClusterName, type RaftCluster } from '../../../../api/cluster.ts';
 import { madeForVariable } from '../../../../base/namespace-guard.ts';
@@ -92,7 +92,7 @@ export function planCopyStop({ name, hasCluster, statefulSet: found, pods: all, 
     .filter(({ metadata }) => ordinalOf(name, metadata.name) !== undefined && !metadata.deletionTimestamp)
     .filter((pod) => findOriginalOfPods(pod, pod.spec) !== undefined);
   const statefulSet = found?.spec.replicas !== 0 && found && findOriginalOfSet(found) ? found : undefined;
-  // An older image ignores the guard, and passes its startup probe.
+  // A pod from an old backup may have an image that ignores the guard. It passes its startup probe.
   const isHarmless = (pod: Live<Pod>) => hasGuard(pod.spec) && !findOwn(pod.status?.containerStatuses)?.started;
   const awaitsData = (pod: Live<Pod>) =>
     isBeingFilled(pod) ||

@@ -35,7 +35,7 @@ export function findUnfitSpec(
   statefulSet: Live<StatefulSet> | undefined,
   kept: readonly Disk[],
 ): Blocked | undefined {
-  // Version 0.7 may have started these members, and does not update the notes.
+  // Members have started with this spec already, so the stored notes are out of date.
   if (statefulSet && isMadeFor(cluster, statefulSet)) return undefined;
   // The cure would delete such a disk together with the cluster.
   if (kept.some((disk) => isOwnedBy(disk, cluster))) return undefined;

@@ -8,7 +8,7 @@ import type { RaftSnapshot } from '../../../../api/snapshot.ts';
 import type { EventInput } from '../../../../kube/contract.ts';
 import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
-import { GUARDED, RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
+import { RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import { listOddMembers } from '../../../resources/odd-members.ts';
 import type { Progress } from '../../../resources/progress-reasons.ts';
 import { chooseAnySuccessor } from '../../../resources/successor.ts';
@@ -252,5 +252,5 @@ function hasTemplate(statefulSet: Live<StatefulSet> | undefined, { annotations }
   const seen = statefulSet?.status?.observedGeneration;
   if (seen === undefined || seen !== statefulSet?.metadata.generation) return false;
   const has = templateAnnotations(statefulSet);
-  return [TEMPLATE, RESTORE_TEMPLATE, TRUST, RESTART, GUARDED].every((name) => has[name] === annotations[name]);
+  return [TEMPLATE, RESTORE_TEMPLATE, TRUST, RESTART].every((name) => has[name] === annotations[name]);
 }

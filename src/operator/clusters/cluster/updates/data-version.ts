@@ -1,6 +1,6 @@
 /**
  * The versions that members last ran, as their disks note them, and with which version members may start on these disks. A cluster that is
- * created again has no status that could tell. Version 0.6 updates members but not the note, so a note may be out of date. Pure.
+ * created again has no status that could tell. A stored note may be out of date. Pure.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';

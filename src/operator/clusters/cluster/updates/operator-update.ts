@@ -276,7 +276,7 @@ export class UpdatingClusters {
     return views.clusters.cache.list().flatMap((cluster) => {
       const { metadata, status } = cluster;
       const its = keyOf(cluster);
-      // Another operator's clusters follow its own pace. A cluster of the first version does not say which operator manages it.
+      // Another operator's clusters follow its own pace.
       const isOurs = this.#planned.has(its) || status?.operator === settings.operator;
       if (its === key || !isOurs || metadata.deletionTimestamp !== undefined) return [];
       return updatingClusterOf(cluster, this.#planned.has(its) ? this.#planned.get(its) : status?.operatorUpdate, now);

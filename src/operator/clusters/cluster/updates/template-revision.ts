@@ -1,7 +1,6 @@
 /**
  * What members run, and which part of it users asked for. Members are replaced when that changes, and for nothing else: not for how an
- * image is pulled, for what runs before a member, or for how Kubernetes looks after it. The one exception is a pod without the namespace
- * guard. Pure.
+ * image is pulled, for what runs before a member, or for how Kubernetes looks after it. Pure.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
@@ -12,8 +11,6 @@ import type { Live } from '../../../../kube/objects.ts';
 import type { Container } from '../../../../kube/shapes.ts';
 import {
   ASKED,
-  FIRST_TEMPLATE,
-  GUARDED,
   IMAGE,
   type Labels,
   RESTART,
@@ -40,10 +37,6 @@ export interface Before {
   readonly asked: string;
   /** What they run. */
   readonly runs?: string;
-  /** The hash that pods of the first version have instead of `runs` (first-version.ts). */
-  readonly template?: string;
-  /** A restart that was ordered earlier, and is done. */
-  readonly restartedAt?: string;
 }
 
 /** The part of podTemplate that still matters once members run. A pull Secret has done its work by then. */
@@ -80,16 +73,12 @@ const LONGEST_PAUSE_MS = 300_000;
 const RESTARTS = [RESTARTED_AT, RESTART, TRUST];
 
 /** Whether a pod has to be replaced: it runs something else than it should, has yet to restart, or its disk has to be examined. */
-export function outdated(pod: Live<Pod>, { annotations, before, crash }: WantedTemplate, formed: boolean): boolean {
+export function outdated(pod: Live<Pod>, { annotations, crash }: WantedTemplate, formed: boolean): boolean {
   const has = pod.metadata.annotations ?? {};
   if (isToRestart(has, annotations) || needsLook(pod, crash)) return true;
   if (!formed && has[RESTORE_TEMPLATE] !== annotations[RESTORE_TEMPLATE]) return true;
-  return lacksGuard(has, annotations) || runBy(has, before) !== annotations[TEMPLATE];
+  return has[TEMPLATE] !== annotations[TEMPLATE];
 }
-
-/** Backups copy the pods that run, so a guard that is only in the template protects nothing. No user has asked for it: see `isUnasked`. */
-const lacksGuard = (has: Labels, annotations: Labels): boolean =>
-  annotations[GUARDED] !== undefined && has[GUARDED] === undefined;
 
 /**
  * Whether a member ends again and again for a reason that only its disk can tell. An init container examines the disk, but runs only in a
@@ -104,15 +93,10 @@ function needsLook({ status }: Live<Pod>, crash: WantedTemplate['crash']): boole
   return ranMs >= LONGEST_PAUSE_MS && crash(ended.message).unexplained === true;
 }
 
-function runBy(has: Labels, before: Before | undefined): string | undefined {
-  return has[TEMPLATE] ?? (has[FIRST_TEMPLATE] === before?.template ? before?.runs : undefined);
-}
-
 /** Whether nothing that users or certificates ask for has changed since the pod was created. */
 export function isUnasked({ metadata }: Live<Pod>, { annotations, before }: WantedTemplate): boolean {
   const has = metadata.annotations ?? {};
-  const runs = runBy(has, before);
-  const asked = runs !== undefined && runs === before?.runs ? before.asked : (has[ASKED] ?? before?.asked);
+  const asked = before?.runs !== undefined && before.runs === has[TEMPLATE] ? before.asked : has[ASKED];
   return asked === annotations[ASKED] && !isToRestart(has, annotations);
 }
 
@@ -124,7 +108,7 @@ function runOf({ image, command, args, env, envFrom }: Container): Partial<Conta
   return { image, command, args, env, envFrom };
 }
 
-/** The image of the member's own container, as the template names it. Pods from before 0.6.0 tell only the admitted one. */
+/** The image of the member's own container, as the template names it. A stored pod may lack that note, and tell only the admitted image. */
 export function imageOf({
   metadata,
   spec,

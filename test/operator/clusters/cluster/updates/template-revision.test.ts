@@ -10,11 +10,10 @@ import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/c
 import { planUpdate } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
 import {
   askedHash,
-  isUnasked,
   outdated,
   runsHash,
 } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
-import { ASKED, GUARDED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
+import { ASKED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, meta, now, settings, viewsOf } from '../../../resources/objects.ts';
 
 function input(spec: object = {}, more: Partial<ClusterInput> = {}, metadata: object = {}): ClusterInput {
@@ -174,7 +173,7 @@ describe('behind a proxy', () => {
     expect(memberTemplate(input({ podTemplate: { env } })).spec.containers.map(ofProxy)).toEqual([env]);
   });
 
-  test('members of 0.8.0 are not replaced', () => {
+  test('the stored hash leaves that out, so that no member is replaced', () => {
     expect(memberTemplate(input({ ...etcd, podTemplate: { env } })).metadata.annotations[TEMPLATE]).toBe(
       '20d47c96000e4f2f',
     );
@@ -205,24 +204,9 @@ describe('members are replaced', () => {
   });
 });
 
-describe('pods from before the namespace guard', () => {
-  function unguarded(spec: object): Live<Pod> {
-    const template = memberTemplate(input(spec));
-    const { [GUARDED]: _, ...annotations } = template.metadata.annotations;
-    return podOf({ ...template, metadata: { annotations } });
-  }
-
-  test('are replaced if they run etcd, and that counts as an update of the operator', () => {
-    expect(outdated(unguarded(etcd), wantedOf(input(etcd)), true)).toBe(true);
-    expect(isUnasked(unguarded(etcd), wantedOf(input(etcd)))).toBe(true);
-    expect(replaces(input(etcd), input(etcd))).toBe(false);
-  });
-
-  test('stay if they run a fixed image of ours, which would ignore the guard', () => {
-    const fixed = { engine: { image: 'raftsman:0.7.0' } };
-    expect(outdated(unguarded(fixed), wantedOf(input(fixed)), true)).toBe(false);
-    expect(memberTemplate(input(fixed)).metadata.annotations[TEMPLATE]).toBe('2f425ac77689576e');
-  });
+test('the stored hash of members with a fixed image stays the same, so that they are not replaced', () => {
+  const fixed = { engine: { image: 'raftsman:0.7.0' } };
+  expect(memberTemplate(input(fixed)).metadata.annotations[TEMPLATE]).toBe('2f425ac77689576e');
 });
 
 describe('a restart that users order', () => {
@@ -237,13 +221,6 @@ describe('a restart that users order', () => {
     expect(outdated(since, wantedOf(input(), at('2026-11-22T02:00:00Z')), true)).toBe(false);
     expect(outdated(since, wantedOf(input(), at('2026-11-23T02:00:00Z')), true)).toBe(true);
     expect(outdated(since, wantedOf(input()), true)).toBe(false);
-  });
-
-  test('is not made up for if the first version ignored it', () => {
-    const before = { asked: askedHash(input().cluster), restartedAt: '2026-01-01T00:00:00Z' };
-    const pod = podOf(memberTemplate(input()));
-    expect(outdated(pod, wantedOf(input({}, { before }), at('2026-01-01T00:00:00Z')), true)).toBe(false);
-    expect(outdated(pod, wantedOf(input({}, { before }), at('2026-11-22T02:00:00Z')), true)).toBe(true);
   });
 
   test('of the RaftCluster: is an annotation, and without it no member restarts', () => {

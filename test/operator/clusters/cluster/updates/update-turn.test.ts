@@ -1,4 +1,5 @@
 /** When a cluster's members are replaced only because of an update of the operator, and which changes never wait for that. */
+
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../../src/api/conditions.ts';
 import type { ConfigMap } from '../../../../../src/kube/kinds.ts';
@@ -11,6 +12,7 @@ import type {
   UpdatePace,
   UpdatingCluster,
 } from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
+import { askedHash } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
 import { RESTARTED_AT } from '../../../../../src/operator/resources/labels.ts';
 import { formedStatus, memberPod, now, settings, viewsOf } from '../../../resources/objects.ts';
 import { applied, type Look, running, token } from '../scene.ts';
@@ -68,7 +70,10 @@ describe('an update of the operator', () => {
     const etcd = { engine: { type: 'Etcd' } };
     const observed = running({ spec: etcd });
     const pods = (image: string) =>
-      observed.pods.map((_, at) => ({ ...memberPod('c', at, { template: 'old' }), spec: { containers: [{ image }] } }));
+      observed.pods.map((_, at) => ({
+        ...memberPod('c', at, { template: 'old', asked: askedHash(observed.cluster) }),
+        spec: { containers: [{ image }] },
+      }));
     const views = viewsOf('c', 0, 3, { version: '3.6.8' });
     const said = (image: string) => {
       const pace = () => paceOf([ahead]);
@@ -101,7 +106,9 @@ describe('an update of the operator', () => {
 
   test('waits for members that are not ready, so that they do not seem to fail because of it', () => {
     const views = new Map([...running().views].filter(([name]) => name !== 'c-1'));
-    const pods = running().pods.map((pod) => (pod.metadata.name === 'c-1' ? memberPod('c', 1, { ready: false }) : pod));
+    const pods = running().pods.map((pod) =>
+      pod.metadata.name === 'c-1' ? memberPod('c', 1, { ready: false, asked: askedHash(running().cluster) }) : pod,
+    );
     const { reason, message, operatorUpdate } = look({ pace: paceOf(), views, pods });
     expect(reason).toBe('UpdateWaits');
     expect(message).toContain('c-1 comes first: it is not ready yet');

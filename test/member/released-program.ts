@@ -1,4 +1,4 @@
-/** The program of the first release, or of a later one. It is built from the history of this repository, once, and stays in the cache. */
+/** The program of a release. It is built from the history of this repository, once, and stays in the cache. */
 import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -13,8 +13,6 @@ const run = promisify(execFile);
 
 /** False in a shallow clone, which has only the newest commits. */
 export const isInHistory = spawnSync('git', ['cat-file', '-e', `${firstCommit}^{commit}`], { cwd: root }).status === 0;
-
-export const firstRelease = (): Promise<string> => programAt(firstCommit);
 
 export async function programAt(commit: string): Promise<string> {
   const folder = join(cacheRoot(), `released-${commit}`);

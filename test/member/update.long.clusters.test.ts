@@ -1,0 +1,46 @@
+/**
+ * Members of the last release and of this version in one cluster.
+ *
+ * @needs history
+ */
+import { afterAll, expect, test } from '@jest/globals';
+import { methods } from '../../src/etcd/methods.ts';
+import { released } from '../e2e/released.ts';
+import { mainFile } from '../setup/program.ts';
+import { until } from '../setup/until.ts';
+import { bytes, idOf, programIn, TestCluster } from './members.ts';
+import { programAt } from './released-program.ts';
+
+let cluster: TestCluster;
+afterAll(() => cluster?.end());
+
+test(`members are updated from ${released.version}, and at each step every member can lead, write and read`, async () => {
+  const old = await programAt(released.commit);
+  cluster = await TestCluster.create(3);
+  const { members } = cluster;
+  for (const member of members) member.program = programIn(old);
+  await cluster.start();
+  let count = 0;
+  for (const member of members) {
+    expect(await member.stop()).toBe(0);
+    member.program = programIn(mainFile);
+    member.start();
+    await member.ready();
+    for (const each of members) await each.metricReaches('raftsman_peers_connected', 2);
+    for (const next of members) {
+      await (await cluster.leader()).client.call(methods.moveLeader, { targetID: await idOf(next) });
+      await until(`${next.name} leads`, async () => (await cluster.leader()) === next);
+      const { ID: lease } = await member.client.call(methods.leaseGrant, { TTL: 3600, ID: '0' });
+      for (const { client } of members)
+        await client.put({ key: bytes(`k${count++}`), value: new Uint8Array(100_000), lease });
+      for (const { client } of members)
+        expect(await client.range({ key: bytes('k'), rangeEnd: bytes('l'), countOnly: true })).toMatchObject({
+          count,
+        });
+    }
+  }
+  for (const { output } of members) {
+    expect(output).toMatch(/connected to a member.*urgent/);
+    expect(output).not.toMatch(/what no member sends|refused a connection|ignored a message/);
+  }
+});
