@@ -83,7 +83,7 @@ export interface Deed {
 }
 
 /** `anyOrder`: members start at random times. `newestLast`: the newest volume starts after the election, while the leader needs it. */
-export type Return = 'anyOrder' | 'newestLast';
+type Return = 'anyOrder' | 'newestLast';
 
 export interface Plan {
   readonly seed: number;
