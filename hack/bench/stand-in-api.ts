@@ -58,12 +58,18 @@ const bookmarkMs = 60_000;
 class Refusal extends Error {
   readonly code: number;
   readonly reason: string;
-  constructor(code: number, reason: string) {
+  readonly details: Json | undefined;
+  constructor(code: number, reason: string, details?: Json) {
     super(reason);
     this.code = code;
     this.reason = reason;
+    this.details = details;
   }
 }
+
+/** It names the object, as a real API server does. The operator takes no other 404 as proof that an object is absent (`isAbsent`). */
+const notFound = (plural: string, { name }: Pick<Path, 'name'>): Refusal =>
+  new Refusal(404, 'NotFound', { name, kind: plural });
 
 const keyOf = ({
   namespace = '',
@@ -116,7 +122,7 @@ class Shelves {
     to: (from: Stored) => Stored,
   ): Stored {
     const from = this.of(plural).objects.get(keyOf(ref));
-    if (!from) throw new Refusal(404, 'NotFound');
+    if (!from) throw notFound(plural, ref);
     const next = to(from);
     if (isDeepStrictEqual(next, from)) return from;
     const generation = (from.metadata.generation ?? 1) + (isDeepStrictEqual(next.spec, from.spec) ? 0 : 1);
@@ -127,7 +133,7 @@ class Shelves {
 
   remove(plural: string, ref: { readonly namespace?: string | undefined; readonly name?: string | undefined }): Stored {
     const there = this.of(plural).objects.get(keyOf(ref));
-    if (!there) throw new Refusal(404, 'NotFound');
+    if (!there) throw notFound(plural, ref);
     if (!there.metadata.finalizers?.length) return this.#drop(plural, there);
     const deletionTimestamp = there.metadata.deletionTimestamp ?? new Date().toISOString();
     return this.#put(plural, 'MODIFIED', { ...there, metadata: { ...there.metadata, deletionTimestamp } });
@@ -207,8 +213,8 @@ export async function standInApi(): Promise<StandInApi> {
   const { certificate, key } = issueLeaf(ca, { commonName: 'api', hosts: ['127.0.0.1'], usages: ['server'] }, life);
   const server = createServer({ cert: certificate, key, keepAliveTimeout: 600_000 }, (request, response) => {
     answer(shelves, request, response).catch((error: unknown) => {
-      const { code = 500, reason = String(error) } = error as Partial<Refusal>;
-      const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', message: reason, reason, code };
+      const { code = 500, reason = String(error), details } = error as Partial<Refusal>;
+      const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', message: reason, reason, details, code };
       response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(status));
     });
   });
@@ -278,7 +284,7 @@ async function answer(shelves: Shelves, request: IncomingMessage, response: Serv
       return;
     }
     const found = shelf.objects.get(keyOf(path));
-    if (!found) throw new Refusal(404, 'NotFound');
+    if (!found) throw notFound(plural, path);
     send(found);
     return;
   }

@@ -9,6 +9,7 @@ import { createLog } from '../../src/base/log.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
+import { FLEET } from '../../src/operator/resources/labels.ts';
 import { findChromium } from '../../test/operator/page/browser.ts';
 import { createClaim, kinds as types } from '../../test/operator/resources/plane.ts';
 import { until } from '../../test/setup/until.ts';
@@ -23,26 +24,69 @@ import { type StandInPods, standInPods } from './stand-in-pods.ts';
 import { row, title } from './table.ts';
 
 const namespace = 'thousand';
-const clusters = 1_000;
-/** One policy takes snapshots of a few clusters, and another one of many. */
-const groups = { few: 50, many: 500 } as const;
-type Group = keyof typeof groups;
-const places = 10;
-const jobMs = 1_000;
 const madeAtOnce = 32;
-const patienceMs = 3_600_000;
-const windowMs = 60_000;
+
+type Group = 'few' | 'many';
+
+/** The size of a run. A test makes a small one, to notice when the operator no longer works with the stand-ins. */
+export interface Scale {
+  readonly clusters: number;
+  /** One policy takes snapshots of a few clusters, and another one of many. */
+  readonly groups: Readonly<Record<Group, number>>;
+  /** How many snapshots a policy takes at a time. */
+  readonly places: number;
+  readonly jobMs: number;
+  /** The pause after the first operator, and the time for which the operator is measured at rest. */
+  readonly pauseMs: number;
+  readonly restMs: number;
+  /** The operator has settled after this many seconds in which it was not busy. */
+  readonly calmSeconds: number;
+  /** A schedule names whole minutes. With `atOnce`, policies are dated back instead, so their snapshots begin while others are prepared. */
+  readonly due: 'bySchedule' | 'atOnce';
+  /** Whether the page and the plugin are measured. That needs Chromium. */
+  readonly hasLooks: boolean;
+  /** The run fails if no further cluster or snapshot is done for this long. */
+  readonly patienceMs: number;
+}
+
+const fullScale: Scale = {
+  clusters: 1_000,
+  groups: { few: 50, many: 500 },
+  places: 10,
+  jobMs: 1_000,
+  pauseMs: 5_000,
+  restMs: 60_000,
+  calmSeconds: 8,
+  due: 'bySchedule',
+  hasLooks: true,
+  patienceMs: 300_000,
+};
+
+export interface Run {
+  readonly verdicts: readonly Verdict[];
+  /** The figure for each limit. */
+  readonly figures: ReadonlyMap<Limit, number | undefined>;
+  /** Counted at the end, in the API server. */
+  readonly readyClusters: number;
+  readonly snapshots: readonly Live<RaftSnapshot>[];
+  /** The last operator's requests for changes, until the end. */
+  readonly writes: number;
+}
 
 interface Scene {
+  readonly scale: Scale;
   readonly client: KubeClient;
   readonly account: Account;
   readonly folder: string;
   readonly pods: StandInPods;
 }
 
-export async function benchThousand(): Promise<readonly Verdict[]> {
+export const benchThousand = async (): Promise<readonly Verdict[]> => (await runClusters(fullScale)).verdicts;
+
+export async function runClusters(scale: Scale): Promise<Run> {
+  const { clusters, places, restMs } = scale;
   // The page is measured after several minutes. A missing browser must show before that.
-  findChromium();
+  if (scale.hasLooks) findChromium();
   // The timers of the client do not keep this process alive.
   const awake = setInterval(() => {}, 60_000);
   const folder = temporaryFolder('raftsman-bench-thousand-');
@@ -52,40 +96,46 @@ export async function benchThousand(): Promise<readonly Verdict[]> {
   let operator: Operator | undefined;
   try {
     const account = accountIn(folder, server.url, { token: 'any', namespace, 'ca.crt': server.ca });
-    const scene = { client, account, folder, pods };
+    const scene = { scale, client, account, folder, pods };
     // The creation of the clusters is not measured, so this operator gets more workers.
     operator = await begin(scene, ['--workers=32']);
     const made = performance.now();
-    await makeClusters(scene);
+    await makeClusters(scene, operator);
     console.log(`\n${clusters} clusters were made in ${Math.round((performance.now() - made) / 1000)} s`);
     await operator.stop();
-    await delay(5_000);
+    await delay(scale.pauseMs);
     title(`the operator with ${clusters} clusters of its own`);
-    const verdicts: Verdict[] = [];
+    const figures = new Map<Limit, number | undefined>();
     const note = (what: string, figure: number | undefined, limit: Limit) => {
       row(what, figure === undefined ? '' : Math.round(figure * 100) / 100);
-      verdicts.push(judge(limit, [figure]));
+      figures.set(limit, figure);
     };
     // The operator runs without the module that records pauses, which wakes up 500 times a second. At rest, that would be a third of its
     // processor time.
     const began = performance.now();
     operator = await begin(scene, [], []);
-    const settled = await settledAt(operator);
+    const settled = await settledAt(scene, operator);
     note('settled, s', settled && (settled - began) / 1000, thousand.settled);
     const before = processorMicroseconds(operator.pid);
-    await delay(windowMs);
-    note('at rest, s/min', (processorMicroseconds(operator.pid) - before) / 1e6, thousand.processor);
+    await delay(restMs);
+    note(
+      'at rest, s/min',
+      ((processorMicroseconds(operator.pid) - before) / 1e6) * (60_000 / restMs),
+      thousand.processor,
+    );
     const atRestMb = memoryOf(operator.pid, 'VmRSS') / 2 ** 20;
     note('memory, MiB', atRestMb, thousand.memory);
-    const { firstViewSeconds, moreMb, statusSeconds } = await looks(operator, account, namespace, 'etcd-7');
-    note('page, s', firstViewSeconds, thousand.firstView);
-    note('page, MiB more', moreMb, thousand.pageMemory);
-    note('with page, MiB', atRestMb + moreMb, promises.operatorMemory);
-    note('status, s', statusSeconds, thousand.status);
+    if (scale.hasLooks) {
+      const { firstViewSeconds, moreMb, statusSeconds } = await looks(operator, account, namespace, 'etcd-7');
+      note('page, s', firstViewSeconds, thousand.firstView);
+      note('page, MiB more', moreMb, thousand.pageMemory);
+      note('with page, MiB', atRestMb + moreMb, promises.operatorMemory);
+      note('status, s', statusSeconds, thousand.status);
+    }
     await operator.stop();
 
     operator = await begin(scene);
-    await settledAt(operator);
+    await settledAt(scene, operator);
     note('writes', linesOf(scene, `${operator.pid}.writes`).length, promises.idleWrites);
     await (await fetch(`${operator.url}/metrics`)).text();
     note('pause, ms', longestPause(scene, operator), thousand.pause);
@@ -96,7 +146,13 @@ export async function benchThousand(): Promise<readonly Verdict[]> {
     note('of many clusters', many.processorMs / few.processorMs, promises.snapshotCost);
     note(`${places} places`, many.overPlaces, thousand.places);
     note('pause, ms', longestPause(scene, operator), thousand.pauseWithSnapshots);
-    return verdicts;
+    return {
+      verdicts: [...figures].map(([limit, figure]) => judge(limit, [figure])),
+      figures,
+      readyClusters: await countReady(scene),
+      snapshots: (await client.listAll<RaftSnapshot>(types.snapshot, { namespace })).items,
+      writes: linesOf(scene, `${operator.pid}.writes`).length,
+    };
   } finally {
     await operator?.kill();
     await pods.stop();
@@ -126,7 +182,37 @@ async function begin({ account, folder }: Scene, flags: readonly string[] = [], 
   return Object.assign(operator, { answeredAt: Date.now() });
 }
 
-async function makeClusters({ client }: Scene): Promise<void> {
+/** Waits until `count` reaches `all`. A run may be slow, but it fails if the count stops growing, or if the operator has ended. */
+async function untilAll(
+  { scale }: Scene,
+  operator: OperatorProcess,
+  what: string,
+  all: number,
+  count: () => number | Promise<number>,
+  everyMs: number,
+): Promise<void> {
+  const check = (): void => {
+    if (operator.exitCode !== undefined) throw new Error(`the operator has ended with ${operator.exitCode}`);
+  };
+  for (let done = 0; done < all; ) {
+    const more = async (): Promise<number | undefined> => {
+      const now = await count();
+      return now > done ? now : undefined;
+    };
+    done = await until(`more than ${done} of ${all} ${what}`, more, { withinMs: scale.patienceMs, everyMs, check });
+    process.stderr.write(`${done} of ${all} ${what}\n`);
+    if (done < all) await delay(everyMs);
+  }
+}
+
+async function countReady({ client }: Scene): Promise<number> {
+  const { items } = await client.listAll(types.cluster, { namespace });
+  return items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True').length;
+}
+
+async function makeClusters(scene: Scene, operator: OperatorProcess): Promise<void> {
+  const { client } = scene;
+  const { clusters, groups } = scene.scale;
   const names = Array.from({ length: clusters }, (_, n) => `etcd-${n}`);
   const groupOf = (n: number): Group | 'none' =>
     n < groups.few ? 'few' : n < groups.few + groups.many ? 'many' : 'none';
@@ -143,22 +229,15 @@ async function makeClusters({ client }: Scene): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: madeAtOnce }, make));
-  await until(
-    'all clusters are ready',
-    async () => {
-      const { items } = await client.listAll(types.cluster, { namespace });
-      const ready = items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True').length;
-      process.stderr.write(`${ready} of ${clusters} clusters are ready\n`);
-      return ready === clusters;
-    },
-    { withinMs: patienceMs, everyMs: 5_000 },
-  );
+  // A list takes processor time from the operator, the more the longer it is.
+  await untilAll(scene, operator, 'clusters are ready', clusters, () => countReady(scene), 5 * clusters);
 }
 
 /** The end of the last second in which the operator was busy. Undefined if it has ended by itself. */
-async function settledAt(operator: OperatorProcess): Promise<number | undefined> {
-  const [lookMs, calmLooks, busyShare] = [1_000, 8, 0.25];
-  let last = performance.now();
+async function settledAt({ scale }: Scene, operator: OperatorProcess): Promise<number | undefined> {
+  const [lookMs, calmLooks, busyShare] = [1_000, scale.calmSeconds, 0.25];
+  const began = performance.now();
+  let last = began;
   for (let calm = 0; calm < calmLooks; ) {
     const [from, at] = [processorMicroseconds(operator.pid), performance.now()];
     await delay(lookMs);
@@ -167,6 +246,8 @@ async function settledAt(operator: OperatorProcess): Promise<number | undefined>
     const isBusy = processorMicroseconds(operator.pid) - from > busyShare * 1000 * (now - at);
     calm = isBusy ? 0 : calm + 1;
     if (isBusy) last = now;
+    if (last - began > scale.patienceMs)
+      throw new Error(`the operator is still busy after ${scale.patienceMs / 1000} s`);
   }
   return last;
 }
@@ -207,11 +288,12 @@ interface Taken {
 
 /** Takes one snapshot of each cluster in the group, through one policy. */
 async function snapshots(scene: Scene, operator: OperatorProcess, group: Group): Promise<Taken> {
-  const { client, pods } = scene;
+  const { client, pods, scale } = scene;
+  const { groups, places, jobMs } = scale;
   pods.jobMs = jobMs;
   const life = new Map<string, { readonly from: number; to?: number }>();
   const see = ({ metadata, status }: Live<RaftSnapshot>): void => {
-    if (metadata.labels?.['raftsman.dev/fleet'] !== group) return;
+    if (metadata.labels?.[FLEET] !== group) return;
     const one = life.get(metadata.name) ?? { from: performance.now() };
     life.set(metadata.name, one);
     if (status?.completionTime !== undefined) one.to ??= performance.now();
@@ -224,37 +306,50 @@ async function snapshots(scene: Scene, operator: OperatorProcess, group: Group):
     log: createLog({ level: 'error' }),
     sink: { replace: (all) => all.forEach(see), upsert: see, remove: () => {} },
   }).run(stop.signal);
-  // The policy is due after enough time to prepare all clusters.
-  const due = new Date(Date.now() + 90_000);
-  await client.create(types.policy, {
-    apiVersion: 'raftsman.dev/v1alpha1',
-    kind: 'RaftSnapshotPolicy',
-    metadata: { name: group, namespace },
-    spec: {
-      clusterSelector: { matchLabels: { group } },
-      maxConcurrent: places,
-      storeName: 'archives',
-      schedule: `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`,
-      timeZone: 'UTC',
+  try {
+    // By its schedule, the policy is due after enough time to prepare all clusters.
+    const due = new Date(Date.now() + (scale.due === 'atOnce' ? 0 : 90_000));
+    await client.create(types.policy, {
+      apiVersion: 'raftsman.dev/v1alpha1',
+      kind: 'RaftSnapshotPolicy',
+      metadata: { name: group, namespace },
+      spec: {
+        clusterSelector: { matchLabels: { group } },
+        maxConcurrent: places,
+        storeName: 'archives',
+        schedule: `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`,
+        timeZone: 'UTC',
+      },
+    } as never);
+    if (scale.due === 'atOnce') await dateBack(scene, group, due);
+    await until('the first snapshot is due', () => life.size > 0, { withinMs: scale.patienceMs });
+    const [spent, began] = [processorMicroseconds(operator.pid), performance.now()];
+    const ended = () => [...life.values()].filter(({ to }) => to !== undefined).length;
+    await untilAll(scene, operator, 'snapshots have ended', groups[group], ended, jobMs);
+    const all = [...life.values()];
+    const took = Math.max(...all.map(({ to }) => to!)) - began;
+    // What the last snapshots cause after their end belongs to their cost.
+    await delay(jobMs);
+    const processorMs = (processorMicroseconds(operator.pid) - spent) / 1000 / groups[group];
+    return { processorMs, overPlaces: took / (all.reduce((sum, { from, to }) => sum + to! - from, 0) / places) };
+  } finally {
+    stop.abort();
+    await watching;
+  }
+}
+
+/** Makes the policies of a group's clusters older than the minute of `due`. Only the stand-in lets a client change that time. */
+async function dateBack({ client, scale }: Scene, group: Group, due: Date): Promise<void> {
+  const parts = await until(
+    'each cluster has its policy',
+    async () => {
+      const { items } = await client.listAll(types.policy, { namespace });
+      const found = items.filter(({ metadata }) => metadata.labels?.[FLEET] === group);
+      return found.length === scale.groups[group] && found;
     },
-  } as never);
-  await until('the first snapshot is due', () => life.size > 0, { withinMs: patienceMs });
-  const [spent, began] = [processorMicroseconds(operator.pid), performance.now()];
-  await until(
-    'all snapshots have ended',
-    () => {
-      const ended = [...life.values()].filter(({ to }) => to !== undefined).length;
-      process.stderr.write(`${ended} of ${groups[group]} snapshots\n`);
-      return ended === groups[group];
-    },
-    { withinMs: patienceMs, everyMs: 1_000 },
+    { withinMs: scale.patienceMs },
   );
-  const all = [...life.values()];
-  const took = Math.max(...all.map(({ to }) => to!)) - began;
-  // What the last snapshots cause after their end belongs to their cost.
-  await delay(1_000);
-  const processorMs = (processorMicroseconds(operator.pid) - spent) / 1000 / groups[group];
-  stop.abort();
-  await watching;
-  return { processorMs, overPlaces: took / (all.reduce((sum, { from, to }) => sum + to! - from, 0) / places) };
+  const creationTimestamp = new Date(due.getTime() - 120_000).toISOString();
+  for (const { metadata } of parts)
+    await client.patch(types.policy, { namespace, name: metadata.name }, { metadata: { creationTimestamp } });
 }
