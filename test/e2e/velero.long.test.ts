@@ -243,6 +243,28 @@ describe(`a backup that was made under ${beforeGuards.version}, beside a product
       }),
     );
   });
+
+  test('a restore into the same namespace has the data on this version, after the cluster has hibernated', async () => {
+    const { kubectl } = production;
+    const [cluster] = production.clusters as [LiveCluster];
+    const read = async (url: string) => (await readData(targetOf(cluster, url), ['data/', 'data0'])).items;
+    const saved = await read((await cluster.urls())[0]!);
+    await removeNamespace(kubectl);
+    await velero.restoreWithoutVolumes(backup);
+    for (const member of backup.members) await velero.untilWaiting(cluster, member);
+    for (const member of backup.members) await velero.fill(backup, cluster, member);
+    await cluster.until('to have a majority', patienceMs, ({ status }) => (status?.readyReplicas ?? 0) >= 2);
+    await kubectl.run(['scale', 'raftcluster', cluster.name, '--replicas=0']);
+    await cluster.until('to have no pods', patienceMs, async () => (await cluster.pods()).length === 0);
+    await kubectl.run(['scale', 'raftcluster', cluster.name, '--replicas=3']);
+    // The member with the newest volume may have diverged, as after any such restore.
+    await cluster.until(
+      `to serve with ${image}`,
+      patienceMs,
+      ({ status }) => status?.image === image && (status.readyReplicas ?? 0) >= 2,
+    );
+    expect(await until('the data', async () => Promise.any((await cluster.urls()).map(read)))).toEqual(saved);
+  });
 });
 
 describe('a backup with both engines', () => {

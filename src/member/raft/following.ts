@@ -58,7 +58,7 @@ export function flushAcknowledgement(core: Core): void {
     to: leader,
     accepted: true,
     index,
-    hintIndex: asIndex(0),
+    hintIndex: core.log.commit,
     hintTerm: asTerm(0),
   });
 }

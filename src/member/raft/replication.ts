@@ -149,10 +149,10 @@ export function onAppendResponse(core: Core, message: AppendResponse): void {
     progress.rejected(message.index, meeting);
     return;
   }
-  if (message.index > log.last) {
+  // A leader has every committed entry, so this member's disk is from a later time. Its terms may then be another leader's.
+  if (Math.max(message.index, message.hintIndex) > log.last) {
     core.emit({ type: 'ignored', from: message.from, reason: 'acknowledged entries that the leader does not have' });
-    // A member of an older release acknowledges its own commit index, and its disk may be from a later time than this one. Only entries of
-    // this term show it that.
+    // Only entries of this term can show that to the member.
     progress.probeAgain();
     return;
   }

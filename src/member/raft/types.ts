@@ -275,7 +275,7 @@ export type Message =
       readonly accepted: boolean;
       /** Accepted: the log matches the leader's up to here, durably. Rejected: the `prevIndex` that did not match. */
       readonly index: Index;
-      /** Rejected only (else 0): the highest position worth trying next, and the receiver's term there. */
+      /** Rejected: the highest position worth trying next, and the receiver's term there. Accepted: its commit index, and 0. */
       readonly hintIndex: Index;
       readonly hintTerm: Term;
     })

@@ -144,6 +144,20 @@ test("before the leader's entries have come, a read waits for one that the membe
   expect(receive(raft, heartbeat, answer)).toContainEqual({ type: 'readReady', ids: [7], index: 14 });
 });
 
+test('a leader commits nothing with a member that has committed beyond its log, though both know its term', () => {
+  const raft = leader();
+  persist(raft, raft.take());
+  const hardState = { term: asTerm(1), vote: null, commit: asIndex(20) };
+  const follower = new Raft({ id: b, random: () => 0.5 }, { hardState, snapshot: metaAt(20, 1), entries: [] });
+  const commands = receive(follower, { ...append(1, 0, 0, [entry(1, 1)], 0, a), to: b });
+  const answers = commands.flatMap((command) =>
+    command.type === 'send' ? [command.message] : command.type === 'persist' ? command.messages : [],
+  );
+  expect(answers).toMatchObject([{ type: 'appendResponse', accepted: true, index: 1 }]);
+  receive(raft, ...(answers as Received[]));
+  expect(raft.status().commit).toBe(0);
+});
+
 test('a leader that gets an acknowledgement beyond its log sends its entries again, at the pace of heartbeats', () => {
   const raft = leader();
   const entriesFor = (commands: RaftCommand[]) =>

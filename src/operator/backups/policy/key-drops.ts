@@ -30,7 +30,7 @@ export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] 
   const all = listWithCopies(observed);
   const inStatus = (policy.status?.keyDrops ?? []).filter((drop) => !formerDrops.includes(drop));
   const recorded = [...all.flatMap((one) => readHold(one) ?? []), ...inStatus];
-  const found = [...findNewDrops(observed, now), ...recorded];
+  const found = [...findNewDrops(observed, recorded, now), ...recorded];
   const acceptedUntil = Date.parse(policy.metadata.annotations?.[ACCEPT_KEY_DROP] ?? '') || 0;
   // If the archives after it do not restore, one snapshot precedes two drops. The later drop counts.
   found.sort((a, b) => a.time.localeCompare(b.time));
@@ -64,12 +64,15 @@ export function findComparedTime(observed: Observed, now: Date): string | undefi
 }
 
 /** Each snapshot is compared once, while it is new. Later, retention makes neighbours of snapshots that are months apart. */
-function findNewDrops(observed: Observed, now: Date): readonly KeyDrop[] {
+function findNewDrops(observed: Observed, recorded: readonly KeyDrop[], now: Date): readonly KeyDrop[] {
   const compared = observed.policy.status?.keysComparedTime;
   const isKnown = compared !== undefined && !isAhead(new Date(compared), now);
   return listCounted(observed, now).flatMap((one, at, counted) => {
     const isNew = isKnown ? completedAt(one) > compared : at === 0;
-    return (isNew ? findDrop(observed, one, counted.slice(at + 1)) : undefined) ?? [];
+    const drop = isNew ? findDrop(observed, one, counted.slice(at + 1)) : undefined;
+    // A policy loses its status if it is created again. A recorded drop must not come back as a later one then.
+    const isRepeat = !isKnown && recorded.some(({ snapshotName }) => snapshotName === drop?.snapshotName);
+    return drop && !isRepeat ? drop : [];
   });
 }
 

@@ -14,7 +14,7 @@ import { lockOf } from './snapshot-jobs.ts';
 import { type SnapshotFacts, snapshotStatus } from './snapshot-status.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
-/** The end of the message of a failed snapshot. Under older CRDs, `failedWith` finds the code in front of it. */
+/** The end of the message of a failed snapshot. */
 const again = 'To try again, create another RaftSnapshot';
 
 export interface Saying {

@@ -251,7 +251,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   ): Promise<void> {
     let written = store;
     const actions = planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now));
-    // Before the status is written: an older CRD drops `reachedGeneration`, and the next reconcile would then mark no more.
+    // Before the status is written: a CRD that was not upgraded drops `reachedGeneration`, and the next reconcile would then mark no more.
     if (isPlaceGone(finding) && hasReachedPlace(store)) await markSnapshots(store, finding, new Date(now));
     for (const action of actions) {
       if (action.kind === 'status')

@@ -35,7 +35,6 @@ export interface PrepareMachine {
   readonly disk: Disk;
   readonly meter: Meter;
   readonly files: EtcdFiles;
-  /** In milliseconds since 1970. */
   /** Writes the container's termination message. */
   leaveMessage(path: string, text: string): Promise<void>;
   readonly awaitEarlier: typeof awaitEarlier;

@@ -350,3 +350,10 @@ test('keys that were put back are reported again if the next snapshot lacks them
   expect([story.take(3).reported, story.warnings]).toEqual(['n1', ['KeysDropped', 'KeysDropped']]);
   expect(putBack(story, { keys: {} }, 'Created', 300).take(3).reported).toBe('n1');
 });
+
+test('a policy that has lost its status keeps the time of a drop, though retention has deleted the snapshot after it', () => {
+  const story = new Story().take(10_000, 5).pass(20).take(5).pass(20).take(6);
+  const { status, ...bare } = story.policy;
+  story.policy = bare;
+  expect(story.pass(0).policy.status?.keyDrops).toEqual(status?.keyDrops);
+});
