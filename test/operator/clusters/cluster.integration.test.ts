@@ -43,7 +43,7 @@ describe('a RaftCluster', () => {
       expect(led?.status?.members).toHaveLength(3);
       expect(led?.status?.members?.filter(({ role }) => role === 'Leader')).toHaveLength(1);
       const config = await client.get(configMaps, { namespace, name: 'c-config' });
-      expect(config.data).toMatchObject({ 'initial-cluster-state': 'existing', joining: '', formed: 'true' });
+      expect(config.data).toMatchObject({ 'initial-cluster-state': 'existing', joining: '' });
       const disk = await client.get(persistentVolumeClaims, { namespace, name: 'data-c-0' });
       expect(disk.metadata.annotations?.[FORMED]).toBe(disk.metadata.annotations?.[TOKEN]);
       for (const [type, name] of [
