@@ -48,14 +48,18 @@ const pastRestores = ['first', 'deleted'].map((name, at) => {
 beforeAll(async () => {
   server = await plane('plugin-changing');
   here = await Place.in(server, 'plugin-changing');
-  const into = (name: string) => ({ source: { snapshotName: 'good' }, target: { cluster: { name } } });
   const secrets = { server: 'a', peer: 'b', client: 'c' };
   const members = [
     { name: 'limping-0', ready: true },
     { name: 'limping-1', ready: false, message: 'its node is gone' },
   ];
   await Promise.all([
-    here.put(kinds.cluster, 'orders', { ...small, replicas: 5, engine: { type: 'Etcd' } }, serving('orders')),
+    here.put(
+      kinds.cluster,
+      'orders',
+      { ...small, replicas: 5, engine: { type: 'Etcd' } },
+      { ...serving('orders'), pastRestores, keptAside: [kept(2, 'deleted')] },
+    ),
     here.put(kinds.cluster, 'carts', small, serving('carts')),
     here.put(kinds.cluster, 'asleep', { ...small, replicas: 0, paused: true, tls: { mode: 'Secrets', secrets } }),
     here.put(kinds.cluster, 'limping', small, { leader: 'limping-0', members }),
@@ -73,10 +77,6 @@ beforeAll(async () => {
     here.put(kinds.snapshot, 'broken', { clusterName: 'orders', storeName: 'near' }, failed),
     here.put(kinds.snapshot, 'left', { clusterName: 'gone', storeName: 'near' }, { ...done, engine: 'Etcd' }),
     // By name, the last one is neither first nor last.
-    here.put(kinds.restore, 'a-first', into('orders'), replaced(2)),
-    here.put(kinds.restore, 'b-third', into('orders'), replaced(4)),
-    here.put(kinds.restore, 'c-second', into('orders'), replaced(3)),
-    here.put(kinds.restore, 'd-other', into('limping'), replaced(9)),
     here.put(kinds.cluster, 'timed', small, serving('timed')),
     here.put(kinds.cluster, 'busy', small, { revision: 2000 }),
     here.put(kinds.cluster, 'exposed', {
@@ -263,7 +263,7 @@ describe('restore', () => {
       'newest backup before 2020-03-04 05:06 UTC',
       { newest: { clusterName, storeName: 'near', verified: false, notAfter: '2020-03-04T05:06:00Z' } },
     ],
-    ['undo', { undoOf: 'b-third' }],
+    ['undo', { undoOf: 'deleted' }],
   ])('"%s" becomes a source that the API server takes', async (moment, source) => {
     const manifest = parse((await typed(`restore orders ${moment} --dry-run`)).printed);
     expect(manifest.spec.source).toEqual(source);
