@@ -297,7 +297,7 @@ export const reasons: Vocabulary['reasons'] = {
       'The members refuse the user, and the message quotes them. If you have changed its Secret, delete that.',
     NamespaceNotWatched: 'One operator must manage the namespaces of both the RaftClient and its cluster.',
   },
-  'RaftCompactionPolicy: `Degraded`': {
+  'RaftCompactionPolicy: `Degraded`; RaftCluster: `status.nearQuota`': {
     FileGrowsBack:
       'The file of etcd is [near the quota](../run/compaction.md#near-the-quota) again, but no larger than before its defragmentation.',
     DataFillQuota:
@@ -306,7 +306,7 @@ export const reasons: Vocabulary['reasons'] = {
       'The cluster is short of space, and something keeps a compaction from helping. The message says what.',
     QuotaUnknown:
       'No member reports a quota, so `spec.nearQuota` acts only on the alarm. Let the operator read `/metrics` of etcd.',
-    NearQuotaIgnored: 'An older policy watches this quota, or the product has none. Remove `spec.nearQuota`.',
+    NearQuotaIgnored: 'Another policy watches this quota, or the product has none. Remove `spec.nearQuota`.',
   },
   'RaftSnapshot: `Stored`, `Verified`; RaftSnapshotPolicy: `Copied`': {
     ArchiveMissing:

@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { adviceStatus } from './advice.ts';
 import { archiveKey, checksum } from './archive.ts';
 import { clientList } from './client.ts';
+import { defaultCompactionStatus } from './compaction.ts';
 import { comparison } from './comparison.ts';
 import { conditions } from './conditions.ts';
 import { firstStart } from './first-start.ts';
@@ -366,6 +367,7 @@ export const clusterStatus = Type.Object(
       ),
     ),
     comparison: Type.Optional(comparison),
+    nearQuota: Type.Optional(defaultCompactionStatus),
     lastSnapshot: Type.Optional(
       Type.Object(
         {

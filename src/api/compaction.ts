@@ -89,7 +89,7 @@ const nearQuota = Type.Object(
   },
   {
     description:
-      'Starts a compaction at once when a member nears its quota, or the alarm NoSpace is raised. It also defragments members of etcd. Default: only the schedule starts compactions.',
+      'The compaction that starts at once when a member nears its quota, or the alarm NoSpace is raised. It also defragments members of etcd. Default: {}. An external cluster gets it only if this field is set.',
     ...rules({
       rule: '!(has(self.keepRevisions) && has(self.keepSeconds))',
       message: 'spec.nearQuota must have at most one of keepRevisions and keepSeconds',
@@ -97,8 +97,11 @@ const nearQuota = Type.Object(
   },
 );
 
+/** The fields of a policy that decide what happens near the quota. */
+export type NearQuotaSpec = Pick<RaftCompactionPolicySpec, keyof typeof work | 'nearQuota'>;
+
 /** `spec.nearQuota` with its defaults. A policy that only defragments keeps all history here too. */
-export function fillNearQuota(spec: RaftCompactionPolicySpec) {
+export function fillNearQuota(spec: NearQuotaSpec) {
   const { percent = DEFAULT_PERCENT, ...own } = spec.nearQuota ?? {};
   const { keepRevisions, keepSeconds } = deletesHistory(spec) && deletesHistory(own) ? own : spec;
   return { percent, keepRevisions, keepSeconds };
@@ -113,7 +116,7 @@ export const compactionSpec = Type.Object(
     ...work,
     urgentBecause: Type.Optional(
       text(
-        'Why the compaction is urgent. A policy with nearQuota sets this. An urgent compaction waits neither for a member that is down, nor for changes to be archived. Default: it is not urgent.',
+        'Why the compaction is urgent. The operator sets this near the quota. An urgent compaction waits neither for a member that is down, nor for changes to be archived. Default: it is not urgent.',
         1024,
       ),
     ),
@@ -198,21 +201,35 @@ export const compactionPolicySpec = Type.Object(
   },
 );
 
+const triedNearQuota = Type.Object(
+  {
+    runs: count('The number of compactions since the cluster came near its quota.'),
+    lastRunTime: time('The time when the last one was created.'),
+    situation: text('A hash of the settings, members and alarm at that time.', 64),
+    removable: text('A hash of what a compaction could remove at that time.', 64),
+  },
+  { description: 'The compactions that were tried near the quota. Absent while the cluster has room.' },
+);
+
+/** `status.nearQuota` of a RaftCluster. */
+export const defaultCompactionStatus = Type.Object(
+  {
+    tried: Type.Optional(triedNearQuota),
+    trouble: Type.Optional(
+      Type.Object(
+        { reason: text('The reason, in CamelCase.', 64), message: text('What is wrong, and what to do.', 1024) },
+        { description: 'Why compaction does not make room.' },
+      ),
+    ),
+  },
+  { description: 'What the operator does near the quota of a cluster without a RaftCompactionPolicy.' },
+);
+
 export const compactionPolicyStatus = Type.Object(
   {
     ...scheduleStatus('compaction', 'RaftCompaction'),
     lastCompactionName: Type.Optional(text('The last RaftCompaction that was started.', 253)),
-    nearQuota: Type.Optional(
-      Type.Object(
-        {
-          runs: count('The number of compactions since the cluster came near its quota.'),
-          lastRunTime: time('The time when the last one was created.'),
-          situation: text('A hash of the settings, members and alarm at that time.', 64),
-          removable: text('A hash of what a compaction could remove at that time.', 64),
-        },
-        { description: 'What spec.nearQuota has tried. Absent while the cluster has room.' },
-      ),
-    ),
+    nearQuota: Type.Optional(triedNearQuota),
     clusterId: Type.Optional(text('The ID of the Raft cluster that revisions belongs to, in hex.', 64)),
     revisions: Type.Optional(
       listOf(sample, {
@@ -228,6 +245,7 @@ export const compactionPolicyStatus = Type.Object(
 export type RaftCompactionSpec = Type.Static<typeof compactionSpec>;
 export type RaftCompactionStatus = Type.Static<typeof compactionStatus>;
 export type CompactedMember = Type.Static<typeof member>;
+export type TriedNearQuota = Type.Static<typeof triedNearQuota>;
 export type RevisionSample = Type.Static<typeof sample>;
 export type RaftCompaction = Resource<'RaftCompaction', RaftCompactionSpec, RaftCompactionStatus>;
 export type RaftCompactionPolicySpec = Type.Static<typeof compactionPolicySpec>;

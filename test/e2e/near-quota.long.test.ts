@@ -66,11 +66,13 @@ const untilHealth = (cluster: LiveCluster, summary: string) =>
 
 async function healWhenFull(cluster: LiveCluster, writer: Writer): Promise<void> {
   const { name } = cluster;
-  while (await writer.write());
-  await untilHealth(cluster, 'It is full, and refuses writes');
   const nearQuota = { keepRevisions: KEYS };
   const spec = { clusterName: name, schedule: '0 0 29 2 *', keepSeconds: 3600, successfulHistoryLimit: 50, nearQuota };
-  await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftCompactionPolicy', metadata: { name }, spec }));
+  const policy = { apiVersion, kind: 'RaftCompactionPolicy', metadata: { name } };
+  await kubectl.apply(JSON.stringify({ ...policy, spec: { ...spec, suspend: true } }));
+  while (await writer.write());
+  await untilHealth(cluster, 'It is full, and refuses writes');
+  await kubectl.apply(JSON.stringify({ ...policy, spec: { ...spec, suspend: false } }));
   await until('the first run to end', async () => (await listRuns(cluster))[0]?.status?.completionTime);
   expect(await listRuns(cluster)).toMatchObject([
     { spec: { urgentBecause: 'the alarm NoSpace is active' }, status: { disarmed: true } },

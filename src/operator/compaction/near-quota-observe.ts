@@ -1,77 +1,103 @@
-/** Observes the space of clusters for policies with `nearQuota`. It reads the members' last answers, and makes no request. */
+/** Observes the space of clusters that are compacted near their quota. It makes no request. */
+import { type AnyCluster, hibernates } from '../../api/cluster.ts';
 import type { RaftCompactionPolicy } from '../../api/compaction.ts';
 import { pause } from '../../base/clock.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
-import { anyCluster, type Dependencies, type Views } from '../resources/dependencies.ts';
+import { allClusters, anyCluster, type Dependencies, type Views } from '../resources/dependencies.ts';
+import { findQuotaGuard, type QuotaGuard } from '../resources/quota-guard.ts';
 import { findFullest } from '../resources/space.ts';
 import { listArchiving } from './compaction-observe.ts';
+import type { DefaultObserved } from './default-compaction-plan.ts';
 import { describePressure, LOOK_EVERY_MS, type SpaceObserved } from './near-quota-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
 import type { SampleSource } from './revision-sampler.ts';
 
-type Policy = Live<RaftCompactionPolicy>;
+export const guardOf = (views: Pick<Views, 'compactionPolicies'>, cluster: AnyCluster): QuotaGuard | undefined =>
+  findQuotaGuard(cluster, views.compactionPolicies.cache.byIndex('cluster', keyOf(cluster)));
 
-const watchesQuota = ({ metadata, spec }: Policy): boolean =>
-  spec.nearQuota !== undefined && !spec.suspend && metadata.deletionTimestamp === undefined;
+/** A run that is created for any other cluster would only wait. */
+const isAtWork = (cluster: AnyCluster): boolean =>
+  cluster.status?.formed === true &&
+  !cluster.spec.paused &&
+  !hibernates(cluster) &&
+  !cluster.metadata.deletionTimestamp;
 
-/** The one policy that acts near this cluster's quota. It is the oldest, so a new one changes nothing. */
-export function findQuotaPolicy(views: Pick<Views, 'compactionPolicies'>, cluster: Key): Policy | undefined {
-  const order = ({ metadata }: Policy) => `${metadata.creationTimestamp} ${metadata.name}`;
-  const policies = views.compactionPolicies.cache.byIndex('cluster', cluster).filter(watchesQuota);
-  return policies.sort((a, b) => (order(a) < order(b) ? -1 : 1))[0];
-}
-
-function readMembers(views: Views, source: SampleSource, policy: Policy) {
-  if (!watchesQuota(policy) || !source.acts(policy.metadata.namespace ?? '')) return undefined;
-  const key = keyBeside(policy, policy.spec.clusterName);
-  const cluster = anyCluster(views, key);
-  if (!cluster) return undefined;
+function readGuarded(views: Views, source: SampleSource, cluster: AnyCluster) {
+  const guard = source.acts(cluster.metadata.namespace ?? '') ? guardOf(views, cluster) : undefined;
+  if (!guard || (!guard.policy && !isAtWork(cluster))) return undefined;
   // A member that is cut off, or has the data from before a restore, reports sizes and alarms of the past.
-  const current = [...source.members(key)].filter(
+  const current = [...source.members(keyOf(cluster))].filter(
     ([, { clusterId, leaderId }]) => clusterId === cluster.status?.clusterId && leaderId !== undefined,
   );
-  return { cluster, answers: new Map(current), actingPolicy: (findQuotaPolicy(views, key) ?? policy).metadata.name };
+  return { ...guard, answers: new Map(current) };
 }
 
-/** Undefined if the policy does not watch a quota. */
-export function observeSpace(
-  deps: Dependencies,
-  source: SampleSource,
-  revisions: RevisionMemory,
-  policy: Policy,
-): SpaceObserved | undefined {
-  const seen = readMembers(deps.views, source, policy);
-  if (!seen) return undefined;
-  const key = keyOf(seen.cluster);
-  return {
-    ...seen,
-    compactions: deps.views.compactions.byIndex('cluster', key),
-    archiving: listArchiving(deps, key),
-    samples: revisions.of(seen.cluster),
-  };
+export class SpaceObserver {
+  readonly #deps: Dependencies;
+  readonly #source: SampleSource;
+  readonly #revisions: RevisionMemory;
+
+  constructor(deps: Dependencies, source: SampleSource, revisions: RevisionMemory) {
+    this.#deps = deps;
+    this.#source = source;
+    this.#revisions = revisions;
+  }
+
+  /** Undefined if the policy neither acts near the quota, nor asks for that. */
+  forPolicy(policy: Live<RaftCompactionPolicy>): SpaceObserved | undefined {
+    const { metadata, spec } = policy;
+    const cluster = anyCluster(this.#deps.views, keyBeside(policy, spec.clusterName));
+    if (!cluster || spec.suspend || metadata.deletionTimestamp !== undefined) return undefined;
+    const space = this.#observe(cluster)?.space;
+    return space?.actingPolicy === metadata.name || (spec.nearQuota && space?.actingPolicy) ? space : undefined;
+  }
+
+  forDefault(cluster: Live<AnyCluster>): DefaultObserved['guarded'] {
+    const guarded = this.#observe(cluster);
+    return guarded?.space.actingPolicy === undefined ? guarded : undefined;
+  }
+
+  #observe(cluster: Live<AnyCluster>): DefaultObserved['guarded'] {
+    const { views } = this.#deps;
+    const guarded = readGuarded(views, this.#source, cluster);
+    if (!guarded) return undefined;
+    const key = keyOf(cluster);
+    const space = {
+      cluster,
+      answers: guarded.answers,
+      actingPolicy: guarded.policy?.metadata.name,
+      compactions: views.compactions.byIndex('cluster', key),
+      archiving: listArchiving(this.#deps, key),
+      samples: this.#revisions.of(cluster),
+    };
+    return { spec: guarded.spec, space };
+  }
 }
 
-/** Wakes a policy when its cluster passes the threshold. The cluster's status would tell that up to a minute later. */
+/** Changes whenever a plan may change. */
+function summarize(views: Views, source: SampleSource, cluster: AnyCluster): string {
+  const guarded = readGuarded(views, source, cluster);
+  if (!guarded) return '';
+  const { spec, policy, answers } = guarded;
+  const fullest = findFullest(cluster, answers);
+  return [policy?.metadata.name, answers.size, !fullest, !describePressure(spec, fullest, answers)].join();
+}
+
+/** Wakes a cluster and its policies when it passes the threshold. Its status would tell that up to a minute later. */
 export async function watchQuotas(
   { views, clock }: Pick<Dependencies, 'views' | 'clock'>,
   source: SampleSource,
-  wake: (policy: Key) => void,
+  wake: { cluster(key: Key): void; policy(key: Key): void },
   signal: AbortSignal,
 ): Promise<void> {
   let before = new Map<Key, string>();
   while (!signal.aborted) {
-    const states = new Map<Key, string>();
-    for (const policy of views.compactionPolicies.cache.list()) {
-      const seen = readMembers(views, source, policy);
-      if (!seen) continue;
-      const { cluster, answers, actingPolicy } = seen;
-      const fullest = findFullest(cluster, answers);
-      states.set(
-        keyOf(policy),
-        [actingPolicy, answers.size, !fullest, !describePressure(policy, fullest, answers)].join(),
-      );
+    const states = new Map(allClusters(views).map((cluster) => [keyOf(cluster), summarize(views, source, cluster)]));
+    for (const [key, state] of states) {
+      if ((before.get(key) ?? '') === state) continue;
+      wake.cluster(key);
+      for (const policy of views.compactionPolicies.cache.byIndex('cluster', key)) wake.policy(keyOf(policy));
     }
-    for (const [key, state] of states) if (before.get(key) !== state) wake(key);
     before = states;
     await pause(clock, LOOK_EVERY_MS, signal);
   }

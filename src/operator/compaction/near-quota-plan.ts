@@ -1,12 +1,13 @@
-/** Decides whether a policy with `nearQuota` starts a compaction now, and what it reports if none helps. Pure. */
+/** Decides whether a cluster near its quota is compacted now, and what is reported if that does not help. */
 import { type AnyCluster, engineTypeOf, productOf } from '../../api/cluster.ts';
 import {
   deletesHistory,
   fillNearQuota,
+  type NearQuotaSpec,
   type RaftCompaction,
   type RaftCompactionPolicy,
-  type RaftCompactionPolicyStatus,
   type RaftCompactionSpec,
+  type TriedNearQuota,
 } from '../../api/compaction.ts';
 import { type Explanation, findCondition, isTrue } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -23,14 +24,23 @@ import { type Archiving, findSlowest, MAX_SPARING_PERCENT } from './compaction-w
 import { currentBefore, type Samples } from './revision-history.ts';
 
 type Answers = ReadonlyMap<string, MemberStatus>;
-type Tried = NonNullable<RaftCompactionPolicyStatus['nearQuota']>;
+
+/** A policy or the default, with what it has recorded. */
+interface Guard {
+  /** Absent for the default. */
+  readonly policyName?: string;
+  readonly spec: NearQuotaSpec;
+  readonly tried?: TriedNearQuota | undefined;
+  readonly trouble?: Explanation | undefined;
+  readonly lastSuccessfulTime?: string | undefined;
+}
 
 export interface SpaceObserved {
   readonly cluster: AnyCluster;
   /** The last answers of the members that serve, by name. */
   readonly answers: Answers;
-  /** The name of the policy that acts near this cluster's quota. */
-  readonly actingPolicy: string;
+  /** The name of the policy that acts near this cluster's quota. Absent: the default does. */
+  readonly actingPolicy?: string | undefined;
   /** All of the cluster, also those of users and other policies. */
   readonly compactions: readonly Live<RaftCompaction>[];
   readonly archiving: readonly Archiving[];
@@ -41,7 +51,7 @@ export interface NearQuotaPlan {
   /** The compaction to create. */
   readonly run?: RaftCompactionSpec;
   /** For `status.nearQuota`. */
-  readonly tried?: Tried | undefined;
+  readonly tried?: TriedNearQuota | undefined;
   readonly trouble?: Explanation | undefined;
   /** The plan may change by time alone, or with the members' next answers. */
   readonly looksAgain?: boolean;
@@ -75,7 +85,7 @@ const msSince = (time: string, now: Date): number => Math.abs(now.getTime() - Da
 
 /** Why the cluster needs a compaction. Undefined if it has room. */
 export function describePressure(
-  { spec }: RaftCompactionPolicy,
+  spec: NearQuotaSpec,
   fullest: MemberSpace | undefined,
   answers: Answers,
 ): string | undefined {
@@ -84,16 +94,15 @@ export function describePressure(
   return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its quota of ${inUnits(fullest.quotaBytes)}`;
 }
 
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-export function planNearQuota(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): NearQuotaPlan {
+export function planNearQuota(guard: Guard, observed: SpaceObserved, now: Date): NearQuotaPlan {
   const { cluster, answers, compactions } = observed;
-  const ignored = explainIgnored(policy, observed);
+  const ignored = explainIgnored(guard, observed);
   if (ignored) return { trouble: { reason: 'NearQuotaIgnored', message: `spec.nearQuota has no effect: ${ignored}` } };
-  const tried = policy.status?.nearQuota;
-  const unchanged = { tried, trouble: recallTrouble(policy) };
+  const { spec, tried } = guard;
+  const unchanged = { tried, trouble: recallTrouble(guard) };
   if (answers.size === 0) return unchanged;
   const fullest = findFullest(cluster, answers);
-  const pressure = describePressure(policy, fullest, answers);
+  const pressure = describePressure(spec, fullest, answers);
   if (pressure === undefined) {
     const isRecent = tried !== undefined && msSince(tried.lastRunTime, now) < RELIEF_MS;
     return { ...(isRecent && { tried, looksAgain: true }), trouble: fullest ? undefined : quotaUnknown };
@@ -106,40 +115,69 @@ export function planNearQuota(policy: RaftCompactionPolicy, observed: SpaceObser
     .filter(hasEnded)
     .sort((a, b) => msSince(a.status!.completionTime!, now) - msSince(b.status!.completionTime!, now))[0];
   if ((last && isStale(last, answers, now)) || cluster.status?.operation?.type === 'Compaction') return waiting;
-  if (fullest && hasGrownBack(policy, observed, fullest)) return { ...waiting, trouble: growsBack(cluster) };
+  if (fullest && hasGrownBack(spec, observed, fullest)) return { ...waiting, trouble: growsBack(cluster) };
+  return { ...waiting, ...planNextRun(guard, observed, { fullest, pressure, last }, now) };
+}
 
+export function planPolicyNearQuota(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): NearQuotaPlan {
+  const { nearQuota: tried, conditions, lastSuccessfulTime } = policy.status ?? {};
+  const recorded = { tried, trouble: findCondition(conditions, 'Degraded'), lastSuccessfulTime };
+  return planNearQuota({ policyName: policy.metadata.name, spec: policy.spec, ...recorded }, observed, now);
+}
+
+interface Shortage {
+  readonly fullest: MemberSpace | undefined;
+  readonly pressure: string;
+  /** The compaction that has ended last. */
+  readonly last: RaftCompaction | undefined;
+}
+
+/** Starts a run, unless it could not help, or the pause after the last one has not ended. */
+function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, now: Date): NearQuotaPlan {
+  const { spec, tried } = guard;
+  const { cluster, answers } = observed;
+  const { fullest, pressure, last } = shortage;
   // Only the first alarm is news: one that comes and goes must not end every pause.
   const hashSituation = (hadAlarm: boolean) =>
-    hashOf([policy.spec, cluster.status?.clusterId, answers.size, fullest?.quotaBytes, hadAlarm]);
-  const next: Tried = {
+    hashOf([spec, cluster.status?.clusterId, answers.size, fullest?.quotaBytes, hadAlarm]);
+  const next: TriedNearQuota = {
     runs: (tried?.runs ?? 0) + 1,
     lastRunTime: timestamp(now),
     situation: hashSituation(isFull(answers) || tried?.situation === hashSituation(true)),
-    removable: hashRemovable(policy, observed, now),
+    removable: hashRemovable(spec, observed, now),
   };
   // The policy's status may not tell of the last run yet.
   const successes = [
-    policy.status?.lastSuccessfulTime,
+    guard.lastSuccessfulTime,
     isTrue(last?.status?.conditions, 'Complete') ? last?.status?.completionTime : undefined,
   ];
   const hasSucceeded = tried !== undefined && successes.some((time = '') => time >= tried.lastRunTime);
-  if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(policy, cluster, fullest, last))) {
+  if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(spec, cluster, fullest, last))) {
     const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
     const isFutile = hasSucceeded && tried.removable === next.removable;
     if (isFutile || msSince(tried.lastRunTime, now) < pauseMs)
-      return { ...waiting, trouble: hasSucceeded ? explainPressure(policy, observed, fullest, now) : undefined };
+      return { trouble: hasSucceeded ? explainPressure(guard, observed, fullest, now) : undefined };
   }
   // The last run may have been deleted at once, so that only the status tells of it.
-  if (tried && msSince(tried.lastRunTime, now) < STALE_MS) return waiting;
-  return { ...waiting, tried: next, run: specifyRun(policy, cluster, pressure) };
+  if (tried && msSince(tried.lastRunTime, now) < STALE_MS) return {};
+  return { tried: next, run: specifyRun(spec, cluster, pressure) };
 }
 
-function specifyRun({ spec }: RaftCompactionPolicy, cluster: AnyCluster, urgentBecause: string): RaftCompactionSpec {
+function specifyRun(spec: NearQuotaSpec, cluster: AnyCluster, urgentBecause: string): RaftCompactionSpec {
   const { keepRevisions, keepSeconds } = fillNearQuota(spec);
   // The policy's own thresholds could skip a member whose file is about to reach the quota.
   const defragment = countsFile(cluster) ? { freeRatioPercent: MIN_FREE_PERCENT, minReclaimBytes: 0 } : spec.defragment;
-  return { clusterName: spec.clusterName, disarm: spec.disarm, keepRevisions, keepSeconds, defragment, urgentBecause };
+  const clusterName = cluster.metadata.name;
+  return { clusterName, disarm: spec.disarm, keepRevisions, keepSeconds, defragment, urgentBecause };
 }
+
+/** In base 36, the seconds fit after the longest name of a policy or a cluster. */
+export const nameUrgentRun = (maker: string, now: Date): string =>
+  `${maker}-q${Math.floor(now.getTime() / 1000).toString(36)}`;
+
+/** Each try has another name. In the status, that would cause the next try at once. */
+export const describeRefusal = (refusal: string): Explanation =>
+  heldUp(`no RaftCompaction can be created: ${refusal.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…')}`);
 
 const countsFile = (cluster: AnyCluster): boolean => profileOf(engineTypeOf(cluster)!).quotaBounds === 'sizeBytes';
 
@@ -147,12 +185,7 @@ const countsFile = (cluster: AnyCluster): boolean => profileOf(engineTypeOf(clus
  * Whether clients have passed the threshold again, or used half of the room that the last run left. Then a pause could
  * end in an outage.
  */
-function hasGrown(
-  { spec }: RaftCompactionPolicy,
-  cluster: AnyCluster,
-  fullest?: MemberSpace,
-  last?: RaftCompaction,
-): boolean {
+function hasGrown(spec: NearQuotaSpec, cluster: AnyCluster, fullest?: MemberSpace, last?: RaftCompaction): boolean {
   const { inUseBytesAfter: after, sizeBytesAfter = 0 } =
     last?.status?.members?.find(({ name }) => name === fullest?.name) ?? {};
   if (!fullest || after === undefined) return false;
@@ -167,7 +200,7 @@ function hasGrown(
  * the same pages in turn, so another defragmentation would only stop the members again. It does help once the file holds
  * clearly less data than that run left.
  */
-function hasGrownBack({ spec }: RaftCompactionPolicy, observed: SpaceObserved, fullest: MemberSpace): boolean {
+function hasGrownBack(spec: NearQuotaSpec, observed: SpaceObserved, fullest: MemberSpace): boolean {
   const { cluster, answers, compactions } = observed;
   if (deletesHistory(spec) || !countsFile(cluster) || isFull(answers)) return false;
   const { countedBytes, inUseBytes, quotaBytes } = fullest;
@@ -206,8 +239,8 @@ function isStale({ status }: RaftCompaction, answers: Answers, now: Date): boole
 
 const newestRevision = (answers: Answers): number => Math.max(...[...answers.values()].map(({ revision }) => revision));
 
-/** The revision up to which the policy allows a compaction now. 0: none. */
-function findTarget({ spec }: RaftCompactionPolicy, { answers, samples }: SpaceObserved, now: Date): number {
+/** The revision up to which a compaction is allowed now. 0: none. */
+function findTarget(spec: NearQuotaSpec, { answers, samples }: SpaceObserved, now: Date): number {
   const { keepRevisions, keepSeconds } = fillNearQuota(spec);
   if (keepRevisions !== undefined) return Math.max(0, newestRevision(answers) - keepRevisions);
   const known = keepSeconds === undefined ? undefined : currentBefore(samples, keepSeconds, now);
@@ -215,9 +248,9 @@ function findTarget({ spec }: RaftCompactionPolicy, { answers, samples }: SpaceO
 }
 
 /** While this stays the same, another run would free nothing. */
-function hashRemovable(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): string {
+function hashRemovable(spec: NearQuotaSpec, observed: SpaceObserved, now: Date): string {
   const { cluster, answers, archiving } = observed;
-  const target = findTarget(policy, observed, now);
+  const target = findTarget(spec, observed, now);
   const archived = findSlowest(archiving, cluster.status?.clusterId)?.archived ?? target;
   const free = Math.max(
     ...[...answers.values()].map(({ sizeBytes, sizeInUseBytes }) => 100 - (100 * sizeInUseBytes) / sizeBytes),
@@ -231,13 +264,10 @@ function hashRemovable(policy: RaftCompactionPolicy, observed: SpaceObserved, no
   ]);
 }
 
-function explainIgnored(
-  { metadata }: RaftCompactionPolicy,
-  { cluster, actingPolicy }: SpaceObserved,
-): string | undefined {
+function explainIgnored({ policyName }: Guard, { cluster, actingPolicy }: SpaceObserved): string | undefined {
   const product = productOf(cluster);
   if (product) return `${product} has no quota. Delete this policy`;
-  if (actingPolicy === metadata.name) return undefined;
+  if (actingPolicy === policyName) return undefined;
   return `RaftCompactionPolicy "${actingPolicy}" already watches the quota of this cluster. Remove the field from one of them`;
 }
 
@@ -248,8 +278,8 @@ const quotaUnknown = {
 };
 
 /** These stay until the members show otherwise, so that the cluster's health does not change with each run. */
-function recallTrouble({ status }: RaftCompactionPolicy): NearQuotaPlan['trouble'] {
-  const { reason = '', message = '' } = findCondition(status?.conditions, 'Degraded') ?? {};
+function recallTrouble({ trouble }: Guard): NearQuotaPlan['trouble'] {
+  const { reason = '', message = '' } = trouble ?? {};
   return ['QuotaUnknown', 'DataFillQuota', 'FileGrowsBack', 'CompactionHeldUp'].includes(reason)
     ? { reason, message }
     : undefined;
@@ -269,15 +299,15 @@ function findHoldUp({ metadata, status }: Live<RaftCompaction>, now: Date): Near
 
 /** Why the last run has not helped. The message has no sizes, since each change of it costs a write. */
 function explainPressure(
-  policy: RaftCompactionPolicy,
+  { spec, policyName }: Guard,
   observed: SpaceObserved,
   fullest: MemberSpace | undefined,
   now: Date,
 ): NearQuotaPlan['trouble'] {
   const { cluster, answers, archiving } = observed;
-  const keep = fillNearQuota(policy.spec);
+  const keep = fillNearQuota(spec);
   const slowest = findSlowest(archiving, cluster.status?.clusterId);
-  if (!isFull(answers) && slowest && slowest.archived < findTarget(policy, observed, now))
+  if (!isFull(answers) && slowest && slowest.archived < findTarget(spec, observed, now))
     return heldUp(
       `RaftSnapshotPolicy "${slowest.policy}" has not archived all old changes: read its condition ChangesArchived. At ${MAX_SPARING_PERCENT} % of the quota they are compacted anyway`,
     );
@@ -291,13 +321,12 @@ function explainPressure(
     return heldUp(`members are not defragmented while ${absent.name} does not answer. Bring that member back`);
   if (fullest && percentOf(fullest) < keep.percent)
     return heldUp(
-      policy.spec.disarm
+      spec.disarm
         ? 'no member is near its quota. Check whether a disk is full, or a client sends a write that does not fit'
         : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',
     );
-  const cure = deletesHistory(keep)
-    ? 'keep fewer old revisions (spec.nearQuota of the policy)'
-    : 'let clients compact sooner';
+  const where = policyName === undefined ? 'with a RaftCompactionPolicy' : '(spec.nearQuota of the policy)';
+  const cure = deletesHistory(keep) ? `keep fewer old revisions ${where}` : 'let clients compact sooner';
   return {
     reason: 'DataFillQuota',
     message: `a compaction has not freed enough: live keys, and the old revisions that must stay, fill the quota. Delete keys, ${cure}, or ${raiseOf(cluster)}`,

@@ -99,7 +99,7 @@ export const weights = {
   DataDiffer: needsYou('[Members have different data](equal-data.md).', { check: 'agreement' }),
   UnprovenStart: needsYou('The restore of its first data has failed.'),
   ClientsRefused: needsYou("Embedded members keep [refusing a client's certificate](connect.md#refused-certificates)."),
-  NearQuota: needsYou('It is [near its quota](compaction.md#near-the-quota), and its policy cannot make room.'),
+  NearQuota: needsYou('It is [near its quota](compaction.md#near-the-quota), and compaction cannot make room.'),
   TightSpread: needsYou('`spec.podTemplate` has [too few `minDomains`](pods.md).', always),
   Undersized: needsYou("The data have outgrown the members' [memory or disks](../start/production.md#sizing)."),
   SettingIgnored: needsYou('A field of the cluster or of a policy has no effect.'),

@@ -16,7 +16,7 @@ import { createClient } from '../../kube/client.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { createRecorder } from '../../kube/event-recorder.ts';
 import { secrets } from '../../kube/kinds.ts';
-import { type KubeObject, keyOf } from '../../kube/objects.ts';
+import { type Key, type KubeObject, keyOf } from '../../kube/objects.ts';
 import { heartbeatController } from '../backups/heartbeat/heartbeat-controller.ts';
 import { COMPACTION_POLICY_CONTROLLER, compactionPolicyController } from '../backups/policy/compaction-policy.ts';
 import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
@@ -32,7 +32,8 @@ import { SETTLE_MS } from '../clusters/cluster/updates/operator-update.ts';
 import { comparisonController } from '../clusters/comparison/comparison-controller.ts';
 import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
 import { compactionController } from '../compaction/compaction-controller.ts';
-import { observeSpace, watchQuotas } from '../compaction/near-quota-observe.ts';
+import { DEFAULT_COMPACTION_CONTROLLER, defaultCompactionController } from '../compaction/default-compaction.ts';
+import { SpaceObserver, watchQuotas } from '../compaction/near-quota-observe.ts';
 import { openRevisionMemory, RevisionSampler } from '../compaction/revision-sampler.ts';
 import { openPage, type PageSettings, type WebPage } from '../page/page.ts';
 import { createViews, type Dependencies } from '../resources/dependencies.ts';
@@ -277,10 +278,14 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     archived: (key) => deps.changes.inStores(key),
     clock,
   };
-  add(compactionPolicyController(deps, (policy) => observeSpace(deps, known, revisions, policy)));
-  manager.run('quotas', (signal) =>
-    watchQuotas(deps, known, (key) => manager.enqueue(COMPACTION_POLICY_CONTROLLER, key), signal),
-  );
+  const space = new SpaceObserver(deps, known, revisions);
+  add(compactionPolicyController(deps, (policy) => space.forPolicy(policy)));
+  add(defaultCompactionController(deps, (cluster) => space.forDefault(cluster)));
+  const wakeGuard = {
+    cluster: (key: Key) => manager.enqueue(DEFAULT_COMPACTION_CONTROLLER, key),
+    policy: (key: Key) => manager.enqueue(COMPACTION_POLICY_CONTROLLER, key),
+  };
+  manager.run('quotas', (signal) => watchQuotas(deps, known, wakeGuard, signal));
   registerMetrics(manager.metrics, known);
   manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
   const page: WebPage | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });

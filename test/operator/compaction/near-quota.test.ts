@@ -11,7 +11,7 @@ import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
-import { findQuotaPolicy, watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
+import { watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
 import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
 import { judgeCluster, recordHealth } from '../../../src/operator/overview/health.ts';
 import { manualClock } from '../../base/manual-clock.ts';
@@ -203,25 +203,14 @@ test.each([
   expect([story.runs.length, story.trouble]).toEqual([runs, expect.stringContaining(words)]);
 });
 
-test('of several policies, the oldest that watches the quota acts', () => {
-  const newer = policyOf({}, 'a', { creationTimestamp: timestamp(now) });
-  const compactionPolicies = view(
-    newer,
-    policyOf({ suspend: true }, 'b'),
-    policyOf({ nearQuota: undefined }, 'c'),
-    policyOf({}, 'd'),
-  );
-  expect(findQuotaPolicy(fakeDependencies({ views: { compactionPolicies } }).views, 'default/c')?.metadata.name).toBe(
-    'd',
-  );
-});
-
 test('a hundred clusters that pass the threshold together wake each policy once, and none at rest', async () => {
   const names = Array.from({ length: 100 }, (_, at) => `c${at}`);
   const clock = manualClock(now.getTime());
+  const policies = names.map((name) => policyOf({ clusterName: name }, name));
+  const byIndex = (_: string, key: string) => policies.filter(({ spec }) => `default/${spec.clusterName}` === key);
   const views = {
     clusters: view(...names.map((name) => clusterOf(name, {}, formedStatus))),
-    compactionPolicies: view(...names.map((name) => policyOf({ clusterName: name }, name))),
+    compactionPolicies: { cache: { byIndex } },
   };
   let answers = using(10);
   const woken: string[] = [];
@@ -229,7 +218,7 @@ test('a hundred clusters that pass the threshold together wake each policy once,
   const watching = watchQuotas(
     fakeDependencies({ clock, views }),
     { acts: () => true, members: () => answers },
-    (key) => woken.push(key),
+    { policy: (key) => woken.push(key), cluster: () => {} },
     stop.signal,
   );
   const wokenAt = async (percent: number) => {

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "790"
+    raftsman.dev/extent: "799"
 spec:
   group: raftsman.dev
   names:
@@ -3670,6 +3670,52 @@ spec:
                           description: What the operator has found.
                           type: string
                           maxLength: 2048
+                nearQuota:
+                  description: What the operator does near the quota of a cluster without a RaftCompactionPolicy.
+                  type: object
+                  properties:
+                    tried:
+                      description: The compactions that were tried near the quota. Absent while the cluster has room.
+                      type: object
+                      required:
+                        - runs
+                        - lastRunTime
+                        - situation
+                        - removable
+                      properties:
+                        runs:
+                          description: The number of compactions since the cluster came near its quota.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        lastRunTime:
+                          description: The time when the last one was created.
+                          type: string
+                          format: date-time
+                        situation:
+                          description: A hash of the settings, members and alarm at that time.
+                          type: string
+                          maxLength: 64
+                        removable:
+                          description: A hash of what a compaction could remove at that time.
+                          type: string
+                          maxLength: 64
+                    trouble:
+                      description: Why compaction does not make room.
+                      type: object
+                      required:
+                        - reason
+                        - message
+                      properties:
+                        reason:
+                          description: The reason, in CamelCase.
+                          type: string
+                          maxLength: 64
+                        message:
+                          description: What is wrong, and what to do.
+                          type: string
+                          maxLength: 1024
                 lastSnapshot:
                   description: The last successful snapshot of this cluster. If the cluster has policies, only snapshots in their stores
                     count.

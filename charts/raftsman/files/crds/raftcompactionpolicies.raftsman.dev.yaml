@@ -221,8 +221,8 @@ spec:
                   type: boolean
                   default: true
                 nearQuota:
-                  description: "Starts a compaction at once when a member nears its quota, or the alarm NoSpace is raised. It also
-                    defragments members of etcd. Default: only the schedule starts compactions."
+                  description: "The compaction that starts at once when a member nears its quota, or the alarm NoSpace is raised. It also
+                    defragments members of etcd. Default: {}. An external cluster gets it only if this field is set."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!(has(self.keepRevisions) && has(self.keepSeconds))"
@@ -341,7 +341,7 @@ spec:
                   type: string
                   maxLength: 253
                 nearQuota:
-                  description: What spec.nearQuota has tried. Absent while the cluster has room.
+                  description: The compactions that were tried near the quota. Absent while the cluster has room.
                   type: object
                   required:
                     - runs

@@ -145,8 +145,8 @@ spec:
                   type: boolean
                   default: true
                 urgentBecause:
-                  description: "Why the compaction is urgent. A policy with nearQuota sets this. An urgent compaction waits neither for a
-                    member that is down, nor for changes to be archived. Default: it is not urgent."
+                  description: "Why the compaction is urgent. The operator sets this near the quota. An urgent compaction waits neither
+                    for a member that is down, nor for changes to be archived. Default: it is not urgent."
                   type: string
                   maxLength: 1024
             status:

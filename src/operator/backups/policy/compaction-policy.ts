@@ -8,7 +8,13 @@ import { raftCluster, raftCompaction, raftCompactionPolicy } from '../../../api/
 import { apiVersion } from '../../../api/meta.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { keyBeside, type Live } from '../../../kube/objects.ts';
-import { heldUp, LOOK_EVERY_MS, planNearQuota, type SpaceObserved } from '../../compaction/near-quota-plan.ts';
+import {
+  describeRefusal,
+  LOOK_EVERY_MS,
+  nameUrgentRun,
+  planPolicyNearQuota,
+  type SpaceObserved,
+} from '../../compaction/near-quota-plan.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
@@ -62,11 +68,10 @@ function compactNearQuota(
   now: Date,
 ): Step[] {
   if (!space || obstacle) return policy.status?.nearQuota ? [{ status: { nearQuota: undefined } }] : [];
-  const { run: spec, tried, trouble, looksAgain } = planNearQuota(policy, space, now);
+  const { run: spec, tried, trouble, looksAgain } = planPolicyNearQuota(policy, space, now);
   const again = looksAgain ? new Date(now.getTime() + LOOK_EVERY_MS) : undefined;
   if (!spec) return [{ status: { nearQuota: tried }, trouble, again }];
-  // In base 36, the seconds fit after the longest name of a policy.
-  const name = `${policy.metadata.name}-q${Math.floor(now.getTime() / 1000).toString(36)}`;
+  const name = nameUrgentRun(policy.metadata.name, now);
   const creation: PolicyAction[] = [
     { kind: 'create', run: { ...compactionRuns.make(policy, name, now, now), spec } },
     {
@@ -76,9 +81,7 @@ function compactNearQuota(
   ];
   if (refused?.run === undefined)
     return [{ first: creation, status: { nearQuota: tried, lastCompactionName: name }, trouble, again }];
-  // Each try has another name. In the status, that would cause the next try at once.
-  const why = refused.run.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…');
-  return [{ actions: creation, trouble: heldUp(`no RaftCompaction can be created: ${why}`) }];
+  return [{ actions: creation, trouble: describeRefusal(refused.run) }];
 }
 
 /** The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time before. */

@@ -145,6 +145,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     quorumLoss: input.loss,
     members: members.map((member) => memberStatus(member, input)),
     comparison: isCompared(cluster) ? old?.comparison : old?.comparison && { ...old.comparison, verdict: undefined },
+    nearQuota: old?.nearQuota,
     lastSnapshot: last,
     nextSnapshotTime: next,
     snapshotDueTime: findDueTime(observed, clusterId),

@@ -54,7 +54,8 @@ export function listFindings(
   const { runs, policies } = own;
   // The summary of a restore test's cluster says what it is, and reports no other object.
   const recorded = isLasting(cluster) ? readRecorded(cluster, related) : undefined;
-  const ofSpace = policies.map((policy) => findSpaceTrouble(cluster, policy)).find(Boolean);
+  const ofSpace =
+    policies.map((policy) => findSpaceTrouble(cluster, policy)).find(Boolean) ?? findSpaceTrouble(cluster);
   const ofMembers = explainFull(cluster, runs, explainStuckRestore(findMemberTrouble(cluster, patience), runs), {
     ofSpace,
     recorded,

@@ -17,10 +17,11 @@ const spaceTitles: Readonly<Record<string, string>> = {
 
 export const isOfSpace = (reason: string): boolean => reason in spaceTitles;
 
-/** Why a policy with `nearQuota` has not made room. */
-export function findSpaceTrouble(cluster: AnyCluster, policy: Policy): Trouble | undefined {
-  const { reason = '', message = '' } = findPolicyProblem(policy) ?? {};
+/** Why compaction near the quota has not made room. Without a policy, the cluster's own status tells it. */
+export function findSpaceTrouble(cluster: AnyCluster, policy?: Policy): Trouble | undefined {
+  const { reason = '', message = '' } = (policy ? findPolicyProblem(policy) : cluster.status?.nearQuota?.trouble) ?? {};
   if (!isOfSpace(reason)) return undefined;
+  const teller = policy ?? cluster;
   return {
     id: 'NearQuota',
     title: `It is ${isFull(cluster) ? 'full' : 'near its quota'}, and ${spaceTitles[reason]}`,
@@ -28,9 +29,8 @@ export function findSpaceTrouble(cluster: AnyCluster, policy: Policy): Trouble |
     command:
       reason !== 'CompactionHeldUp'
         ? pluginCommand('usage', namedAs(cluster))
-        : kubectlCommand('describe', policy.kind, namedAs(policy)),
-    about: nameWithKind(policy),
-    tells: [`problem/${nameWithKind(policy)}`],
+        : kubectlCommand('describe', teller.kind, namedAs(teller)),
+    ...(policy && { about: nameWithKind(policy), tells: [`problem/${nameWithKind(policy)}`] }),
   };
 }
 

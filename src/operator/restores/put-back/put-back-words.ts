@@ -1,7 +1,7 @@
 /** What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values. Pure. */
 
 import { isExternal } from '../../../api/cluster.ts';
-import { fillNearQuota } from '../../../api/compaction.ts';
+import { deletesHistory, fillNearQuota } from '../../../api/compaction.ts';
 import { upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
@@ -10,6 +10,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { findDataTime } from '../../overview/past-words.ts';
 import { formatUtc } from '../../overview/time-words.ts';
 import { adviseRestart, mayAffectCaches } from '../../resources/affected-clients.ts';
+import { compactsByFlag, findQuotaGuard, RETENTION_FLAG } from '../../resources/quota-guard.ts';
 import { counted } from '../../resources/units.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
 import type { PutBackContext } from './put-back-types.ts';
@@ -115,21 +116,23 @@ function describeUndo(putting: PutBackContext, now: Date): string {
 
 /** When the present revision can be compacted at the earliest. */
 function describeCompaction({ cluster, compactionPolicies = [] }: PutBackContext, now: Date): string {
-  const retention = isExternal(cluster) ? undefined : cluster.spec.engine.flags?.['auto-compaction-retention'];
   if (isExternal(cluster)) return ', which an external cluster may do at any time';
-  if (retention !== undefined && retention !== '0')
-    return `, which its members do by auto-compaction-retention ${retention}`;
+  if (compactsByFlag(cluster))
+    return `, which its members do by ${RETENTION_FLAG} ${cluster.spec.engine.flags?.[RETENTION_FLAG]}`;
+  const after = (seconds = 0) => now.getTime() + 1000 * seconds;
+  const guard = findQuotaGuard(cluster, compactionPolicies);
+  if (guard && !guard.policy)
+    return `, which the operator does near the quota, at ${timestamp(new Date(after(guard.spec.keepSeconds)))} at the earliest`;
   const [first] = compactionPolicies
-    .flatMap(({ metadata: { name }, spec, status }) => {
-      const { keepSeconds, keepRevisions, suspend, nearQuota } = spec;
+    .flatMap((policy) => {
+      const { metadata, spec, status } = policy;
       const next = Date.parse(status?.nextScheduleTime ?? '');
-      const compacts = !suspend && (keepSeconds ?? keepRevisions) !== undefined && !Number.isNaN(next);
-      const after = (seconds = 0) => now.getTime() + 1000 * seconds;
+      const compacts = !spec.suspend && deletesHistory(spec) && !Number.isNaN(next);
       const times = [
-        Math.max(next, after(keepSeconds)),
-        ...(nearQuota ? [after(fillNearQuota(spec).keepSeconds)] : []),
+        Math.max(next, after(spec.keepSeconds)),
+        ...(policy === guard?.policy ? [after(fillNearQuota(spec).keepSeconds)] : []),
       ];
-      return compacts ? [{ name, at: Math.min(...times) }] : [];
+      return compacts ? [{ name: metadata.name, at: Math.min(...times) }] : [];
     })
     .sort((a, b) => a.at - b.at);
   return first

@@ -23,7 +23,7 @@ export interface MeasuredCluster {
   /** The snapshot that `status.lastSnapshot` names, while its object exists. */
   readonly lastSnapshot: Live<RaftSnapshot> | undefined;
   readonly leaderChanges: number;
-  readonly hasQuotaPolicy: boolean;
+  readonly compactsNearQuota: boolean;
   readonly lag: number | undefined;
 }
 
@@ -98,8 +98,8 @@ export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
   },
   {
     name: 'raftsman_cluster_compacts_near_quota',
-    help: '1 if a RaftCompactionPolicy deletes old revisions when the cluster nears its quota. Otherwise absent.',
-    of: ({ hasQuotaPolicy }) => hasQuotaPolicy || undefined,
+    help: '1 if the operator deletes old revisions when the cluster nears its quota. Otherwise absent.',
+    of: ({ compactsNearQuota }) => compactsNearQuota || undefined,
   },
   {
     name: 'raftsman_cluster_certificates_ready',

@@ -14,7 +14,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { findLargestLag, type MemberStatus } from '../../../engines/engine.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
-import { findQuotaPolicy } from '../../compaction/near-quota-observe.ts';
+import { guardOf } from '../../compaction/near-quota-observe.ts';
 import { changesRow } from '../../overview/changes-row.ts';
 import { listFindings } from '../../overview/findings/list-findings.ts';
 import type { ChangesRow } from '../../overview/shown.ts';
@@ -93,10 +93,10 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
       const key = name === undefined ? undefined : keyBeside(cluster, name);
       const lastSnapshot = key === undefined ? undefined : snapshots.cache.get(key);
       const lag = findLargestLag(source.members(keyOf(cluster)));
-      const hasQuotaPolicy = deletesHistory(findQuotaPolicy(source.views, keyOf(cluster))?.spec ?? {});
+      const compactsNearQuota = deletesHistory(guardOf(source.views, cluster)?.spec ?? {});
       return [
         labelsOf(cluster),
-        { cluster, lastSnapshot, hasQuotaPolicy, leaderChanges: changes.of(cluster), lag },
+        { cluster, lastSnapshot, compactsNearQuota, leaderChanges: changes.of(cluster), lag },
       ] as const;
     });
   register(registry, all, clusterMeasures);

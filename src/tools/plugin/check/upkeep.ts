@@ -2,15 +2,27 @@
 
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { isExternal, productOf } from '../../../api/cluster.ts';
-import { deletesHistory, fillNearQuota, type RaftCompactionPolicy } from '../../../api/compaction.ts';
+import {
+  deletesHistory,
+  fillNearQuota,
+  type NearQuotaSpec,
+  type RaftCompactionPolicy,
+} from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { findSpaceTrouble } from '../../../operator/overview/findings/space-findings.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
-import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
+import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { CHECK } from '../../../operator/resources/labels.ts';
+import {
+  compactsByFlag,
+  findQuotaGuard,
+  isRetentionOn,
+  RETENTION_FLAG,
+} from '../../../operator/resources/quota-guard.ts';
 import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
@@ -26,11 +38,8 @@ import {
 } from './finding.ts';
 import { advisePending, findUnseenPod, listRunning, readFlag } from './running-members.ts';
 
-const RETENTION_FLAG = 'auto-compaction-retention';
 /** Allows for other work on the cluster, and for a wrong clock. */
 const MAX_LATE_MS = 3_600_000;
-
-const guardsQuota = ({ spec }: RaftCompactionPolicy) => spec.nearQuota && deletesHistory(fillNearQuota(spec));
 
 export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   const { cluster, around, details, now } = facts;
@@ -46,7 +55,9 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
     };
   const unseen = findMissingRight(facts, raftCompactionPolicy);
   if (unseen) return unseen;
+  const guard = findQuotaGuard(cluster, all);
   const [full] = describeTimeLeft(details.fullTime, now);
+  if (guard && !guard.policy) return checkDefault(facts, guard.spec, full);
   if (holdsKubernetes(facts) && policies.length === 0)
     return full
       ? {
@@ -56,9 +67,9 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
           command: pluginCommand('usage', details),
         }
       : { result: 'Note', message: 'kube-apiserver compacts its etcd every five minutes, unless that is turned off' };
-  if (full && !policies.some(guardsQuota)) {
-    const suspended = all.find(guardsQuota);
-    const advice = 'set nearQuota in a RaftCompactionPolicy. To see what grows:';
+  const suspended = all.find(({ spec }) => spec.suspend && deletesHistory(spec));
+  if (full && !deletesHistory(guard?.spec ?? {})) {
+    const advice = 'add a RaftCompactionPolicy with keepSeconds and nearQuota. To see what grows:';
     return {
       result: 'Problem',
       message: `the database would be ${full}`,
@@ -71,12 +82,25 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   ];
   const best = ways.find((one) => one?.result === 'Good') ?? ways[0];
   if (best) return best;
-  const suspended = all.find(({ spec }) => deletesHistory(spec));
   const advice = `unless ${isExternal(cluster) ? 'its members or ' : ''}clients compact, add a RaftCompactionPolicy with keepSeconds`;
   return {
     result: 'Note',
     message: 'no policy deletes old revisions, so they may fill the quota',
     ...(suspended ? adviseResuming(suspended) : { advice }),
+  };
+}
+
+/** `full`: when the quota is reached at the present rate. Only a compaction shows how much of that is history. */
+function checkDefault({ cluster, details }: CheckFacts, spec: NearQuotaSpec, full: string | undefined): CheckFinding {
+  const trouble = findSpaceTrouble(cluster);
+  if (trouble) return { result: 'Problem', message: trouble.message, command: trouble.command };
+  const { percent, keepSeconds = 0 } = fillNearQuota(spec);
+  const message = `keeps all revisions, or ${spanWords(keepSeconds * 1000)} at ${percent} % of the quota`;
+  if (!full) return { result: 'Good', message };
+  return {
+    result: 'Note',
+    message: `${message}. If live keys are what grows, the database would be ${full}`,
+    command: pluginCommand('usage', details),
   };
 }
 
@@ -100,13 +124,11 @@ function checkPolicy(policy: RaftCompactionPolicy, now: number): CheckFinding {
 }
 
 function checkRetentionFlag(facts: CheckFacts): CheckFinding | undefined {
-  const { cluster } = facts;
-  const isOn = (retention = '') => Number.parseFloat(retention) > 0;
-  if (isExternal(cluster) || !isOn(cluster.spec.engine.flags?.[RETENTION_FLAG])) return undefined;
+  if (!compactsByFlag(facts.cluster)) return undefined;
   const unseen = findUnseenPod(facts);
   if (unseen) return unseen;
   const members = listRunning(facts);
-  const without = members.find((one) => !isOn(readFlag(one, RETENTION_FLAG)));
+  const without = members.find((one) => !isRetentionOn(readFlag(one, RETENTION_FLAG)));
   if (without)
     return { result: 'Note', message: `${without.name} runs without ${RETENTION_FLAG}`, ...advisePending(facts) };
   const kept = new Set(members.map((one) => readFlag(one, RETENTION_FLAG)));

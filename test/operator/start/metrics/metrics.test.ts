@@ -48,6 +48,7 @@ describe('a cluster', () => {
     expect(await said('raftsman_cluster_')).toEqual({
       'available{namespace="default",raftcluster="c"}': 1,
       'ready{namespace="default",raftcluster="c"}': 0,
+      'compacts_near_quota{namespace="default",raftcluster="c"}': 1,
       'members_wanted{namespace="default",raftcluster="c"}': 3,
       'majority_on_one_node{namespace="default",raftcluster="c"}': 0,
       'members_ready{namespace="default",raftcluster="c"}': 2,

@@ -435,7 +435,19 @@ const rows: Row[] = [
     'size',
     /^Problem set the limit/,
   ],
-  ['no policy', { policies: [] }, 'compaction', /^Note no policy deletes old revisions/],
+  ['no policy', { policies: [] }, 'compaction', /^Good keeps all revisions, or 5 minutes at 80 % of the quota/],
+  [
+    'no policy, and steady growth',
+    { policies: [], status: { fullTime: ago(-3 * 3600) } },
+    'compaction',
+    /^Note.*live keys.*full in about 3 hours.*raftsman usage/,
+  ],
+  [
+    'no policy, and no room',
+    { policies: [], status: { nearQuota: { trouble: { reason: 'DataFillQuota', message: 'not enough' } } } },
+    'compaction',
+    /^Problem not enough.*raftsman usage/,
+  ],
   ['it only defragments', { policies: [compaction({})] }, 'compaction', /^Note/],
   [
     'by a flag',
@@ -445,7 +457,7 @@ const rows: Row[] = [
   ],
   [
     'it fills up',
-    { policies: [], status: { fullTime: ago(-3 * 3600) } },
+    { policies: [compaction({})], status: { fullTime: ago(-3 * 3600) } },
     'compaction',
     /^Problem.*full in about 3 hours/,
   ],

@@ -1,0 +1,76 @@
+/**
+ * A cluster without any policy is compacted near its quota, with a real API server and real members.
+ * @needs root conda go
+ */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { configMaps } from '../../../src/kube/kinds.ts';
+import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
+import { patientClient } from '../../etcd/client.ts';
+import { until } from '../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
+
+const QUOTA_BYTES = 20 << 20;
+const VALUE_BYTES = 64 << 10;
+const key = Buffer.from('again');
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('default-compaction');
+});
+afterAll(async () => {
+  await server?.stop();
+});
+
+const listRuns = async ({ client, namespace }: Ground) => (await client.listAll(kinds.compaction, { namespace })).items;
+
+/** An operator that stops saves the times of revisions, so its ConfigMap shows what it has seen. */
+async function untilSeen(ground: Ground, revision: number): Promise<void> {
+  const cluster = (await ground.get(kinds.cluster, 'c'))!;
+  const hasSeen = async () => {
+    await ground.stopOperator();
+    const record = decodeRecord(cluster, await ground.client.find(configMaps, recordRefOf(cluster)));
+    await ground.startOperator();
+    return record?.times.at(-1)?.revision === revision;
+  };
+  await until('the operator to see the revision', hasSeen, { everyMs: 5_000 });
+}
+
+test.concurrent.each(['Embedded', 'Etcd'])('%s takes more than its quota, and keeps the last five minutes', (type) =>
+  server.on(type.toLowerCase(), async (ground) => {
+    const engine = { type, quotaBytes: QUOTA_BYTES };
+    await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '1Gi' }, replicas: 1, engine });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
+    const valueAt = (revision: number) => Buffer.alloc(VALUE_BYTES, `${revision} `);
+    let revision = 1;
+    const write = () => client.put({ key, value: valueAt(++revision) });
+    const fillTo = async (percent: number) => {
+      for (let size = 0, before = 0; size >= before && size < (QUOTA_BYTES / 100) * percent; ) {
+        await write();
+        // etcd counts a write only once it has committed it to its file, which a hash makes it do.
+        if (type === 'Etcd') await client.hashKv();
+        [before, size] = [size, (await client.status()).dbSize];
+      }
+    };
+    try {
+      await fillTo(60);
+      const old = revision;
+      await untilSeen(ground, old);
+      expect(await listRuns(ground)).toEqual([]);
+      ground.clock.aheadMs += 302_000;
+      await fillTo(80);
+      const run = await until(async () => (await listRuns(ground)).find(({ status }) => status?.completionTime));
+      expect(run).toMatchObject({
+        spec: { keepSeconds: 300, urgentBecause: expect.stringMatching(/^c-0 uses 8\d % of its quota/) },
+        status: { compactedRevision: old },
+      });
+      while (revision * VALUE_BYTES < 1.05 * QUOTA_BYTES) await write();
+      for (const at of [old, revision])
+        expect(valueAt(at).equals((await client.range({ key, revision: at })).kvs[0]!.value)).toBe(true);
+      await expect(client.range({ key, revision: old - 1 })).rejects.toMatchObject({ code: 'ETCD_COMPACTED' });
+      await until(async () => (await ground.events('c')).includes('CompactionScheduled'));
+    } finally {
+      client.close();
+    }
+  }),
+);
