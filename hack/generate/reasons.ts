@@ -107,17 +107,18 @@ export const reasons: Vocabulary['reasons'] = {
     ArchiveUnreadable:
       "The Job that gives members their archive does not find it on the store's volume. Correct the key, or put the file there. The operator tries again every two minutes.",
     LookingForBackup:
-      'Jobs look for backups in the cluster’s stores, for [`spec.autoRestore`](../recover/rebuild.md). Wait.',
+      'A new cluster waits two seconds for its policies, and Jobs [look for backups](../recover/rebuild.md) in its stores. Wait.',
     StoreNotListed:
       'A store of the cluster has not told whether it has a backup, so no member starts. The message says why.',
     StoreNotQuiet:
       'The cluster that wrote the backup [may still run](../recover/rebuild.md#if-the-old-cluster-may-still-run). Wait, or type the command in the message.',
     StoreInUse: 'Another cluster with this name writes to the store. Stop it, then type the command in the message.',
-    BackupFound: '`spec.autoRestore.mode` is `Confirm`, and the store has a backup. Type the command in the message.',
+    BackupFound:
+      'A store has a backup of this new cluster. Type one of the commands in the message, to [restore it or start empty](../recover/rebuild.md#without-autorestore).',
     BackupUnclear:
       'The stores have rival histories, or the newest data cannot be read. [Choose the data](../recover/rebuild.md#choosing-the-data).',
     StartedEmpty:
-      'No store had a backup with this name, so `spec.autoRestore` has started the cluster empty. The message says where it looked.',
+      'No store showed a backup with data under this name, or you have accepted their loss, so the cluster has started empty. The message says where the operator looked.',
     BackupChosen:
       '`spec.autoRestore` has chosen the data. The message names their store, and any store for copies that gave no answer.',
     NoBackupFound:

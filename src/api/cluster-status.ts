@@ -256,7 +256,10 @@ const autoRestore = Type.Object(
       ),
     ),
   },
-  { description: 'The progress of spec.autoRestore. Absent if the cluster has started empty, or on earlier disks.' },
+  {
+    description:
+      'The choice of the first data of a new cluster. Absent if the cluster has started empty, or on earlier disks.',
+  },
 );
 
 export const clusterStatus = Type.Object(

@@ -164,7 +164,7 @@ const autoRestore = Type.Object(
   },
   {
     description:
-      'The store that gives this cluster its data back when it is created again without disks. It has no effect on a cluster that has started, or that has spec.bootstrap. Default: a new cluster starts empty.',
+      'The store that gives this cluster its data back when it is created again without disks. It has no effect on a cluster that has started, or that has spec.bootstrap. Default: if the stores of its policies have backups of it, a new cluster waits until you restore one, or set the annotation raftsman.dev/accept-loss=all.',
   },
 );
 
@@ -357,7 +357,7 @@ export function quotaOf({ spec }: { readonly spec: Pick<NewClusterSpec, 'engine'
 /** What the first members start from. Undefined if they start empty, or if that is not decided yet. */
 export const firstArchiveOf = ({ spec, status }: RaftCluster) => spec.bootstrap?.restore ?? status?.autoRestore?.from;
 
-/** Whether `spec.autoRestore` keeps the members from starting, until it is decided which data they get. */
+/** Whether the members are kept from starting, until it is decided which data they get. */
 export const awaitsData = ({ status }: AnyCluster): boolean =>
   status?.autoRestore !== undefined && status.autoRestore.from === undefined;
 

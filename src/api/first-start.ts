@@ -51,7 +51,10 @@ export const firstStart = Type.Object(
     ),
     acceptedUntil: Type.Optional(time('A user has accepted the loss of missed data up to this time.')),
   },
-  { description: 'What spec.autoRestore has chosen by itself. Absent once a user has chosen the data.' },
+  {
+    description:
+      'How a new cluster has started: empty, or with the data that spec.autoRestore has chosen. Absent once a user has chosen a backup.',
+  },
 );
 
 export type FirstStart = Type.Static<typeof firstStart>;

@@ -468,9 +468,7 @@ export const restoreStatus = Type.Object(
         {
           uid: text('The UID of the RaftCluster.', 64),
           lineage: integer('The lineage of its data.', { minimum: 1, maximum: 1_000_000 }),
-          firstStart: Type.Optional(
-            flag('Whether the cluster had no data yet, and waited for them (spec.autoRestore).'),
-          ),
+          firstStart: Type.Optional(flag('Whether the cluster had no data yet, and waited for them.')),
         },
         { description: 'The data that the cluster held when the operator first saw this restore.' },
       ),

@@ -1,8 +1,8 @@
-/** What the screens and events say of the data that `spec.autoRestore` has chosen, or missed. Pure. */
+/** What the screens and events say of the data that a new cluster has started with, or missed. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
 import { DAY_MS } from '../../base/time-units.ts';
-import { ACCEPT_LOSS } from '../resources/labels.ts';
+import { ACCEPT_LOSS, ANY_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
 import type { Trouble } from './finding.ts';
@@ -16,6 +16,11 @@ export function restoreLastCommand(
   const history = clusterId === undefined || clusterId === UNREAD ? '' : ` --cluster-id ${quoteWord(clusterId)}`;
   return pluginCommand('restore', namedAs(cluster), `last moment --store ${storeName}${history}`);
 }
+
+const acceptLossCommand = (cluster: AnyCluster, loss: string): string =>
+  `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(loss)}`;
+
+export const startEmptyCommand = (cluster: AnyCluster): string => acceptLossCommand(cluster, ANY_LOSS);
 
 /** The stores that answered at the start. */
 export const describeSearch = ({ stores }: FirstStart): string =>
@@ -31,9 +36,19 @@ export function describeFirstStart(firstStart: FirstStart): string {
   const { time, taken } = firstStart;
   const choice = taken
     ? `At ${formatUtc(time)}, autoRestore chose the data of ${formatUtc(taken.time)} in store ${taken.storeName}`
-    : `At ${formatUtc(time)}, it started empty: there was no backup with its name in ${describeSearch(firstStart)}`;
+    : `At ${formatUtc(time)}, it started empty${explainEmptyStart(firstStart)}`;
   return [choice, ...describeSilent(firstStart)].join('. ');
 }
+
+function explainEmptyStart(firstStart: FirstStart): string {
+  const search = describeSearch(firstStart);
+  if (search !== '') return `: there was no backup with data under its name in ${search}`;
+  return firstStart.acceptedUntil === undefined ? '' : ', and a user has accepted the loss of earlier data';
+}
+
+/** There is nothing to tell of a cluster that had no store to ask. */
+export const isWorthTelling = ({ stores, acceptedUntil }: FirstStart): boolean =>
+  acceptedUntil !== undefined || stores.some(({ location, message }) => (location ?? message) !== undefined);
 
 const describeSilent = ({ stores }: FirstStart): string[] =>
   stores.flatMap(({ name, message }) => (message ? `Store ${name} did not tell what it has: ${message}` : []));
@@ -45,7 +60,8 @@ export function describeRecentStart(
   isTold: boolean,
 ): Pick<ClusterDetails, 'firstStart' | 'startNote'> {
   const { firstStart } = status ?? {};
-  if (firstStart === undefined || now - Date.parse(firstStart.time) >= 7 * DAY_MS) return {};
+  if (firstStart === undefined || !isWorthTelling(firstStart) || now - Date.parse(firstStart.time) >= 7 * DAY_MS)
+    return {};
   const whole = describeFirstStart(firstStart);
   return { firstStart: whole, startNote: isTold ? describeSilent(firstStart).join('. ') || undefined : whole };
 }
@@ -53,7 +69,7 @@ export function describeRecentStart(
 export function findMissedData(cluster: AnyCluster): Trouble | undefined {
   const { missed, taken } = cluster.status?.firstStart ?? {};
   if (missed === undefined) return undefined;
-  const accept = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(nameLoss(missed))}`;
+  const accept = acceptLossCommand(cluster, nameLoss(missed));
   const command = restoreLastCommand(cluster, missed);
   const start = taken ? `with the data of ${formatUtc(taken.time)} from store ${taken.storeName}` : 'empty';
   return {

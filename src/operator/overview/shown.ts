@@ -365,7 +365,7 @@ export interface ClusterDetails extends ClusterRow {
   }[];
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;
-  /** What `spec.autoRestore` has chosen, and where it looked. */
+  /** Which data the operator has started it with, and where it looked. */
   readonly firstStart?: string;
   /** The part of `firstStart` that `restored` does not tell. */
   readonly startNote?: string;

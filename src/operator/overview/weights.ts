@@ -94,7 +94,7 @@ export const weights = {
   Recorded: needsYou('The operator has found a trouble in an object that you may not list.'),
   Standstill: needsYou('A change makes no progress.'),
   MissedData: needsYou(
-    'A store has [data that `autoRestore` has missed](../recover/rebuild.md#data-that-appear-later).',
+    'A store has [data that the cluster has not started with](../recover/rebuild.md#data-that-appear-later).',
   ),
   DataDiffer: needsYou('[Members have different data](equal-data.md).', { check: 'agreement' }),
   UnprovenStart: needsYou('The restore of its first data has failed.'),

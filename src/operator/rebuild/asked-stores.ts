@@ -16,7 +16,6 @@ export interface AskedStore {
 /** `all`: the policies of its namespace. Suspended ones count, since their stores keep their backups. */
 export function listAskedStores(cluster: RaftCluster, all: readonly AnySnapshotPolicy[]): AskedStore[] {
   const { metadata, spec } = cluster;
-  if (spec.autoRestore === undefined) return [];
   const policies = all
     .filter((one) => (isFleet(one) ? isSelected(one, cluster) : one.spec.clusterName === metadata.name))
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
@@ -26,12 +25,13 @@ export function listAskedStores(cluster: RaftCluster, all: readonly AnySnapshotP
   });
   const originalsOf = (name: string) =>
     policies.flatMap(({ spec }) => (spec.copies?.some(({ storeName }) => storeName === name) ? spec.storeName : []));
+  const own = spec.autoRestore && {
+    name: spec.autoRestore.storeName,
+    field: 'spec.autoRestore.storeName',
+    namedAt: Date.parse(metadata.creationTimestamp ?? ''),
+  };
   const named: AskedStore[] = [
-    {
-      name: spec.autoRestore.storeName,
-      field: 'spec.autoRestore.storeName',
-      namedAt: Date.parse(metadata.creationTimestamp ?? ''),
-    },
+    ...(own ? [own] : []),
     ...policies.map((one) => ({ name: one.spec.storeName, ...namedBy(one, 'spec.storeName') })),
     ...policies.flatMap((one) =>
       (one.spec.copies ?? []).map(({ storeName: name }) => ({

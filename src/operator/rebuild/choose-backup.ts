@@ -1,4 +1,4 @@
-/** Which data a cluster gets when it is created again without disks. The one rule for `spec.autoRestore` and for `check`. Pure. */
+/** Which data a cluster gets when it is created again without disks. The one rule for the operator and `check`. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
@@ -71,14 +71,15 @@ export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftClus
   );
   const hasBackup = (store: string) =>
     holders.some(({ name, found, spans }) => name === store && found.kind === 'One' && spans.some(hasWrites));
-  const isDispensable = ({ copyOf, silence }: SilentStore) => copyOf && (silence.isDenied || copyOf.every(hasBackup));
+  // Credentials that may only write are a sound choice, unless spec.autoRestore promises a restore from their store.
+  const isDispensable = ({ copyOf, silence }: SilentStore) =>
+    silence.isDenied ? copyOf !== undefined || spec.autoRestore === undefined : copyOf?.every(hasBackup);
   const silent = answers.filter((one): one is SilentStore => one.silence !== undefined);
   const pending = answers.find(({ found, silence }) => !found && !silence);
   if (pending) return { kind: 'Looking', storeName: pending.name };
-  const compared = compare(holders, answers);
   // The backup of an earlier empty start would be another empty start.
-  const isBlank = compared.kind === 'Restore' && !hasWrites(compared.history);
-  const verdict: Verdict = isBlank && spec.autoRestore?.whenEmpty === 'Wait' ? { kind: 'Empty' } : compared;
+  const passesOverBlank = spec.autoRestore === undefined || spec.autoRestore.whenEmpty === 'Wait';
+  const verdict: Verdict = passesOverBlank && holders.every(isBlank) ? { kind: 'Empty' } : compare(holders, answers);
   const needed = silent.find((one) => !isDispensable(one));
   if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
   const awaited = silent.find(({ silence }) => !silence.isDenied && !silence.isOverdue);
@@ -87,6 +88,13 @@ export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftClus
 }
 
 export const hasWrites = ({ revision }: HistorySpan): boolean => revision > 1;
+
+/** An archive that cannot be read, or changes that cannot be listed, may have writes. */
+function isBlank({ found, spans }: Holder): boolean {
+  if (spans.some(hasWrites)) return false;
+  if (found.kind === 'One') return true;
+  return found.unknownUntil === undefined && !found.lacksChanges && spans.some(({ lacksSnapshot }) => !lacksSnapshot);
+}
 
 function listOffers(verdict: Verdict): readonly Offer[] {
   if (verdict.kind === 'Unclear') return verdict.offers;

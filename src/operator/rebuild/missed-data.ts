@@ -1,4 +1,4 @@
-/** Records what `spec.autoRestore` has chosen, and looks for data that a store shows only afterwards. Pure. */
+/** Records which data a new cluster has started with, and looks for data that a store shows only afterwards. */
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
@@ -10,7 +10,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import type { FoundBackups, HistorySpan } from '../../archives/contract/found-backups.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/time-units.ts';
 import type { JobAction } from '../resources/jobs/job-state.ts';
-import { ACCEPT_LOSS } from '../resources/labels.ts';
+import { ACCEPT_LOSS, acceptsAnyLoss } from '../resources/labels.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { type ChosenBackup, hasWrites, isRival, mayBeLater } from './choose-backup.ts';
 import { createdAt, isRehearsal, listActions, type Survey, type Surveyor, surveyStore } from './survey-store.ts';
@@ -47,6 +47,16 @@ export function recordStart(
   return { time: status?.firstStart?.time ?? timestamp(now), ...(chosen && { taken: describeTaken(chosen) }), stores };
 }
 
+/** The annotation has started the cluster empty. What the stores had until then stays accepted without it. */
+export function recordAcceptedStart(cluster: RaftCluster, now: Date): FirstStart {
+  const record = recordStart(cluster, [], undefined, now);
+  return { ...record, acceptedUntil: record.time };
+}
+
+/** Whether the store has answered since its last change. */
+export const hasAnswered = ({ stores }: FirstStart, store: RaftSnapshotStore): boolean =>
+  stores.some(({ name, answeredFor }) => name === store.metadata.name && answeredFor === hashSpec(store));
+
 const describeData = (storeName: string, { id, revision, until }: HistorySpan): MissedData => ({
   storeName,
   clusterId: id,
@@ -71,17 +81,18 @@ export interface Watch {
 export function watchForMissedData(surveyor: Surveyor, restores: readonly RaftRestore[], now: Date): Watch {
   const { cluster, backups } = surveyor;
   const record = cluster.status?.firstStart;
-  if (!record || restores.some((one) => bringsBack(one, cluster, record))) return { actions: listActions(backups, []) };
+  if (!record || isOverruled(cluster, record) || restores.some((restore) => bringsBack(restore, cluster, record)))
+    return { actions: listActions(backups, []) };
   // In a rehearsal, the real cluster keeps adding to the stores.
-  if (record.taken && isRehearsal(backups))
+  if (backups.stores.length === 0 || acceptsAnyLoss(cluster) || (record.taken && isRehearsal(backups)))
     return { firstStart: noteMissed(cluster, record, []), actions: listActions(backups, []) };
   const times = AGAIN_AFTER_MS.map((ms) => Date.parse(record.time) + ms);
   const dueAt = times.findLast((time) => time <= now.getTime()) ?? 0;
   const surveys = backups.stores
     .slice(0, MAX_ASKED_STORES)
     .filter(({ name, store }) => {
-      const { answeredFor, answerTime = '' } = record.stores.find((one) => one.name === name) ?? {};
-      return store && (answeredFor !== hashSpec(store) || Date.parse(answerTime) < dueAt);
+      const { answerTime = '' } = record.stores.find((asked) => asked.name === name) ?? {};
+      return store && (!hasAnswered(record, store) || Date.parse(answerTime) < dueAt);
     })
     // A wrong prefix leaves records whose archives the right one lacks.
     .map((asked) => surveyStore({ ...surveyor, snapshots: [] }, asked, now));
@@ -109,7 +120,8 @@ function noteMissed(
   { missed: before, ...record }: FirstStart,
   surveys: readonly Survey[],
 ): FirstStart {
-  const isAccepted = before && cluster.metadata.annotations?.[ACCEPT_LOSS] === nameLoss(before);
+  const isAccepted =
+    before && (acceptsAnyLoss(cluster) || cluster.metadata.annotations?.[ACCEPT_LOSS] === nameLoss(before));
   const acceptedUntil = isAccepted ? before.time : record.acceptedUntil;
   const shown = surveys.flatMap(({ name, found, copyOf }) =>
     listSpans(found)
@@ -144,6 +156,10 @@ function isMissed(cluster: RaftCluster, { time, taken }: FirstStart, span: Histo
     span,
   );
 }
+
+/** A person may restore earlier data before any policy names their store, which must not report them afterwards. */
+const isOverruled = ({ status }: RaftCluster, { missed, taken }: FirstStart): boolean =>
+  missed === undefined && taken === undefined && (status?.pastRestores ?? []).length > 0;
 
 /** Whether a person's restore has replaced all data with those of the missed history. */
 function bringsBack({ metadata, status }: RaftRestore, cluster: RaftCluster, { missed, taken }: FirstStart): boolean {

@@ -58,13 +58,24 @@ export function surveyStore(surveyor: Surveyor, asked: Asked, now: Date): Survey
   const wanted = surveyJob(surveyor, usable.store);
   const job = backups.jobs.find(({ metadata }) => metadata.name === wanted.metadata.name);
   const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, asked), now);
-  // A list can end early.
-  const known =
-    found?.kind === 'None' && snapshots.find((one) => one.spec.storeName === asked.name && usesWithKey(one).restores);
-  const message = known ? `its list lacks the archive of RaftSnapshot "${known.metadata.name}"` : obstacle;
+  const message = findContradiction(snapshots, asked, found) ?? obstacle;
   if (message === undefined) return { ...asked, actions, job, ...toAnswer(found) };
   const isOverdue = now.getTime() - (job ? createdAt(job) : asked.namedAt) >= PATIENCE_MS;
   return { ...asked, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue } };
+}
+
+/** A list can end early, and a store that may not list can still have an archive that the operator knows of. */
+function findContradiction(
+  snapshots: readonly RaftSnapshot[],
+  { name, copyOf }: Asked,
+  found: FoundBackups | undefined,
+): string | undefined {
+  const known = snapshots.filter((snapshot) => snapshot.spec.storeName === name && usesWithKey(snapshot).restores);
+  if (found?.kind === 'None' && known[0])
+    return `its list lacks the archive of RaftSnapshot "${known[0].metadata.name}"`;
+  if (found?.kind !== 'Denied' || copyOf) return undefined;
+  const written = known.find(({ status }) => (status?.revision ?? 0) > 1);
+  return written && `it has the archive of RaftSnapshot "${written.metadata.name}", but ${found.why}`;
 }
 
 /** A cluster that can write to none of its stores may run beside the one whose backups they hold. */

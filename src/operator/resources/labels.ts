@@ -114,8 +114,12 @@ export const ASKED = 'raftsman.dev/asked';
 export const RESTART = 'raftsman.dev/restart';
 /** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */
 export const LEADER = 'raftsman.dev/leader';
-/** Set by users on a RaftCluster: accepts the loss of data that `spec.autoRestore` has missed. */
+/** Set by users on a RaftCluster: accepts the loss of data that its stores have, and that it has not started with. */
 export const ACCEPT_LOSS = 'raftsman.dev/accept-loss';
+/** With this value, a new cluster starts empty, whatever its stores have. */
+export const ANY_LOSS = 'all';
+
+export const acceptsAnyLoss = ({ metadata }: KubeObject): boolean => metadata.annotations?.[ACCEPT_LOSS] === ANY_LOSS;
 /** Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older. */
 export const REPLACE = 'raftsman.dev/replace-';
 /** Set by users on a RaftCluster, to "true" or to the time of one order: members get new disks without an extra one. */

@@ -42,7 +42,10 @@ export type TlsState =
 
 export class TlsStates {
   readonly #states = new Map<Key, { readonly uid: string; readonly state: TlsState }>();
-  readonly #roots = new Map<Key, { readonly uid: string; readonly user: Endpoint['user'] }>();
+  readonly #roots = new Map<
+    Key,
+    { readonly uid: string; readonly user: Endpoint['user']; readonly hasNeededSecret: boolean }
+  >();
 
   /** Undefined until it is known. */
   of(cluster: Live<RaftCluster>): TlsState | undefined {
@@ -66,7 +69,10 @@ export class TlsStates {
   awaitsRoot(cluster: Live<RaftCluster>): boolean {
     const { metadata, spec, status } = cluster;
     const mayHaveUsers = spec.tls.mode === 'Disabled' && findCondition(status?.conditions, 'UsersReady') !== undefined;
-    return (mayHaveUsers || needsRootSecret(cluster)) && this.#roots.get(keyOf(cluster))?.uid !== metadata.uid;
+    const known = this.#roots.get(keyOf(cluster));
+    if (known?.uid !== metadata.uid) return mayHaveUsers || needsRootSecret(cluster);
+    // A person may choose a backup for a cluster that would have started empty.
+    return needsRootSecret(cluster) && !known.hasNeededSecret;
   }
 
   /** The user that signs in to members without TLS. Undefined: the operator has no password that works. */
@@ -76,7 +82,7 @@ export class TlsStates {
   }
 
   setRoot(cluster: Live<RaftCluster>, user: Endpoint['user']): void {
-    this.#roots.set(keyOf(cluster), { uid: cluster.metadata.uid, user });
+    this.#roots.set(keyOf(cluster), { uid: cluster.metadata.uid, user, hasNeededSecret: needsRootSecret(cluster) });
   }
 
   forgetRoot(key: Key): void {

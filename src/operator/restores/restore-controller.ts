@@ -211,6 +211,7 @@ async function observe(
     target,
     newestOf: sourceCluster && !awaitsData(sourceCluster) ? sourceCluster : undefined,
     changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,
+    policyStores: views.policies.cache.byIndex('cluster', targetKey).map(({ spec }) => spec.storeName),
     changesStores: isInPlace ? listChangesStores(views, target) : [],
     report:
       source.moment &&

@@ -36,6 +36,8 @@ export interface RestoreObserved extends ServersObserved {
   readonly newestOf?: Live<AnyCluster> | undefined;
   /** The store in which a policy archives the changes of the target. */
   readonly changesStoreName?: string | undefined;
+  /** The store of each of the target's policies. */
+  readonly policyStores?: readonly string[];
   /** All stores that have its changes or get copies of them, also of suspended policies. */
   readonly changesStores?: readonly Live<RaftSnapshotStore>[];
   /** From the pod that archives the changes of the source's cluster in the source's store. */

@@ -132,6 +132,7 @@ function concernsUsers(before: Live<RaftCluster>, after: Live<RaftCluster>): boo
       metadata.unknownFields,
       status?.formed || status?.readyReplicas,
       status?.lineage,
+      status?.autoRestore?.from !== undefined,
       status?.operation?.type === 'Restore' && status.operation.holder,
       status?.conditions?.filter(({ reason }) => reason === 'AuthenticationRequired').map(({ type }) => type),
     ]);

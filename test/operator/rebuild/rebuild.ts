@@ -1,4 +1,4 @@
-/** A cluster with `spec.autoRestore`, as its real plan moves it. The test answers for its Jobs. */
+/** A new cluster, as its real plan moves it. The test answers for its Jobs. */
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { FoundBackups } from '../../../src/archives/contract/found-backups.ts';
@@ -7,7 +7,16 @@ import { type ClusterAction, planCluster } from '../../../src/operator/clusters/
 import { listAskedStores } from '../../../src/operator/rebuild/asked-stores.ts';
 import { STORE } from '../../../src/operator/resources/labels.ts';
 import { look } from '../clusters/cluster/scene.ts';
-import { completeJob, endedPod, failedJob, jobOf, ownerOf, type policyOf, type storeOf } from '../resources/objects.ts';
+import {
+  completeJob,
+  endedPod,
+  failedJob,
+  jobOf,
+  ownerOf,
+  type policyOf,
+  type snapshotOf,
+  type storeOf,
+} from '../resources/objects.ts';
 
 export type Answer = FoundBackups | 'fails' | 'hangs';
 type Ask = (store: string) => Answer | Promise<Answer>;
@@ -19,29 +28,34 @@ export class Rebuild {
   policies: ReturnType<typeof policyOf>[];
   restores: BackupsObserved['restores'] = [];
   annotations: Record<string, string> = {};
+  snapshots: ReturnType<typeof snapshotOf>[] = [];
+  policiesDueInMs = 0;
   status: RaftClusterStatus | undefined;
   readonly done: ClusterAction[] = [];
-  readonly #autoRestore: object;
+  readonly #autoRestore: object | undefined;
   readonly #created: string;
   readonly #jobs = new Map<string, { job: ReturnType<typeof jobOf>; pods: ReturnType<typeof endedPod>[] }>();
 
-  constructor(autoRestore: object, policies: Rebuild['policies'], created: string) {
+  constructor(autoRestore: object | undefined, policies: Rebuild['policies'], created: string) {
     this.#autoRestore = autoRestore;
     this.policies = policies;
     this.#created = created;
   }
 
   observe() {
-    const { status, policies, annotations, restores } = this;
+    const { status, policies, annotations, restores, snapshots, policiesDueInMs } = this;
     const more = { creationTimestamp: this.#created, annotations };
-    const seen = look({ spec: { autoRestore: this.#autoRestore }, more, status, policies });
+    const seen = look({ spec: { autoRestore: this.#autoRestore }, more, status, policies, snapshots });
     const stores = listAskedStores(seen.cluster, policies).map((one) => ({
       ...one,
       store: this.stores.find(({ metadata }) => metadata.name === one.name),
     }));
     const all = [...this.#jobs.values()];
     const [jobs, jobPods] = [all.map(({ job }) => job), all.flatMap(({ pods }) => pods)];
-    return { ...seen, backups: { stores, jobs, jobPods, restores, deletedIds: [], isFollowed: false } };
+    return {
+      ...seen,
+      backups: { stores, jobs, jobPods, restores, deletedIds: [], isFollowed: false, policiesDueInMs },
+    };
   }
 
   /** Plans until no Job is created or deleted any more. */

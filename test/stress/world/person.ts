@@ -91,13 +91,18 @@ function correctFirstSpec(scene: Scene): void {
   scene.editCluster({ spec: { engine: { flags: { [MISTYPED_FLAG]: null } } } });
 }
 
-/** Types the command that a cluster without data prints, or starts it empty if no backup is left. */
+/** Types the command that a cluster without data prints, or the one that starts it empty if no backup is left or wanted. */
 function chooseFirstData(scene: Scene): void {
   const { world } = scene;
-  const [, storeName] = /last moment --store (\S+)$/.exec(world.cluster()?.status?.health?.command ?? '') ?? [];
+  const { health, commands = [] } = world.cluster()?.status ?? {};
+  const [, name, value] = /--overwrite (\S+)=(all)$/m.exec(commands.join('\n')) ?? [];
+  const startEmpty = () => name && scene.editCluster({ metadata: { annotations: { [name]: value } } });
+  // In such a story, the user has given up the data.
+  if (scene.setting.autoRestore === undefined) return void startEmpty();
+  const [, storeName] = /last moment --store (\S+)$/.exec(health?.command ?? '') ?? [];
   if (storeName === undefined) return;
   const source = { moment: { clusterName: CLUSTER, storeName, last: true } };
-  if (world.bucket.archives.size === 0) scene.editCluster({ spec: { autoRestore: null } });
+  if (world.bucket.archives.size === 0) startEmpty();
   else scene.createRecord(raftRestore, { source, target: { cluster: { name: CLUSTER } } });
 }
 

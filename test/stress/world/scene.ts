@@ -75,7 +75,7 @@ export class Scene {
     this.orders = new Orders(world);
     checkLock(world);
     this.comeBacks = new ComeBacks(world);
-    this.acknowledged = new Acknowledged(world, this.orders, setting.autoRestore && checkFirstStarts(world));
+    this.acknowledged = new Acknowledged(world, this.orders, checkFirstStarts(world));
     this.promises = new Promises(world);
     checkCopies(world, this.promises);
     if (setting.hasClients) checkRaftClients(world, this.orders);

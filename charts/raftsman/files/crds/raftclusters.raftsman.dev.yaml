@@ -2652,7 +2652,9 @@ spec:
                               message: spec.bootstrap.restore.changes must have no line breaks, and no part that is . or ..
                 autoRestore:
                   description: "The store that gives this cluster its data back when it is created again without disks. It has no effect
-                    on a cluster that has started, or that has spec.bootstrap. Default: a new cluster starts empty."
+                    on a cluster that has started, or that has spec.bootstrap. Default: if the stores of its policies
+                    have backups of it, a new cluster waits until you restore one, or set the annotation
+                    raftsman.dev/accept-loss=all."
                   type: object
                   required:
                     - storeName
@@ -3753,7 +3755,8 @@ spec:
                   type: string
                   format: date-time
                 autoRestore:
-                  description: The progress of spec.autoRestore. Absent if the cluster has started empty, or on earlier disks.
+                  description: The choice of the first data of a new cluster. Absent if the cluster has started empty, or on earlier
+                    disks.
                   type: object
                   properties:
                     askedTime:
@@ -3813,7 +3816,8 @@ spec:
                           minimum: 0
                           maximum: 9007199254740991
                 firstStart:
-                  description: What spec.autoRestore has chosen by itself. Absent once a user has chosen the data.
+                  description: "How a new cluster has started: empty, or with the data that spec.autoRestore has chosen. Absent once a
+                    user has chosen a backup."
                   type: object
                   required:
                     - time

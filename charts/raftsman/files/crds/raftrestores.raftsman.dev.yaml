@@ -3260,7 +3260,7 @@ spec:
                       minimum: 1
                       maximum: 1000000
                     firstStart:
-                      description: Whether the cluster had no data yet, and waited for them (spec.autoRestore).
+                      description: Whether the cluster had no data yet, and waited for them.
                       type: boolean
                 acknowledge:
                   description: The value for spec.acknowledge, while the restore asks for it.

@@ -13,9 +13,10 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../../api/kinds.ts';
-import { isFleet, type RaftSnapshotPolicy } from '../../../api/policy.ts';
+import { isFleet, listStoreNames, type RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict, isInvalid, isNotFound } from '../../../kube/errors.ts';
 import {
@@ -31,6 +32,7 @@ import {
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { actOnServer } from '../../archive-server/server-writes.ts';
 import { changesHealth, changesProblem } from '../../overview/health.ts';
+import { hasAnswered } from '../../rebuild/missed-data.ts';
 import { surveyName } from '../../rebuild/survey-store.ts';
 import { troubleOf } from '../../resources/cluster-backups.ts';
 import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
@@ -53,7 +55,7 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { WakeUps } from '../../runtime/wake-ups.ts';
 import { createOnce, writeStatus } from '../../runtime/writes.ts';
-import { DeletedClusters, observeBackups } from './auto-restore/observe-backups.ts';
+import { DeletedClusters, FirstSights, observeBackups } from './auto-restore/observe-backups.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observeCluster, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
@@ -81,6 +83,7 @@ export function clusterController(deps: Dependencies): ClusterController {
   const memories = new Map<Key, ClusterMemory>();
   const refusals = new Refusals(deps.clock);
   const deleted = new DeletedClusters();
+  const sights = new FirstSights(deps.clock);
   const updating = new UpdatingClusters(deps, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
   const refusedPods = new PodRefusals(deps, CLUSTER_CONTROLLER);
   const wakeUps = new WakeUps(deps.clock, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
@@ -90,6 +93,7 @@ export function clusterController(deps: Dependencies): ClusterController {
     await stopCopy(deps, key, context);
     const cluster = views.clusters.get(key);
     deleted.note(key, cluster, context.now);
+    sights.note(key, cluster);
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
       polls.forget(key);
       memories.delete(key);
@@ -104,7 +108,8 @@ export function clusterController(deps: Dependencies): ClusterController {
     memories.set(key, memory);
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
-    const backups = await observeBackups(deps, cluster, deleted.idsOf(key), context.signal);
+    const remembered = { deletedIds: deleted.idsOf(key), policiesDueInMs: sights.policiesDueInMs(key) };
+    const backups = await observeBackups(deps, seen, remembered, context.signal);
     const jobPods = backups?.jobPods ?? seen.serving?.pods ?? [];
     const idle = withoutPods([...(backups?.jobs ?? []), ...(seen.serving?.jobs ?? [])], jobPods);
     const lacking = [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle];
@@ -166,11 +171,17 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     if (metadata.labels?.[ARCHIVE_SERVER] !== undefined) return true;
     return cluster !== undefined && (awaitsData(cluster) || metadata.name.startsWith(surveyName(cluster)));
   };
-  const listAsking = (store: KubeObject) =>
+  const awaitsAnswer = (cluster: RaftCluster | undefined, store: RaftSnapshotStore) => {
+    const { firstStart } = cluster?.status ?? {};
+    return (
+      cluster !== undefined && (awaitsData(cluster) || (firstStart !== undefined && !hasAnswered(firstStart, store)))
+    );
+  };
+  const listAsking = (store: RaftSnapshotStore) =>
     views.policies.cache
       .byIndex('anyStore', keyOf(store))
       .map((policy) => keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName }))
-      .filter((key) => views.clusters.get(key)?.spec.autoRestore);
+      .filter((key) => awaitsAnswer(views.clusters.get(key), store));
   return [
     ...watchRelated({ namespace, views }),
     ofCluster(statefulSets),
@@ -250,7 +261,7 @@ function protectionBy(policy: RaftSnapshotPolicy): unknown {
   const isFollowed = spec.changes !== undefined;
   return [
     spec.suspend,
-    spec.storeName,
+    listStoreNames(policy),
     isFollowed,
     status?.nextScheduleTime,
     status?.lastSuccessfulTime,

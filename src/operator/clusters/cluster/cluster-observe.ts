@@ -85,7 +85,7 @@ export interface ClusterObserved {
   readonly store?: Live<RaftSnapshotStore>;
   /** The archive servers that give it its first data. */
   readonly serving?: Pick<ServersObserved, 'servers' | 'jobs' | 'pods'> | undefined;
-  /** For `spec.autoRestore`, until the cluster has formed, and afterwards if it has chosen the data. */
+  /** Until the cluster has formed, and afterwards if the operator has chosen its first data. */
   readonly backups?: BackupsObserved | undefined;
   readonly views: MemberViews;
   readonly snapshots: readonly Live<RaftSnapshot>[];

@@ -184,7 +184,7 @@ interface Unordered {
   readonly isFormedNow: boolean;
   /** Other data take the place of the members' data from now on. */
   readonly isReplaced: boolean;
-  /** `spec.autoRestore` has just chosen the first data. Once members exist, no later plan could record that. */
+  /** The operator has just chosen the first data. Once members exist, no later plan could record that. */
   readonly isChosenNow: boolean;
   /** The API server refused one of the cluster's objects at the last try. */
   readonly isRefused: boolean;

@@ -23,7 +23,7 @@ export function readNotedRestores(disks: readonly PersistentVolumeClaim[]): Note
     });
 }
 
-/** The restore that has given a cluster its first data (`spec.autoRestore`) is not among its `pastRestores`. */
+/** The restore that has given a cluster its first data is not among its `pastRestores`. */
 export function findFirstRestore({ status }: RaftCluster, restores: readonly Live<RaftRestore>[] = []): Noted[] {
   return restores.flatMap(({ metadata: { name, uid }, spec, status: { completionTime: time } = {} }) =>
     time && uid === status?.autoRestore?.from?.restoreUid ? [{ time, name, source: hashOf(spec.source) }] : [],

@@ -1,5 +1,5 @@
 /**
- * A restore into a cluster that waits for its first data (`spec.autoRestore`). It is one into a new cluster, except that the
+ * A restore into a cluster that waits for its first data. It is one into a new cluster, except that the
  * RaftCluster exists already. That takes the verified archive of one such restore. Pure.
  */
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
@@ -62,9 +62,12 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
   }
   if (!status?.orderedFor?.firstStart || status.acknowledge !== undefined) {
     // No member has a history in which a moment could be found.
-    const archive = spec.source.moment && {
-      storeName: spec.source.moment.storeName ?? target.spec.autoRestore?.storeName,
-    };
+    const storeName = spec.source.moment?.storeName ?? findOnlyStore(target, observed.policyStores);
+    if (spec.source.moment && storeName === undefined) {
+      const message = `spec.source.moment.storeName: RaftCluster "${name}" has no data yet, and its policies do not name a single store. Name the RaftSnapshotStore in another RaftRestore`;
+      return planEnd(observed, 'Rejected', message, now);
+    }
+    const archive = spec.source.moment && { storeName };
     const message = `RaftCluster "${name}" waits for its first data`;
     return {
       ...planProgress(observed, 'Verifying', message, now, { orderedFor, archive }),
@@ -79,6 +82,10 @@ export function planFirstStart(observed: NewClusterObserved, now: Date): Restore
   const disk = findSmallestDisk(target, observed.disks);
   return planSource(observed, { name, spec: { ...target.spec, engine: { ...engine, version } }, disk, phrases }, now);
 }
+
+/** Among the stores of several policies, a guess could take older data. */
+const findOnlyStore = ({ spec }: RaftCluster, policyStores: readonly string[] = []): string | undefined =>
+  spec.autoRestore?.storeName ?? (new Set(policyStores).size === 1 ? policyStores[0] : undefined);
 
 /** A RaftRestore that stays in Git is applied again with the cluster. */
 function mayBeLeftOver(restore: Live<RaftRestore>, { status }: RaftCluster): boolean {

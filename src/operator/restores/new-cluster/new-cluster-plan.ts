@@ -133,7 +133,7 @@ function awaitMembers(
   const held = progressing?.status === 'False' && progressing.reason !== 'UpToDate' ? progressing.message : undefined;
   if (held !== undefined && !words[0]!.includes(held)) words.push(held);
   words.push(...describeInherited(observed));
-  // With spec.autoRestore, the RaftCluster may have waited long before its members could start.
+  // A RaftCluster that asked for its data may have waited long before its members could start.
   const verifiedAt = Date.parse(
     findCondition(observed.restore.status?.conditions, 'Verified')?.lastTransitionTime ?? '',
   );

@@ -26,10 +26,12 @@ import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from 
 import { checkStores } from './upkeep.ts';
 
 export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): AskedStore[] =>
-  listAskedStores(
-    cluster,
-    policies.filter((one) => one.kind === 'RaftSnapshotPolicy'),
-  );
+  cluster.spec.autoRestore === undefined
+    ? []
+    : listAskedStores(
+        cluster,
+        policies.filter((one) => one.kind === 'RaftSnapshotPolicy'),
+      );
 
 export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
   if (cluster.spec.autoRestore === undefined) return undefined;

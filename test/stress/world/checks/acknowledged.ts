@@ -32,10 +32,10 @@ export class Acknowledged {
   #recovery: RaftRecovery | undefined;
   readonly #world: World;
   readonly #orders: Orders;
-  readonly #checkFirst: ((history: History) => void) | undefined;
+  readonly #checkFirst: (history: History) => void;
 
-  /** Without `checkFirst`, a cluster on new volumes must be empty. */
-  constructor(world: World, orders: Orders, checkFirst?: (history: History) => void) {
+  /** `checkFirst` judges the data that a cluster on new volumes first serves. */
+  constructor(world: World, orders: Orders, checkFirst: (history: History) => void) {
     this.#checkFirst = checkFirst;
     this.#world = world;
     this.#orders = orders;
@@ -80,7 +80,7 @@ export class Acknowledged {
     if (other || differs) return;
     if (revision < this.revision) story.fail('revision-fell', '', `from ${this.revision} to ${revision}`);
     this.#checkIndex(data);
-    if (this.#checkFirst && this.clusterId === undefined) this.#checkFirst(history);
+    if (this.clusterId === undefined) this.#checkFirst(history);
     else if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
     const cluster = this.#world.cluster();
     const isWanted = cluster && wantsUsers(cluster) && this.#world.time.now() > this.#disabledAt + LATE_MS;

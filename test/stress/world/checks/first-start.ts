@@ -1,7 +1,8 @@
-/** With `spec.autoRestore`: which data a cluster first serves, and how often the operator orders a restore. */
-import { raftCluster, raftRestore, raftSnapshot } from '../../../../src/api/kinds.ts';
+/** Which data a cluster first serves, and how often the operator orders a restore. */
+import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../../src/kube/objects.ts';
+import { acceptsAnyLoss } from '../../../../src/operator/resources/labels.ts';
 import { type History, noWrites } from '../members/history.ts';
 import type { World } from '../world.ts';
 
@@ -13,13 +14,20 @@ export function checkFirstStarts(world: World): (history: History) => void {
   let objection: string | undefined;
   /** The archives that users have named for it. */
   const named = new Set<string | undefined>();
+  /** Whether the cluster or a policy has named the store ever since the cluster was created. */
+  let isStoreNamed = false;
 
   api.on(raftCluster, ({ type, object }) => {
     if (type !== 'ADDED') return;
     archivesBefore = bucket.everSaved.length;
     named.clear();
-    const asks = object.spec.autoRestore?.mode === 'Confirm';
-    objection = api.all(persistentVolumeClaims).length > 0 ? 'it has disks' : asks ? 'its mode is Confirm' : undefined;
+    isStoreNamed = object.spec.autoRestore !== undefined || api.all(raftSnapshotPolicy).length > 0;
+    const asks = object.spec.autoRestore?.mode !== 'Automatic';
+    objection =
+      api.all(persistentVolumeClaims).length > 0 ? 'it has disks' : asks ? 'its mode is not Automatic' : undefined;
+  });
+  api.on(raftSnapshotPolicy, ({ type }) => {
+    if (type === 'DELETED' && !world.cluster()?.spec.autoRestore) isStoreNamed = false;
   });
   api.on(raftRestore, ({ type, object }) => {
     const { metadata, spec, status } = object;
@@ -41,7 +49,7 @@ export function checkFirstStarts(world: World): (history: History) => void {
     const allowed = everSaved.filter(({ result }, at) => at >= newest || named.has(result.key));
     const isEmpty = hash === noWrites.hash;
     if (allowed.some(({ state }) => state.history.hash === hash)) story.reached.add('RaftCluster AutoRestored');
-    else if (!isEmpty || newest >= 0)
+    else if (!isEmpty || (newest >= 0 && isStoreNamed && !acceptsAnyLoss(world.cluster()!)))
       story.fail('backup-ignored', isEmpty ? 'it is empty' : 'it has other data', `revision ${revision}`);
   };
 }

@@ -1,4 +1,7 @@
-/** `spec.autoRestore`: keeps the members of a new cluster from starting, until it is certain which data they get. Pure. */
+/**
+ * Keeps the members of a new cluster from starting, until it is certain which data they get. Without `spec.autoRestore`,
+ * the operator looks for backups all the same, and leaves the choice to a person.
+ */
 
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../../../api/cluster.ts';
@@ -9,8 +12,12 @@ import { timestamp } from '../../../../api/timestamp.ts';
 import { describeUnknownAt } from '../../../../api/unknown-fields.ts';
 import type { EventInput } from '../../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../../kube/objects.ts';
-import { namedAs, pluginCommand } from '../../../overview/cluster-state.ts';
-import { describeFirstStart, describeSearch, restoreLastCommand } from '../../../overview/first-start-words.ts';
+import {
+  describeFirstStart,
+  describeSearch,
+  isWorthTelling,
+  startEmptyCommand,
+} from '../../../overview/first-start-words.ts';
 import {
   type ChosenBackup,
   chooseBackup,
@@ -18,7 +25,7 @@ import {
   type Offer,
   type SilentStore,
 } from '../../../rebuild/choose-backup.ts';
-import { recordStart, type Watch, watchForMissedData } from '../../../rebuild/missed-data.ts';
+import { recordAcceptedStart, recordStart, type Watch, watchForMissedData } from '../../../rebuild/missed-data.ts';
 import {
   createdAt,
   isRehearsal,
@@ -27,15 +34,17 @@ import {
   type Survey,
   surveyStore,
 } from '../../../rebuild/survey-store.ts';
-import { advise, findAdvice } from '../../../resources/advice.ts';
+import { type Advised, findAdvice } from '../../../resources/advice.ts';
 import { automaticName, automaticRestore } from '../../../resources/first-data.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
+import { acceptsAnyLoss } from '../../../resources/labels.ts';
 import type { Progress, ProgressReason } from '../../../resources/progress-reasons.ts';
 import { note, warning } from '../../../runtime/event-words.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
 import { listKeptDisks, type Ownership } from '../objects/cluster-ownership.ts';
 import type { BackupsObserved } from './observe-backups.ts';
+import { offerData, offerRepair, offerShortcut } from './questions.ts';
 
 export type AutoRestoreAction =
   | JobAction
@@ -56,7 +65,6 @@ type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 
 /** For an upload, and for clocks that differ. */
 const MARGIN_MS = 50_000;
-const START_EMPTY = 'To start empty, remove spec.autoRestore until the cluster is ready';
 /** Keep these reasons in the status until the next Job has a result. */
 const RESULTS: readonly ProgressReason[] = [
   'StoreNotListed',
@@ -70,7 +78,7 @@ const RESULTS: readonly ProgressReason[] = [
 
 export function planAutoRestore(observed: ClusterObserved, ownership: Ownership, now: Date): AutoRestorePlan {
   const { cluster, children, backups } = observed;
-  const { autoRestore, bootstrap, replicas } = cluster.spec;
+  const { bootstrap, replicas } = cluster.spec;
   const { autoRestore: record, firstStart } = cluster.status ?? {};
   const chosen = record?.from && record;
   // A cluster that was created with no members has its first start when it gets some.
@@ -84,10 +92,22 @@ export function planAutoRestore(observed: ClusterObserved, ownership: Ownership,
   if (chosen || (hasStarted && (!ownership.blocked || !record)))
     return { record: chosen, ...watchForMissedData(waiting, backups.restores, now) };
   const actions = removeJobs(backups.jobs);
-  if (!autoRestore || bootstrap || replicas === 0) return { actions };
+  if (bootstrap || replicas === 0) return { actions };
   if (ownership.blocked) return { record, firstStart, actions };
+  return chooseFirstData(waiting, now);
+}
+
+function chooseFirstData(waiting: Waiting, now: Date): AutoRestorePlan {
+  const { cluster, backups } = waiting;
+  const { autoRestore: record } = cluster.status ?? {};
+  const actions = removeJobs(backups.jobs);
+  if (acceptsAnyLoss(cluster)) {
+    const firstStart = recordAcceptedStart(cluster, now);
+    return { firstStart, actions: [...actions, ...announce(cluster, firstStart)] };
+  }
   const { asks, ...plan } = { actions, ...(followRestore(waiting) ?? lookForBackup(waiting, now)) };
-  if (!plan.blocked) return plan;
+  // Without a store, no data are on their way, so restores and screens treat it as any cluster that starts.
+  if (!plan.blocked || (backups.stores.length === 0 && !record && !plan.record)) return plan;
   const asked = asks && { askedTime: timestamp(now) };
   return { ...plan, blocked: { ...plan.blocked, recheck: true }, record: { ...asked, ...record, ...plan.record } };
 }
@@ -117,8 +137,8 @@ function followRestore(waiting: Waiting): Step | undefined {
   const state = upTo(2048, findCondition(conditions, 'Complete')?.message ?? 'it begins');
   if (!restore || completionTime !== undefined) {
     const end = restore ? `has failed: ${state}` : 'was deleted';
-    const storeName = firstStart?.taken?.storeName ?? restore?.spec.source.moment?.storeName ?? backups.stores[0]!.name;
-    const names = new Set([storeName, ...backups.stores.map(({ name }) => name)]);
+    const storeName = firstStart?.taken?.storeName ?? restore?.spec.source.moment?.storeName;
+    const names = new Set([...(storeName === undefined ? [] : [storeName]), ...backups.stores.map(({ name }) => name)]);
     const offers = [...names].slice(0, MAX_OFFERS).map((name) => ({ storeName: name }));
     return {
       ...plan,
@@ -146,8 +166,15 @@ function followRestore(waiting: Waiting): Step | undefined {
 
 function lookForBackup(waiting: Waiting, now: Date): Step {
   const surveys = waiting.backups.stores.map((asked) => surveyStore(waiting, asked, now));
-  const { actions = [], ...step } = followChoice(waiting, surveys, now);
+  const { actions = [], ...step } = awaitPolicies(waiting) ?? followChoice(waiting, surveys, now);
   return { ...step, actions: [...actions, ...listActions(waiting.backups, surveys)] };
+}
+
+/** Objects that are applied together come in any order. The stores that are known already are asked meanwhile. */
+function awaitPolicies({ backups: { policiesDueInMs } }: Waiting): Step | undefined {
+  if (!policiesDueInMs) return undefined;
+  const message = 'the operator waits a moment for policies, whose stores may have backups of this cluster';
+  return { blocked: { reason: 'LookingForBackup', message }, recheckMs: policiesDueInMs };
 }
 
 function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
@@ -161,8 +188,8 @@ function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): 
     return waitForQuiet(waiting, choice, surveys, now) ?? orderRestore(waiting, choice, surveys, now);
   const why = `the operator does not choose among the backups in ${choice.why}`;
   if (choice.offers.length > 0) return askPerson(waiting, 'BackupUnclear', why, choice.offers);
-  const cure = 'Thaw a snapshot in that store, copy one into it, or name another store in spec.autoRestore';
-  return { asks: true, blocked: { reason: 'BackupUnclear', message: `${why}. ${cure}. ${START_EMPTY}` } };
+  const cure = 'Thaw a snapshot in that store, copy one into it, or name another store';
+  return askPerson(waiting, 'BackupUnclear', `${why}. ${cure}`, []);
 }
 
 function describeLooking({ cluster }: Waiting, storeName: string): Progress {
@@ -172,7 +199,8 @@ function describeLooking({ cluster }: Waiting, storeName: string): Progress {
   return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
 }
 
-function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, offers: readonly Offer[]): Step {
+function waitForStore(waiting: Waiting, store: SilentStore, offers: readonly Offer[]): Step {
+  const { name, field, silence } = store;
   const { reason } = silence;
   const cause = upTo(1500, silence.message).replace(/\.$/, '');
   const why =
@@ -180,8 +208,7 @@ function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, o
       ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
       : `${cause}. No member starts until that store tells whether it has a backup, since ${field} names it`;
   const about = reason === 'StoreNotReady' ? `RaftSnapshotStore/${name}` : undefined;
-  if (offers.length === 0)
-    return { blocked: { reason, message: why, advice: about === undefined ? undefined : { about } } };
+  if (offers.length === 0) return { blocked: toProgress(reason, offerRepair(waiting.cluster, why, store), about) };
   return askPerson(
     waiting,
     reason,
@@ -191,11 +218,12 @@ function waitForStore(waiting: Waiting, { name, field, silence }: SilentStore, o
   );
 }
 
-function startEmpty({ cluster }: Waiting, surveys: readonly Survey[], now: Date): Step {
+function startEmpty(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
+  const { cluster } = waiting;
   const firstStart = recordStart(cluster, surveys, undefined, now);
   if (cluster.spec.autoRestore?.whenEmpty !== 'Wait') return { firstStart, actions: announce(cluster, firstStart) };
-  const message = `spec.autoRestore.whenEmpty is Wait, and there is no backup with data under this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix. To start empty, set whenEmpty to Start`;
-  return { asks: true, blocked: { reason: 'NoBackupFound', message } };
+  const why = `spec.autoRestore.whenEmpty is Wait, and there is no backup with data under this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix`;
+  return askPerson(waiting, 'NoBackupFound', why, []);
 }
 
 /** Undefined if the restore may begin without a person. */
@@ -227,12 +255,11 @@ function waitForQuiet(
   const tooEarly = surveys.flatMap(({ job, found }) =>
     needsQuiet && found && job && createdAt(job) < quietAt ? job : [],
   );
-  if (cluster.spec.autoRestore?.mode === 'Confirm') {
+  const { autoRestore } = cluster.spec;
+  if (autoRestore === undefined || autoRestore.mode === 'Confirm') {
+    const cause = autoRestore ? 'spec.autoRestore.mode is Confirm' : 'it has no data yet';
     const caution = tooEarly.length === 0 ? '' : '. Make sure that the cluster that wrote it has stopped';
-    return ask(
-      'BackupFound',
-      `spec.autoRestore.mode is Confirm, and ${store} has a backup of this cluster until ${dated}${caution}`,
-    );
+    return ask('BackupFound', `${cause}, and ${store} has a backup of this cluster until ${dated}${caution}`);
   }
   if (backups.isFollowed) {
     const message =
@@ -241,7 +268,8 @@ function waitForQuiet(
   }
   if (tooEarly.length === 0) return undefined;
   const why = `${store} got a backup with this name at ${written}, so that cluster may still run. If it writes nothing more, the restore begins at ${timestamp(new Date(quietAt))}`;
-  return { ...ask('StoreNotQuiet', why), actions: now.getTime() > quietAt + 1000 ? removeJobs(tooEarly) : [] };
+  const blocked = toProgress('StoreNotQuiet', offerShortcut(cluster, why, { storeName }));
+  return { asks: true, blocked, actions: now.getTime() > quietAt + 1000 ? removeJobs(tooEarly) : [] };
 }
 
 function orderRestore(
@@ -267,7 +295,7 @@ function orderRestore(
 }
 
 function announce({ status }: RaftCluster, firstStart: FirstStart): AutoRestoreAction[] {
-  if (status?.firstStart) return [];
+  if (status?.firstStart || !isWorthTelling(firstStart)) return [];
   const tell = firstStart.stores.some(({ message }) => message) ? warning : note;
   const words = describeFirstStart(firstStart);
   return [
@@ -284,13 +312,16 @@ function announce({ status }: RaftCluster, firstStart: FirstStart): AutoRestoreA
 function findUnfinishedDisks(waiting: Waiting): Progress | undefined {
   const left = listKeptDisks(waiting);
   if (left.length === 0) return undefined;
-  return {
-    reason: 'DisksInUse',
-    message: `an earlier cluster that never became ready has left PersistentVolumeClaims ${left.map(({ metadata }) => metadata.name).join(', ')}. To restore the backup, delete them. To start on them, remove spec.autoRestore until the cluster is ready`,
-  };
+  const why = `an earlier cluster that never became ready has left PersistentVolumeClaims ${left.map(({ metadata }) => metadata.name).join(', ')}. To restore the backup, delete them`;
+  return { reason: 'DisksInUse', message: `${why}. To start on them, type "${startEmptyCommand(waiting.cluster)}"` };
 }
 
-/** The message ends with a command. With several histories, it has one for each, and then the one that shows them. */
+const toProgress = (reason: ProgressReason, { message, advice }: Advised, about?: string): Progress => ({
+  reason,
+  message,
+  advice: { ...advice, ...(about && { about }) },
+});
+
 function askPerson(
   { cluster }: Waiting,
   reason: ProgressReason,
@@ -298,19 +329,5 @@ function askPerson(
   offers: readonly Offer[],
   about?: string,
 ): Step {
-  const commands = offers.map((offer) => restoreLastCommand(cluster, offer));
-  const compare = { words: 'To compare them first:', command: pluginCommand('snapshots', namedAs(cluster)) };
-  const words = `${why}. ${START_EMPTY}. For earlier data, put a time in place of "last moment". To restore`;
-  const quoted = commands.map((command) => `"${command}"`).join(' or ');
-  const { message, advice } =
-    commands.length === 1
-      ? advise(`${words} now`, ...commands)
-      : {
-          message: `${words}, type ${quoted}. ${compare.words} ${compare.command}`,
-          advice: {
-            words: `${words}, type one of these`,
-            steps: [...commands.map((command) => ({ command })), compare],
-          },
-        };
-  return { asks: true, blocked: { reason, message, advice: { ...advice, ...(about && { about }) } } };
+  return { asks: true, blocked: toProgress(reason, offerData(cluster, why, offers), about) };
 }

@@ -1,0 +1,206 @@
+/** A new cluster that sets nothing. Its policy writes to `s`, and copies to `far`. */
+import { expect, test } from '@jest/globals';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
+import type { HistorySpan } from '../../../src/archives/contract/found-backups.ts';
+import { FirstSights } from '../../../src/operator/clusters/cluster/auto-restore/observe-backups.ts';
+import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { findMissedData } from '../../../src/operator/overview/first-start-words.ts';
+import { dataOutlive } from '../../../src/operator/resources/ca-seed.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
+import { clusterOf, condition, now, policyOf, snapshotOf, storeOf } from '../resources/objects.ts';
+import { type Answer, Rebuild } from './rebuild.ts';
+
+type Answers = Readonly<Record<string, Answer | 'absent' | 'not ready'>>;
+
+const START_EMPTY = 'kubectl annotate raftcluster c -n default --overwrite raftsman.dev/accept-loss=all';
+const RESTORE = 'kubectl raftsman restore c -n default last moment --store s';
+const acceptAll = { 'raftsman.dev/accept-loss': 'all' };
+
+const after = (seconds: number) => new Date(now.getTime() + seconds * 1000);
+const span = (id: string, revision: number, more: Partial<HistorySpan> = {}): HistorySpan => ({
+  id,
+  from: after(-9000).getTime(),
+  until: after(-3600).getTime(),
+  revision,
+  ...more,
+});
+const backup = (history: HistorySpan): Answer => ({
+  kind: 'One',
+  clusterId: history.id,
+  datedAt: history.until,
+  writtenAt: history.until,
+  spans: [history],
+});
+const unclear = (more: object): Answer => ({ kind: 'Unclear', why: 'doubt', histories: [], spans: [], ...more });
+const [written, blank] = [backup(span('a', 40)), backup(span('b', 1))];
+const denied: Answer = { kind: 'Denied', why: 'may not list' };
+const policy = policyOf({ copies: [{ storeName: 'far' }] }, undefined, { creationTimestamp: timestamp(now) });
+
+function begin(answers: Answers, policies = [policy], autoRestore?: object) {
+  const rebuild = new Rebuild(autoRestore, policies, timestamp(now));
+  rebuild.stores = ['s', 'far']
+    .filter((name) => answers[name] !== 'absent')
+    .map((name) => storeOf(name, answers[name] !== 'not ready'));
+  const settle = (seconds: number) =>
+    rebuild.settle(after(seconds), (name) => (answers[name] ?? { kind: 'None' }) as Answer);
+  const outcome = async (seconds: number) => {
+    const { conditions } = await settle(seconds);
+    if (rebuild.done.some(({ kind }) => kind === 'createRestore')) return 'restores';
+    return rebuild.done.some(({ kind }) => kind === 'apply')
+      ? 'empty'
+      : findCondition(conditions, 'Progressing')!.reason;
+  };
+  const readScreen = (seconds: number) => {
+    const time = after(seconds).getTime();
+    const details = clusterDetails(rebuild.observe().cluster, { runs: [], policies: [], stores: rebuild.stores }, time);
+    const screen = { columns: 500, toned: (_: unknown, text: string) => text, formatCommand: String };
+    return clusterLines(details, time, screen, []).map((line) => line.trim());
+  };
+  const listEvents = () =>
+    rebuild.done.flatMap((action) => (action.kind === 'event' ? `${action.event.type} ${action.event.reason}` : []));
+  return { rebuild, settle, outcome, readScreen, listEvents };
+}
+
+test.each<[string, Answers, string]>([
+  ['empty stores', {}, 'empty'],
+  ['a backup', { s: written }, 'BackupFound'],
+  ['a backup in the copy alone', { far: written }, 'BackupFound'],
+  ['a backup without writes', { s: blank }, 'empty'],
+  ['two histories without writes', { s: unclear({ spans: [span('b', 1), span('c', 1)] }) }, 'empty'],
+  ['writes beside a backup without any', { s: blank, far: written }, 'BackupFound'],
+  [
+    'a cold archive beside one without writes',
+    { s: unclear({ spans: [span('b', 1)], unknownUntil: 1 }) },
+    'BackupUnclear',
+  ],
+  ['changes that may not be listed', { s: unclear({ spans: [span('b', 1)], lacksChanges: true }) }, 'BackupUnclear'],
+  ['changes without a snapshot', { s: unclear({ spans: [span('a', 40, { lacksSnapshot: true })] }) }, 'BackupUnclear'],
+  ['a store that may not list', { s: denied }, 'empty'],
+  ['the same, with a backup in the copy', { s: denied, far: written }, 'BackupFound'],
+  ['a store that does not exist', { s: 'absent' }, 'StoreNotFound'],
+  ['a store that is not ready', { s: 'not ready' }, 'StoreNotReady'],
+  ['a Job that fails', { s: 'fails' }, 'StoreNotListed'],
+  ['a Job that hangs', { s: 'hangs' }, 'StoreNotListed'],
+  ['a silent copy of an empty store', { far: 'fails' }, 'StoreNotListed'],
+])('%s', async (_, answers, expected) => {
+  const { rebuild, settle, outcome, readScreen } = begin(answers);
+  await settle(0);
+  await settle(110);
+  expect(await outcome(150)).toBe(expected);
+  expect(rebuild.status?.firstStart !== undefined).toBe(expected === 'empty');
+  if (expected === 'empty') return;
+  expect(rebuild.status?.health?.state).toBe('NeedsYou');
+  // `kubectl get` shows this one without any explanation.
+  expect(rebuild.status?.health?.command).not.toBe(START_EMPTY);
+  expect(findCondition(rebuild.status?.conditions, 'Ready')?.message).toContain(START_EMPTY);
+  expect(readScreen(150)).toContain(START_EMPTY);
+  rebuild.annotations = acceptAll;
+  expect([await outcome(151), rebuild.status?.autoRestore]).toEqual(['empty', undefined]);
+});
+
+test('the next step beside a backup is its restore, and no seed of the CA is kept', async () => {
+  const { rebuild, settle, readScreen } = begin({ s: written });
+  expect((await settle(0)).health).toEqual({ state: 'NeedsYou', summary: 'It waits for its data', command: RESTORE });
+  expect(readScreen(0).filter((line) => line.startsWith('kubectl'))).toEqual([START_EMPTY, RESTORE]);
+  expect(
+    dataOutlive(clusterOf('c', { storage: { size: '1Gi', retention: { whenDeleted: 'Delete' } } }, rebuild.status)),
+  ).toBe(false);
+});
+
+test('a store that may not list gets a warning, unless a RaftSnapshot shows that it has data', async () => {
+  const passing = begin({ s: denied });
+  await passing.settle(0);
+  expect(passing.listEvents()).toContain('Warning StartedEmpty');
+  const knowing = begin({ s: denied });
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  knowing.rebuild.snapshots = [
+    snapshotOf('n', {}, { conditions, completionTime: timestamp(now), key: 'a.snap', revision: 7 }),
+  ];
+  expect(await knowing.outcome(0)).toBe('StoreNotListed');
+});
+
+test.each([
+  ['Automatic', { storeName: 's' }],
+  ['whenEmpty: Wait', { storeName: 's', whenEmpty: 'Wait' }],
+])('the annotation also wins over %s', async (_, autoRestore) => {
+  const { rebuild, outcome } = begin({ s: written }, [policy], autoRestore);
+  rebuild.annotations = acceptAll;
+  expect(await outcome(0)).toBe('empty');
+});
+
+test('it waits while a policy may still come, and no longer', async () => {
+  const { rebuild, outcome, listEvents, readScreen } = begin({ s: written }, []);
+  rebuild.policiesDueInMs = 700;
+  expect([await outcome(1), rebuild.status?.autoRestore]).toEqual(['LookingForBackup', undefined]);
+  expect(planCluster(rebuild.observe(), after(1)).requeueAfterMs).toBe(700);
+  rebuild.policiesDueInMs = 0;
+  expect([await outcome(2), rebuild.status?.firstStart]).toEqual(['empty', { time: timestamp(after(2)), stores: [] }]);
+  expect(listEvents()).toEqual(['Normal Created']);
+  expect(readScreen(2).join('\n')).not.toContain('started empty');
+});
+
+test('the empty store of the first policy does not end that wait', async () => {
+  const { rebuild, outcome } = begin({ s: written }, [policyOf({ storeName: 'far' })]);
+  rebuild.policiesDueInMs = 700;
+  expect(await outcome(1)).toBe('LookingForBackup');
+  rebuild.policies.push(policy);
+  rebuild.policiesDueInMs = 0;
+  expect(await outcome(2)).toBe('BackupFound');
+});
+
+test('each cluster of a name gets its two seconds, by a clock that is never set', () => {
+  let elapsed = 5000;
+  const sights = new FirstSights({ monotonic: () => elapsed });
+  const look = (uid: string, ms: number) => {
+    elapsed += ms;
+    sights.note('default/c', clusterOf('c', {}, undefined, { uid }));
+    return sights.policiesDueInMs('default/c');
+  };
+  expect([look('a', 0), look('a', 1500), look('a', 500), look('a', 9000), look('b', 0)]).toEqual([
+    2000, 500, 0, 0, 2000,
+  ]);
+});
+
+async function startBeforePolicy(answers: Answers, annotations = {}) {
+  const scene = begin(answers, []);
+  scene.rebuild.annotations = annotations;
+  await scene.settle(0);
+  scene.rebuild.start();
+  scene.rebuild.annotations = {};
+  scene.rebuild.policies = [policy];
+  return scene;
+}
+
+test('a store that comes later is reported, until the annotation accepts that for good', async () => {
+  const { rebuild, settle } = await startBeforePolicy({ s: written });
+  expect((await settle(60)).firstStart?.missed).toMatchObject({ storeName: 's', clusterId: 'a' });
+  expect(findMissedData(rebuild.observe().cluster)?.command).toBe(`${RESTORE} --cluster-id a`);
+  rebuild.annotations = acceptAll;
+  await settle(61);
+  rebuild.annotations = {};
+  expect((await settle(4000)).firstStart?.missed).toBeUndefined();
+});
+
+test('no data count as missed that a user has given up at the start, or has restored since', async () => {
+  const accepted = await startBeforePolicy({ s: written }, acceptAll);
+  expect((await accepted.settle(60)).firstStart).toMatchObject({ acceptedUntil: timestamp(now) });
+  expect(accepted.rebuild.status?.firstStart?.missed).toBeUndefined();
+  const { rebuild, settle } = await startBeforePolicy({ s: written });
+  const from = { lineage: 1, revision: 1 };
+  const pastRestores = [{ name: 'r', uid: 'r', time: timestamp(now), source: '', lineage: 2, from }];
+  rebuild.status = { ...rebuild.status, pastRestores };
+  expect((await settle(60)).firstStart).toBeUndefined();
+});
+
+test('a cluster that has formed without the record asks no store', async () => {
+  const { rebuild, settle } = begin({ s: written });
+  rebuild.start();
+  const { firstStart, autoRestore } = await settle(0);
+  expect([firstStart, autoRestore, rebuild.done.some(({ kind }) => kind === 'createJob')]).toEqual([
+    undefined,
+    undefined,
+    false,
+  ]);
+});
