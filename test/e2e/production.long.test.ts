@@ -352,7 +352,7 @@ describe('a busy cluster with users whose namespace is deleted and applied again
     return onCluster(there, 'demo', (target) => work({ ...target, user: { name: 'root', password } }));
   }
 
-  async function applyProduction(type: string): Promise<Kubectl> {
+  async function applyProduction(type: string, more = {}): Promise<Kubectl> {
     const there = await newNamespace(`e2e-busy-${type.toLowerCase()}`);
     const engine = { type, quotaBytes: QUOTA_BYTES, [type.toLowerCase()]: { users: { enabled: true } } };
     const reader = await newReader(there, secondBucket, {
@@ -360,6 +360,7 @@ describe('a busy cluster with users whose namespace is deleted and applied again
       'replicas: 3': `replicas: 3\n  tls: {mode: Disabled}\n  engine: ${JSON.stringify(engine)}`,
       'everySeconds: 10': 'everySeconds: 1',
       'autoRestore:': '# autoRestore:',
+      ...more,
     });
     await reader.follow('docs/start/production.md', 'One file');
     await untilArchived(there, 'demo', ({ wantsSnapshotFor }) => wantsSnapshotFor === undefined);
@@ -376,7 +377,8 @@ describe('a busy cluster with users whose namespace is deleted and applied again
         const before = await asRoot(there, readData);
         await removeNamespace(there);
 
-        await applyProduction(type);
+        const head = 'kind: RaftCluster\nmetadata:';
+        await applyProduction(type, { [head]: `${head}\n  annotations: {raftsman.dev/accept-loss: all}` });
         expect((await asRoot(there, readData)).items).toEqual([]);
         const user = await newPluginUser(there);
         const screen = await user.type('status demo');

@@ -87,8 +87,8 @@ test.concurrent('with a rewritten image, a change of settings waits for no snaps
   server.on('mirrored', async (ground) => {
     const { client, namespace } = ground;
     await ground.create(kinds.cluster, 'c', single);
-    await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'broken', schedule: '0 0 29 2 *' });
     const { status } = await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'broken', schedule: '0 0 29 2 *' });
     expect(status?.image).toBe('mirror.test/raftsman:test');
     await client.patch(
       kinds.cluster,

@@ -20,8 +20,8 @@ const members = ['c-0', 'c-1', 'c-2'];
 /** The objects of a cluster with three members, and a policy. */
 async function backUp(ground: Ground, type: string): Promise<Saved> {
   await ground.create(kinds.cluster, 'c', { ...small, replicas: 3, engine: { type } });
-  await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'archives', schedule: '0 0 1 1 *' });
   for (const name of members) await ground.until(pods, name, Boolean);
+  await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'archives', schedule: '0 0 1 1 *' });
   await ground.stopOperator();
   const saved = await saveObjects(ground.client, ground.namespace);
   // The ConfigMap of a cluster that has served says so.

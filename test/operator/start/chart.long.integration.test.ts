@@ -277,13 +277,13 @@ describe('what the chart grants', () => {
         metadata: { namespace, name: 'c', labels: matchLabels },
         spec: small,
       } as never);
+      await until(async () => (await server.client.find(statefulSets, { namespace, name: 'c' })) !== undefined);
       await server.client.create(kinds.policy, {
         apiVersion,
         kind: 'RaftSnapshotPolicy',
         metadata: { namespace, name: 'all' },
         spec: { clusterSelector: { matchLabels }, storeName: 'archives', schedule: '@yearly' },
       } as never);
-      await until(async () => (await server.client.find(statefulSets, { namespace, name: 'c' })) !== undefined);
       const parts = { namespace, labelSelector: 'raftsman.dev/fleet=all' };
       await until(async () => (await server.client.listAll(kinds.policy, parts)).items.length === 1);
       expect(await server.client.find(leases, metadata)).toBeUndefined();

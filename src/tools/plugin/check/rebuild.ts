@@ -5,7 +5,7 @@ import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { takenAt } from '../../../operator/overview/lost-histories.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
@@ -17,6 +17,7 @@ import {
   toAnswer,
 } from '../../../operator/rebuild/choose-backup.ts';
 import { isRestored } from '../../../operator/resources/cluster-backups.ts';
+import { ACCEPT_LOSS, ANY_LOSS, acceptsAnyLoss } from '../../../operator/resources/labels.ts';
 import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
 import { judgeArchive, lacksKey, newestFirst, usesWithKey } from '../../../operator/resources/restorable.ts';
 import { fitsNewDisks } from '../../../operator/resources/restore-disk.ts';
@@ -34,6 +35,7 @@ export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts
       );
 
 export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
+  if (acceptsAnyLoss(cluster) && !cluster.spec.bootstrap) return describeAcceptedLoss(facts, cluster);
   if (cluster.spec.autoRestore === undefined) return undefined;
   if (cluster.spec.bootstrap)
     return { result: 'Note', message: 'it would start from spec.bootstrap, which wins over autoRestore' };
@@ -58,6 +60,15 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   // A store that does not answer is a fact, whatever the others hold.
   const lacksStore = choice.kind === 'Restore' && choice.passedOver.length > 0;
   return { ...finding, result: lacksStore && finding.result === 'Note' ? 'Note' : 'Unknown', message };
+}
+
+/** A backup of the RaftCluster has the annotation, even if its manifest does not. */
+function describeAcceptedLoss({ details }: CheckFacts, { kind, spec }: RaftCluster): CheckFinding {
+  return {
+    result: spec.autoRestore ? 'Problem' : 'Note',
+    message: `with its annotation ${ACCEPT_LOSS}=${ANY_LOSS}, it would start empty, whatever its stores have`,
+    command: `${kubectlCommand('annotate', kind, details)} ${ACCEPT_LOSS}-`,
+  };
 }
 
 /** This holds whichever store has the backup. */

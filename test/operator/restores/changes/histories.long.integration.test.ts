@@ -39,7 +39,7 @@ test('last has neither the writes that a restore gave up, nor the data of an emp
     expect(await restore(ground, 'first', last, newCluster('d', engine))).toMatchObject(succeeded);
     expect(await dataOf('d')).toEqual(restored);
 
-    await ground.create(kinds.cluster, 'c', roomy);
+    await ground.create(kinds.cluster, 'c', roomy, { annotations: { 'raftsman.dev/accept-loss': 'all' } });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     await ground.create(kinds.snapshot, 'empty', { clusterName: 'c', storeName: 's' });
     await ground.condition(kinds.snapshot, 'empty', 'Complete', succeeded);

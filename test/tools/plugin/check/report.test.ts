@@ -899,6 +899,16 @@ test.each<[string, Change, object, string, RegExp]>([
 });
 
 test.each([
+  ['Note', undefined],
+  ['Problem', { storeName: 's' }],
+])('the annotation that would start a rebuilt cluster empty is a %s with autoRestore %j', (result, autoRestore) => {
+  const facts = factsOf({ spec: { autoRestore } });
+  const metadata = { ...facts.cluster.metadata, annotations: { 'raftsman.dev/accept-loss': 'all' } };
+  const { rebuild } = checkCluster({ ...facts, cluster: { ...facts.cluster, metadata } }).lines;
+  expect(rebuild).toMatchObject({ result, command: 'kubectl annotate raftcluster c -n default raftsman.dev/accept-loss-' });
+});
+
+test.each([
   ['Good', [condition('Heartbeat', 'True', 'HeartbeatSent')]],
   ['Note', [condition('Heartbeat', 'False', 'HeartbeatWithheld')]],
   ['Problem', [condition('Heartbeat', 'False', 'HeartbeatSecretInvalid')]],
