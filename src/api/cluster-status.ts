@@ -317,6 +317,11 @@ export const clusterStatus = Type.Object(
     sizeBytes: Type.Optional(
       count('The size of the data in bytes, free space included, in the member with the largest data.'),
     ),
+    versionsPercent: Type.Optional(
+      count(
+        'How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.',
+      ),
+    ),
     quotaBytes: Type.Optional(count('The smallest quota that the members of an external etcd report, in bytes.')),
     fullTime: Type.Optional(
       time(

@@ -86,6 +86,7 @@ export async function startSingle(options?: SingleOptions): Promise<Single> {
     retryMs: 1,
   });
   const quota = new Quota({
+    heapBytes: Number.POSITIVE_INFINITY,
     bytes: options?.quotaBytes ?? defaultQuotaBytes,
     keyValues,
     driver,

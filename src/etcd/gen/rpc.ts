@@ -449,7 +449,19 @@ export interface StatusResponse {
    * Not in etcd, whose clients skip it. Only root gets it, and only while there is something to report. It is part of this answer so that
    * the operator's polls need no second call.
    */
-  clientCertificates?: CertificateReport | undefined;
+  clientCertificates?:
+    | CertificateReport
+    | undefined;
+  /** Not in etcd either. */
+  room?: MemberRoom | undefined;
+}
+
+/** What limits a member beside its quota. */
+export interface MemberRoom {
+  /** Keys and their older versions. */
+  versions: number;
+  /** How much of the heap that they may take is in use. From 1 on, the member refuses writes. */
+  heapShare: number;
 }
 
 /** See src/base/certificate-report.ts. */
@@ -3877,6 +3889,7 @@ function createBaseStatusResponse(): StatusResponse {
     dbSizeQuota: 0,
     downgradeInfo: undefined,
     clientCertificates: undefined,
+    room: undefined,
   };
 }
 
@@ -3923,6 +3936,9 @@ export const StatusResponse: MessageFns<StatusResponse> = {
     }
     if (message.clientCertificates !== undefined) {
       CertificateReport.encode(message.clientCertificates, writer.uint32(8002).fork()).join();
+    }
+    if (message.room !== undefined) {
+      MemberRoom.encode(message.room, writer.uint32(8010).fork()).join();
     }
     return writer;
   },
@@ -4050,6 +4066,71 @@ export const StatusResponse: MessageFns<StatusResponse> = {
             }
 
             message.clientCertificates = CertificateReport.decode(reader, reader.uint32());
+            continue;
+          }
+          case 1001: {
+            if (tag !== 8010) {
+              break;
+            }
+
+            message.room = MemberRoom.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMemberRoom(): MemberRoom {
+  return { versions: 0, heapShare: 0 };
+}
+
+export const MemberRoom: MessageFns<MemberRoom> = {
+  encode(message: MemberRoom, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.versions !== 0) {
+      writer.uint32(8).int64(message.versions);
+    }
+    if (message.heapShare !== 0) {
+      writer.uint32(17).double(message.heapShare);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberRoom {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberRoom();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.versions = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.heapShare = reader.double();
             continue;
           }
         }

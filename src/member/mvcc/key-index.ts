@@ -18,6 +18,17 @@ function shardOf(key: Key): number {
 
 export class KeyIndex<Entry> {
   readonly #shards = new Array<Map<Key, Entry> | undefined>(shards).fill(undefined);
+  #size = 0;
+  #keyBytes = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The lengths of all keys. */
+  get keyBytes(): number {
+    return this.#keyBytes;
+  }
 
   get(key: Key): Entry | undefined {
     return this.#shards[shardOf(key)]?.get(key);
@@ -26,10 +37,16 @@ export class KeyIndex<Entry> {
   set(key: Key, entry: Entry): void {
     const shard = shardOf(key);
     this.#shards[shard] ??= new Map();
-    this.#shards[shard].set(key, entry);
+    const entries = this.#shards[shard];
+    const before = entries.size;
+    if (entries.set(key, entry).size === before) return;
+    this.#size++;
+    this.#keyBytes += key.length;
   }
 
   delete(key: Key): void {
-    this.#shards[shardOf(key)]?.delete(key);
+    if (!this.#shards[shardOf(key)]?.delete(key)) return;
+    this.#size--;
+    this.#keyBytes -= key.length;
   }
 }

@@ -120,6 +120,7 @@ export class NodeMetrics {
           this.set({ server_id: memberId, alarm_type: type }, 1);
       },
     });
+    gauge('raftsman_versions_heap_used_ratio', 'At 1, versions fill their part of the heap.', () => quota.heapShare);
     gauge('raftsman_disk_free_bytes', 'Room on the data directory’s disk.', () => diskSpace.freeBytes ?? Number.NaN);
     gauge('raftsman_disk_full', '1 while the log waits for room on the disk.', () => (diskSpace.isStuck ? 1 : 0));
     gauge('raftsman_disk_floor_bytes', 'Less room than this raises the alarm.', () => diskSpace.floorBytes);

@@ -1,6 +1,7 @@
 /**
- * Refuses writes before space runs out (RS-24). A write that would make the state larger than the quota, or that comes while an alarm is
- * active, never reaches the log. Reads, deletes, compactions and changes of members go on.
+ * Refuses writes before space runs out (RS-24). A write that would make the state larger than the quota, or that comes
+ * while the versions fill their part of the heap or an alarm is active, never reaches the log. Reads, deletes,
+ * compactions and changes of members go on. Entries are applied regardless, since members may have different limits.
  */
 
 import type { Log } from '../../base/log.ts';
@@ -14,6 +15,8 @@ export const suggestedQuotaBytes = 8 * 1024 ** 3;
 export interface QuotaOptions {
   /** The most bytes that the state may have, history included; negative: no quota. */
   readonly bytes: number;
+  /** The most bytes of the heap that the state may take. */
+  readonly heapBytes: number;
   readonly keyValues: KeyValues;
   readonly driver: Pick<MemberDriver, 'memberId' | 'propose' | 'linearize'>;
   /** This member's log waits for room on its disk. */
@@ -33,6 +36,11 @@ export class Quota {
     return this.#options.bytes;
   }
 
+  /** From 1 on, writes are refused. */
+  get heapShare(): number {
+    return this.#options.keyValues.store.heapBytes / this.#options.heapBytes;
+  }
+
   /** The log waits for room. That counts as this member's alarm, even if the member cannot tell the others. */
   get isStuck(): boolean {
     return this.#options.isStuck();
@@ -50,7 +58,8 @@ export class Quota {
   admits(cost: number): boolean {
     if (cost === 0) return true;
     const { bytes, keyValues } = this.#options;
-    return !this.isStuck && !keyValues.alarms.areRaised && (bytes < 0 || keyValues.sizeBytes + cost < bytes);
+    if (this.isStuck || keyValues.alarms.areRaised || this.heapShare >= 1) return false;
+    return bytes < 0 || keyValues.sizeBytes + cost < bytes;
   }
 
   /** There may be room already: this member may not have applied yet that an alarm was disarmed, or that keys were deleted. */
@@ -67,6 +76,11 @@ export class Quota {
 
   #raise(): Promise<void> {
     const { driver, keyValues, bytes, log } = this.#options;
+    if (this.#raising === undefined && this.heapShare >= 1)
+      log.warn('keys and their versions fill the heap: compact, or give Node.js more with --max-old-space-size', {
+        versions: keyValues.store.versions,
+      });
+    // A full heap has no cause of its own: both end by a compaction, and older members could not apply another.
     this.#raising ??= keyValues
       .alarm(driver, { type: 'raise', memberId: driver.memberId, cause: 'quota' })
       .then(

@@ -18,6 +18,7 @@ import { Driver } from '../run/raft-driver.ts';
 import { AutoCompaction } from '../serve/auto-compaction.ts';
 import { CertificateTroubles } from '../serve/certificate-troubles.ts';
 import { DiskSpace } from '../serve/disk-space.ts';
+import { limitOwnStateHeap } from '../serve/heap-limit.ts';
 import { NodeMetrics } from '../serve/member-metrics.ts';
 import { Membership } from '../serve/membership.ts';
 import { type HttpServer, serveHttp } from '../serve/metrics-pages.ts';
@@ -208,7 +209,12 @@ export class RunningMember {
       retryMs: options.heartbeatMs / 2,
     });
     const space = { keyValues, driver: this.#memberDriver, log };
-    this.#quota = new Quota({ ...space, bytes: options.quotaBackendBytes, isStuck: () => wal.isStuck });
+    this.#quota = new Quota({
+      ...space,
+      bytes: options.quotaBackendBytes,
+      heapBytes: limitOwnStateHeap(),
+      isStuck: () => wal.isStuck,
+    });
     this.#diskSpace = new DiskSpace({ ...space, wal, look: () => diskRoom(options.dataDir) });
     this.#services = new Services({
       ...space,

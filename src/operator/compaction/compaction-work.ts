@@ -9,7 +9,8 @@ import {
 } from '../../api/compaction.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
-import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
+import { MORE_HEAP } from '../resources/pods/sizing.ts';
+import { DISARM_BELOW_PERCENT, heapPercentOf } from '../resources/space.ts';
 import { chooseSuccessor } from '../resources/successor.ts';
 import { counted, inUnits } from '../resources/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
@@ -126,6 +127,8 @@ export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 
 
 function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): string | undefined {
   for (const { name, status } of present) {
+    if (heapPercentOf(status) > DISARM_BELOW_PERCENT)
+      return `${name} uses more than ${DISARM_BELOW_PERCENT} % of its limit on versions: delete keys, keep fewer old revisions, or raise ${MORE_HEAP}`;
     const quota = status.quotaBytes ?? bytes;
     if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;
     const cure = `delete keys, keep fewer old revisions, defragment, or ${raise}`;
@@ -213,10 +216,11 @@ export function findSlowest(archiving: readonly Archiving[], clusterId: string |
 }
 
 function isAlmostFull({ present }: LiveView, { bytes }: Quota): boolean {
-  return present.some(
-    ({ status: { sizeInUseBytes, quotaBytes = bytes } }) =>
-      quotaBytes > 0 && sizeInUseBytes >= (quotaBytes / 100) * MAX_SPARING_PERCENT,
-  );
+  return present.some(({ status }) => {
+    const { sizeInUseBytes, quotaBytes = bytes } = status;
+    const ofQuota = quotaBytes > 0 ? (100 * sizeInUseBytes) / quotaBytes : 0;
+    return Math.max(ofQuota, heapPercentOf(status)) >= MAX_SPARING_PERCENT;
+  });
 }
 
 /** A member that was defragmented gets as long again to catch up. */

@@ -16,7 +16,8 @@ import type { MemberStatus } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { identityOf } from '../resources/names.ts';
-import { findFullest, type MemberSpace, percentOf } from '../resources/space.ts';
+import { MORE_HEAP } from '../resources/pods/sizing.ts';
+import { findFullest, findQuota, type MemberSpace, percentOf } from '../resources/space.ts';
 import { inUnits } from '../resources/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
@@ -91,7 +92,8 @@ export function describePressure(
 ): string | undefined {
   if (isFull(answers)) return 'the alarm NoSpace is active';
   if (!fullest || percentOf(fullest) < fillNearQuota(spec).percent) return undefined;
-  return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its quota of ${inUnits(fullest.quotaBytes)}`;
+  const limit = fullest.isOfHeap ? 'limit on versions' : `quota of ${inUnits(fullest.quotaBytes)}`;
+  return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its ${limit}`;
 }
 
 export function planNearQuota(guard: Guard, observed: SpaceObserved, now: Date): NearQuotaPlan {
@@ -137,9 +139,11 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
   const { spec, tried } = guard;
   const { cluster, answers } = observed;
   const { fullest, pressure, last } = shortage;
+  // The size that would fill the heap changes with every write.
+  const quotaBytes = fullest && findQuota(cluster, answers.get(fullest.name)!);
   // Only the first alarm is news: one that comes and goes must not end every pause.
   const hashSituation = (hadAlarm: boolean) =>
-    hashOf([spec, cluster.status?.clusterId, answers.size, fullest?.quotaBytes, hadAlarm]);
+    hashOf([spec, cluster.status?.clusterId, answers.size, quotaBytes, hadAlarm]);
   const next: TriedNearQuota = {
     runs: (tried?.runs ?? 0) + 1,
     lastRunTime: timestamp(now),
@@ -327,8 +331,9 @@ function explainPressure(
     );
   const where = policyName === undefined ? 'with a RaftCompactionPolicy' : '(spec.nearQuota of the policy)';
   const cure = deletesHistory(keep) ? `keep fewer old revisions ${where}` : 'let clients compact sooner';
+  const [limit, raise] = fullest?.isOfHeap ? ['the heap', `raise ${MORE_HEAP}`] : ['the quota', raiseOf(cluster)];
   return {
     reason: 'DataFillQuota',
-    message: `a compaction has not freed enough: live keys, and the old revisions that must stay, fill the quota. Delete keys, ${cure}, or ${raiseOf(cluster)}`,
+    message: `a compaction has not freed enough: live keys, and the old revisions that must stay, fill ${limit}. Delete keys, ${cure}, or ${raise}`,
   };
 }

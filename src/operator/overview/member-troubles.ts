@@ -290,9 +290,10 @@ export function findRefusedClients({ status }: AnyCluster): Trouble | undefined 
 export const isFull = ({ status }: AnyCluster): boolean =>
   status?.alarms?.[0]?.type === 'NoSpace' && !status.quorumLoss;
 
-/** False if the size or the quota is unknown. */
+/** Also below its limit on versions. False if the size or the quota is unknown. */
 export function isBelowQuota(cluster: AnyCluster): boolean {
-  const { sizeBytes = Number.NaN, quotaBytes = quotaOf(cluster) } = cluster.status ?? {};
+  const { sizeBytes = Number.NaN, quotaBytes = quotaOf(cluster), versionsPercent = 0 } = cluster.status ?? {};
+  if (versionsPercent > DISARM_BELOW_PERCENT) return false;
   return Number.isFinite(quotaBytes) && sizeBytes <= (quotaBytes / 100) * DISARM_BELOW_PERCENT;
 }
 

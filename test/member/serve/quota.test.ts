@@ -41,7 +41,7 @@ describe('the cost of a request', () => {
 });
 
 /** A member with its log. The test applies the entries. */
-function member(bytesOfQuota: number) {
+function member(bytesOfQuota: number, heapBytes = Number.POSITIVE_INFINITY) {
   const keyValues = new KeyValues();
   const memberId = asMemberId('a');
   const { log, messages } = memoryLog();
@@ -69,7 +69,7 @@ function member(bytesOfQuota: number) {
   const alarm = (type: 'raise' | 'disarm', id: MemberId = memberId): Uint8Array =>
     encodeEntry('alarm', 1, 1, bytes(JSON.stringify({ type, memberId: id, cause: 'quota' })));
   return {
-    quota: new Quota({ bytes: bytesOfQuota, keyValues, driver, isStuck: () => state.stuck, log }),
+    quota: new Quota({ bytes: bytesOfQuota, heapBytes, keyValues, driver, isStuck: () => state.stuck, log }),
     keyValues,
     state,
     apply,
@@ -89,6 +89,16 @@ describe('the quota', () => {
     await expect(quota.admit(1)).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
     expect(quota.admit(0)).toBeUndefined();
     expect(state.proposed).toBe(1);
+  });
+
+  test('a full heap refuses writes even without a quota, by the same alarm', async () => {
+    const { quota, keyValues, apply } = member(-1, 2_000);
+    const put = () => apply(encodeEntry('put', 1, 1, PutRequest.encode(putOf(1)).finish()));
+    while (quota.admits(1)) put();
+    expect([keyValues.store.versions, Math.floor(quota.heapShare)]).toEqual([15, 1]);
+    await expect(quota.admit(1)).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
+    expect(keyValues.alarms.attachment).toEqual({ a: ['quota'] });
+    expect(quota.admit(0)).toBeUndefined();
   });
 
   test('RS-24 many refusals at once raise one alarm', async () => {

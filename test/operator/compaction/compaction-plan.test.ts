@@ -12,7 +12,7 @@ import {
   planCompaction,
   wantsMembers,
 } from '../../../src/operator/compaction/compaction-plan.ts';
-import type { CompactionStep, LiveView } from '../../../src/operator/compaction/compaction-work.ts';
+import { type CompactionStep, type LiveView, nextWork } from '../../../src/operator/compaction/compaction-work.ts';
 import { sampleOf } from '../../../src/operator/compaction/revision-history.ts';
 import { isReading, OUTCOME, outcomeOf } from '../../../src/operator/resources/outcome.ts';
 import { differing } from '../clusters/comparison/verdicts.ts';
@@ -325,6 +325,16 @@ describe('the alarm NoSpace', () => {
     expect(run.trail).not.toContain('disarm');
     expect(run.complete?.message).toContain('c-1 uses 127.0 MiB, more than 90 % of its quota: delete keys');
   });
+
+  test.each([['versions fill the heap', { heapShare: 0.91 }, /limit on versions.*NODE_OPTIONS/]])(
+    'stays while %s, since it would be back at once',
+    (_, room, words) => {
+      const live = liveOf('c-0', {}, { alarms, room: { versions: 1, ...room } });
+      const input = { spec: { clusterName: 'c', disarm: true }, status: {}, live, samples: [], now: start };
+      const quota = { bytes: 2 ** 31, bounds: 'sizeInUseBytes', raise: '' } as const;
+      expect(nextWork({ ...input, quota })).toEqual({ kind: 'done', remarks: [expect.stringMatching(words)] });
+    },
+  );
 
   test('depends on the size that the engine’s quota limits', () => {
     const gaps = { size: 127 * MiB, inUse: 20 * MiB };

@@ -266,3 +266,14 @@ test('a file that only returns to its size before a defragmentation gets one ste
   expect(story.pass(10, using(91, { revision: 200 })).runs).toHaveLength(2);
   expect(story.pass(10, using(88, { revision: 201, ...full })).runs).toHaveLength(3);
 });
+
+test('versions that fill the heap start a run far below the quota, and a run that cannot help advises more heap', () => {
+  const story = new Story();
+  story.cluster = clusterOf('c', {}, formedStatus);
+  const holding = (heapShare: number) => using(5, { room: { versions: 1, heapShare } });
+  expect(story.pass(60, holding(0.79)).runs).toEqual([]);
+  for (let n = 0; n < 60; n++) story.pass(10, holding(0.81 + n / 10_000));
+  expect(story.runs).toMatchObject([{ spec: { urgentBecause: 'c-0 uses 81 % of its limit on versions' } }]);
+  expect(story.trouble).toMatch(/^DataFillQuota.*fill the heap.*NODE_OPTIONS/);
+  expect(story.trouble).not.toContain('quotaBytes');
+});

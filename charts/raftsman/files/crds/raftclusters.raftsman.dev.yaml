@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "799"
+    raftsman.dev/extent: "800"
 spec:
   group: raftsman.dev
   names:
@@ -3168,6 +3168,12 @@ spec:
                   maximum: 9007199254740991
                 sizeBytes:
                   description: The size of the data in bytes, free space included, in the member with the largest data.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                versionsPercent:
+                  description: How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.
                   type: integer
                   format: int64
                   minimum: 0

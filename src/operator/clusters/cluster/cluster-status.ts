@@ -127,6 +127,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     term: reported.term ?? old?.term,
     revision: reported.revision ?? old?.revision,
     sizeBytes: reported.sizeBytes ?? old?.sizeBytes,
+    versionsPercent: reported.term === undefined ? old?.versionsPercent : reported.versionsPercent,
     fullTime: observed.forecast?.fullTime,
     version: reported.version ?? old?.version,
     image: listImages(members) ?? old?.image,

@@ -6,7 +6,9 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import { describeDeadNode } from '../../overview/outage-cures.ts';
+import { MORE_HEAP } from '../../resources/pods/sizing.ts';
 import { isResting } from '../../resources/progress-reasons.ts';
+import { DISARM_BELOW_PERCENT, heapPercentOf } from '../../resources/space.ts';
 import { listedMember } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -43,6 +45,14 @@ const shut =
 /** etcd 3.5 does not say whose data are wrong. */
 const UNKNOWN = 'unknown';
 
+/** The cure for the member's alarm, if its own answer shows another cause than the quota. */
+function explainNoSpace(answers: readonly MemberStatus[], memberId: string): string | undefined {
+  const own = answers.find((answer) => answer.memberId === memberId);
+  if (own && heapPercentOf(own) > DISARM_BELOW_PERCENT)
+    return `keys and their versions fill its heap, so members refuse writes. Delete keys and compact, or raise ${MORE_HEAP}`;
+  return undefined;
+}
+
 /** Every member knows all alarms. Only answers of the newest term count. */
 export function alarmsOf(
   members: readonly { readonly status?: MemberStatus }[],
@@ -57,7 +67,12 @@ export function alarmsOf(
       const member = names.get(memberId) || (memberId === '0' ? UNKNOWN : memberId);
       const shown = member === memberId ? listedMember(memberId) : member;
       const isUnknown = member === UNKNOWN && type === 'Corrupt';
-      const message = type === 'Shut' ? shut : isUnknown ? cures.unknown : `${shown}: ${cures[type]}`;
+      const message =
+        type === 'Shut'
+          ? shut
+          : isUnknown
+            ? cures.unknown
+            : `${shown}: ${(type === 'NoSpace' && explainNoSpace(newest, memberId)) || cures[type]}`;
       alarms.set(`${type} ${member}`, { type, member, message });
     }
   const sorted = [...alarms].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, alarm]) => alarm);
@@ -76,6 +91,7 @@ export interface Leadership {
   readonly term?: number;
   readonly revision?: number;
   readonly sizeBytes?: number;
+  readonly versionsPercent?: number | undefined;
   readonly version?: string;
 }
 
@@ -98,6 +114,7 @@ export function leadership(
     term,
     revision: Math.max(...answers.map(({ revision }) => revision)),
     sizeBytes: Math.max(...answers.map(({ sizeBytes }) => sizeBytes)),
+    versionsPercent: answers.some(({ room }) => room) ? Math.ceil(Math.max(...answers.map(heapPercentOf))) : undefined,
     version: versions.join(', '),
   };
 }
@@ -116,7 +133,8 @@ export function worthWriting(
 ): { toWrite?: RaftClusterStatus; waitMs?: number } {
   const old = cluster.status;
   if (same(old, status)) return {};
-  const figures = { revision: old?.revision, index: old?.index, sizeBytes: old?.sizeBytes, term: old?.term };
+  const { revision, index, sizeBytes, versionsPercent, term } = old ?? {};
+  const figures = { revision, index, sizeBytes, versionsPercent, term };
   if ((old?.revision ?? old?.index) === undefined || !same(old, { ...status, ...figures })) return { toWrite: status };
   const waitMs = (revisionWrittenAt ?? 0) + REVISION_EVERY_MS - now.getTime();
   return waitMs <= 0 ? { toWrite: status } : { waitMs };

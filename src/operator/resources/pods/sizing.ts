@@ -62,6 +62,12 @@ export function sizeMember(spec: NewClusterSpec, load: Load = {}): Sizing {
   };
 }
 
+/** Without it, Node's heap ends at 2 or 4 GiB, however much memory there is. */
+const HEAP_OPTION = 'put NODE_OPTIONS=--max-old-space-size-percentage=50 into spec.podTemplate.env';
+
+/** What follows "raise" where an embedded member is short of memory. */
+export const MORE_HEAP = `spec.podTemplate.resources.limits.memory if it is set, and ${HEAP_OPTION}`;
+
 /** Without clients, a member writes no log and no further snapshot: it holds the archive and the data. */
 export const COPIES_IN_RESTORE_TEST = 2;
 

@@ -3,19 +3,17 @@
 import {
   type Alarm,
   type AnyCluster,
-  engineTypeOf,
   hibernates,
   type MemberStatus as ListedMember,
   wantedMembers,
 } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
-import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { findCrowdedNode } from '../../overview/majority.ts';
 import type { FindingId } from '../../overview/weights.ts';
 import { findDifference, isCompared } from '../../resources/odd-members.ts';
-import { findQuota } from '../../resources/space.ts';
+import { findFullest, findQuota } from '../../resources/space.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
 export interface MeasuredCluster {
@@ -165,11 +163,10 @@ export const memberMeasures: readonly Measure<MeasuredMember>[] = [
   },
   {
     name: 'raftsman_member_database_quota_used_ratio',
-    help: 'How much of the quota is used, from 0 to 1: by the whole file with etcd, by what is in use with the embedded engine.',
-    of(measured) {
-      const quota = quotaOfMember(measured);
-      const type = engineTypeOf(measured.cluster);
-      return type && measured.answer && quota && measured.answer[profileOf(type).quotaBounds] / quota;
+    help: 'How much of the quota is used, from 0 to 1: by the whole file with etcd, by what is in use with the embedded engine. Or of the limit on versions, if that is more.',
+    of({ cluster, member, answer }) {
+      const space = answer && findFullest(cluster, new Map([[member.name, answer]]));
+      return space && space.countedBytes / space.quotaBytes;
     },
   },
 ];

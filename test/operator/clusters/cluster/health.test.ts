@@ -213,3 +213,15 @@ test.each([
     starts,
   );
 });
+
+test('a cluster whose versions fill the heap is told to delete history, or to give members more heap', () => {
+  const room = { versions: 1e6, heapShare: 1 };
+  const status = statusOf(
+    running({ views: viewsOf('c', 0, 3, { alarms: [{ type: 'NoSpace', memberId: '0a' }], room }) }),
+  );
+  expect(status).toMatchObject({
+    versionsPercent: 100,
+    alarms: [{ message: expect.stringMatching(/fill its heap.*NODE_OPTIONS/) }],
+    health: { state: 'Down', command: 'kubectl raftsman compact c -n default --keep 1000' },
+  });
+});

@@ -14,6 +14,7 @@ import { isFromVelero } from '../../../resources/labels.ts';
 import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
 import { isBeingFilled } from '../../../resources/pods/brought-back.ts';
 import { findOwn, lastEndOf, obstacleOf, podReady } from '../../../resources/pods/pods.ts';
+import { MORE_HEAP } from '../../../resources/pods/sizing.ts';
 import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
 import { readEndOfRemoved } from './removed-data.ts';
@@ -273,7 +274,9 @@ function ofEnd(input: MembersInput, pod: Live<Pod>, end: End): MemberCondition {
   const isNew = neverStarted(input, name);
   const asRemoved = isNew && !end.lack ? readEndOfRemoved(pod, input.crash) : undefined;
   const { text, verdict, isReadOnly } = asRemoved ?? withoutArchive(input, end) ?? input.crash(end.message);
-  const cause = end.lack ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${lackWords[end.lack]}` : text;
+  const cause = end.lack
+    ? `${end.lack === 'Memory' ? 'it' : `${text}. It`} ${describeLack(end.lack, input.cluster)}`
+    : text;
   const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}${/EACCES|permission denied/.test(cause) ? NOT_ITS_FILES : ''}`;
   const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
   // A learner's first start may have come too early, and it has no data to lose yet.
@@ -436,10 +439,10 @@ function neverStarted({ cluster, list }: MembersInput, name: string): boolean {
 
 export type Lack = NonNullable<QuorumLoss['lack']>;
 
-export const lackWords: Readonly<Record<Lack, string>> = {
-  Memory: 'ran out of memory. Raise spec.podTemplate.resources.limits.memory',
-  DiskSpace: 'ran out of disk space. Raise spec.storage.size',
-};
+export function describeLack(lack: Lack, { spec }: RaftCluster): string {
+  if (lack === 'DiskSpace') return 'ran out of disk space. Raise spec.storage.size';
+  return `ran out of memory. Raise ${spec.engine.type === 'Embedded' ? MORE_HEAP : 'spec.podTemplate.resources.limits.memory'}`;
+}
 
 /** What a container that has ended ran out of. */
 export function findLack({

@@ -15,7 +15,7 @@ import { formatCure, lastMoment, lastMomentElsewhere, recovery } from '../../../
 import { endsOf, findOwn, obstacleOf, podReady, runsUnready } from '../../../resources/pods/pods.ts';
 import { defined } from '../shared-status.ts';
 import type { LastHeard } from './ask-members.ts';
-import { findLack, isPrepared, type Lack, lackWords, type MemberObserved, STEADY_MS } from './cluster-members.ts';
+import { describeLack, findLack, isPrepared, type Lack, type MemberObserved, STEADY_MS } from './cluster-members.ts';
 
 export interface Fitness {
   readonly cluster: Live<RaftCluster>;
@@ -212,7 +212,7 @@ function lossOf(
   const damaged = isOnlyMemberDamaged(input.members) || undefined;
   const allDataLost = damaged || input.members.every(({ lacksData }) => lacksData) || undefined;
   const restore = `. ${damaged ? 'Its data are damaged' : 'No member has its data any more'}. To restore the backup, ${formatCure(lastMoment(cluster, input.storeName))}`;
-  const cure = lack && `. Members ${lackWords[lack]}: they then return with their data`;
+  const cure = lack && `. Members ${describeLack(lack, cluster)}: they then return with their data`;
   const next = allDataLost ? restore : (cure ?? waysOut(input, voters));
   return defined<QuorumLoss>({ since, lack, allDataLost, damaged, message: what + next, members });
 }

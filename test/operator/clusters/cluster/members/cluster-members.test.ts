@@ -108,7 +108,9 @@ test.each([
   const containerStatuses = [{ name: 'member', restartCount: 9, state: { terminated } }];
   expect(look({ pod: { ...pod, status: { ...pod.status, containerStatuses } }, view: null })).toMatchObject({
     state: 'Dead',
-    message: expect.stringContaining('it ran out of memory. Raise spec.podTemplate.resources.limits.memory'),
+    message: expect.stringMatching(
+      /it ran out of memory. Raise spec.podTemplate.resources.limits.memory.*NODE_OPTIONS/,
+    ),
   });
 });
 
