@@ -62,6 +62,8 @@ export const reasons: Vocabulary['reasons'] = {
       'Members get [new disks](../run/disks.md#new-disks) once the data for an undo have expired, or you give them up.',
     QuotaTooSmall:
       'The data do not fit the lower `spec.engine.quotaBytes`. The members keep [their quota](../run/disks.md#the-quota).',
+    MemoryTooSmall:
+      'The data do not fit the new memory limit. The members keep their pods. Set [the limit](../start/production.md#sizing) that the message names.',
     WrongUnit:
       'No pod can run within the memory limit, such as `512m`. The members keep their pods until you correct it.',
     DiskTooSmall: 'The data do not fit the smaller `spec.storage.size`. The members keep their disks.',

@@ -35,6 +35,7 @@ const memberStatus = Type.Object(
     diverged: Type.Optional(
       flag('It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.'),
     ),
+    volumeFull: Type.Optional(flag('Its volume has too little free space, so all members refuse writes.')),
     hungSince: Type.Optional(
       time('Since when this member of etcd has hung while the others serve. A restart does not change this time.'),
     ),
@@ -316,6 +317,11 @@ export const clusterStatus = Type.Object(
     ),
     sizeBytes: Type.Optional(
       count('The size of the data in bytes, free space included, in the member with the largest data.'),
+    ),
+    versions: Type.Optional(
+      count(
+        'The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of data.',
+      ),
     ),
     versionsPercent: Type.Optional(
       count(

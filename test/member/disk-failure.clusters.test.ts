@@ -93,6 +93,7 @@ describe('a log that cannot be written', () => {
       outcome = how;
     });
     await until('the log waiting', async () => (await member.metric('raftsman_disk_full')) === 1);
+    expect((await member.client.status()).room?.isDiskFull).toBe(true);
     expect(await keys(member)).toEqual(['k1']);
     await expect(put(member, 'k3')).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
     expect((await member.client.alarms()).alarms).toHaveLength(1);

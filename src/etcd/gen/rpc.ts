@@ -462,6 +462,8 @@ export interface MemberRoom {
   versions: number;
   /** How much of the heap that they may take is in use. From 1 on, the member refuses writes. */
   heapShare: number;
+  /** Its disk has too little free space for writes. The bytes would change the answer at every poll. */
+  isDiskFull: boolean;
 }
 
 /** See src/base/certificate-report.ts. */
@@ -4090,7 +4092,7 @@ export const StatusResponse: MessageFns<StatusResponse> = {
 };
 
 function createBaseMemberRoom(): MemberRoom {
-  return { versions: 0, heapShare: 0 };
+  return { versions: 0, heapShare: 0, isDiskFull: false };
 }
 
 export const MemberRoom: MessageFns<MemberRoom> = {
@@ -4100,6 +4102,9 @@ export const MemberRoom: MessageFns<MemberRoom> = {
     }
     if (message.heapShare !== 0) {
       writer.uint32(17).double(message.heapShare);
+    }
+    if (message.isDiskFull !== false) {
+      writer.uint32(24).bool(message.isDiskFull);
     }
     return writer;
   },
@@ -4131,6 +4136,14 @@ export const MemberRoom: MessageFns<MemberRoom> = {
             }
 
             message.heapShare = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isDiskFull = reader.bool();
             continue;
           }
         }

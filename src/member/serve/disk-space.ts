@@ -54,6 +54,12 @@ export class DiskSpace {
     return this.#options.wal.isStuck;
   }
 
+  /** Whether this member's alarm is active for its disk, or is about to be. A client that disarms it frees no space. */
+  get isFull(): boolean {
+    const { keyValues, driver } = this.#options;
+    return this.isStuck || keyValues.alarms.has(driver.memberId, 'disk') || this.#due()?.type === 'raise';
+  }
+
   /** With less free space than this, the alarm is raised: room for the log's reserve, and for a snapshot of the state, own or received. */
   get floorBytes(): number {
     const quarter = (this.#room?.total ?? Number.POSITIVE_INFINITY) / 4;

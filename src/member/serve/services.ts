@@ -21,7 +21,8 @@ import type { Quota } from './quota.ts';
 import { Auth, type AuthOptions } from './users/user-authentication.ts';
 import { Watches } from './watch/watch-service.ts';
 
-export interface ServiceParts extends Pick<MaintenanceServiceParts, 'measureVolume' | 'reportCertificates'> {
+export interface ServiceParts
+  extends Pick<MaintenanceServiceParts, 'measureVolume' | 'reportCertificates' | 'isDiskFull'> {
   readonly keyValues: KeyValues;
   readonly driver: MemberDriver;
   readonly membership: Membership;

@@ -223,6 +223,7 @@ export class RunningMember {
       requestTimeoutMs: requestTimeoutOf(options.electionMs),
       membership: this.#membership,
       quota: this.#quota,
+      isDiskFull: () => this.#diskSpace.isFull,
       reportCertificates: () => this.#certificateTroubles.report(),
       measureVolume: () => measureVolume(startOrderOf(options).folders, realDisk, realMeter),
       auth: {

@@ -10,7 +10,7 @@ import {
 import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { DISARM_BELOW_PERCENT, heapPercentOf } from '../resources/space.ts';
+import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../resources/space.ts';
 import { chooseSuccessor } from '../resources/successor.ts';
 import { counted, inUnits } from '../resources/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
@@ -127,6 +127,7 @@ export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 
 
 function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): string | undefined {
   for (const { name, status } of present) {
+    if (status.room?.isDiskFull) return describeFullVolumes([name]);
     if (heapPercentOf(status) > DISARM_BELOW_PERCENT)
       return `${name} uses more than ${DISARM_BELOW_PERCENT} % of its limit on versions: delete keys, keep fewer old revisions, or raise ${MORE_HEAP}`;
     const quota = status.quotaBytes ?? bytes;

@@ -17,7 +17,7 @@ import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { identityOf } from '../resources/names.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { findFullest, findQuota, type MemberSpace, percentOf } from '../resources/space.ts';
+import { describeFullVolumes, findFullest, findQuota, type MemberSpace, percentOf } from '../resources/space.ts';
 import { inUnits } from '../resources/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
@@ -309,6 +309,8 @@ function explainPressure(
   now: Date,
 ): NearQuotaPlan['trouble'] {
   const { cluster, answers, archiving } = observed;
+  const withoutRoom = [...answers].flatMap(([name, { room }]) => (room?.isDiskFull ? name : []));
+  if (withoutRoom.length > 0) return heldUp(describeFullVolumes(withoutRoom));
   const keep = fillNearQuota(spec);
   const slowest = findSlowest(archiving, cluster.status?.clusterId);
   if (!isFull(answers) && slowest && slowest.archived < findTarget(spec, observed, now))
@@ -326,7 +328,7 @@ function explainPressure(
   if (fullest && percentOf(fullest) < keep.percent)
     return heldUp(
       spec.disarm
-        ? 'no member is near its quota. Check whether a disk is full, or a client sends a write that does not fit'
+        ? 'no member is near its quota. Check whether a client sends a write that does not fit'
         : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',
     );
   const where = policyName === undefined ? 'with a RaftCompactionPolicy' : '(spec.nearQuota of the policy)';

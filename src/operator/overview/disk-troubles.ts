@@ -1,9 +1,12 @@
-/** Members whose cure is a new disk: they have diverged, they hang, or their claims are being deleted. Pure. */
+/** Members whose cure is a new or larger disk: they have diverged, hang, are full, or their claims are being deleted. */
 
-import { type AnyCluster, isOwn, type MemberStatus } from '../../api/cluster.ts';
-import { isTrue } from '../../api/conditions.ts';
+import { type AnyCluster, isExternal, isOwn, type MemberStatus } from '../../api/cluster.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import { quorumOf } from '../../engines/engine.ts';
+import { quantity } from '../../kube/quantity.ts';
 import { diskOf, memberNames } from '../resources/names.ts';
+import { suggestLargerDisk } from '../resources/pods/sizing.ts';
+import { describeFullVolumes } from '../resources/space.ts';
 import { describeDeletedClaims } from '../resources/used-claims.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { Step, Trouble } from './finding.ts';
@@ -104,4 +107,25 @@ export function findDeletedClaims(cluster: AnyCluster, related: Related): Troubl
   }));
   const steps = [...first, ...cures];
   return { ...trouble, message: danger, command: steps[0]!.command, steps };
+}
+
+/** A member refuses writes for its volume. No compaction frees what other files take, so the cure is a larger one. */
+export function findFullVolume(cluster: AnyCluster): Trouble | undefined {
+  const { members = [], conditions, diskSize, quorumLoss, sizeBytes = 0 } = cluster.status ?? {};
+  const full = members.filter(({ volumeFull }) => volumeFull).map(({ name }) => name);
+  if (full.length === 0 || quorumLoss || isExternal(cluster)) return undefined;
+  const named = namedAs(cluster);
+  const title = `It refuses writes: the volume of ${full.join(', ')} is full`;
+  const { reason, message = '' } = findCondition(conditions, 'Progressing') ?? {};
+  if (reason === 'DiskCannotGrow')
+    return { id: 'Full', title, message, command: pluginCommand('replace', named, full[0]!), tells: ['progress'] };
+  const present = quantity(diskSize ?? cluster.spec.storage.size) ?? 0;
+  if (reason === 'GrowDisk') {
+    const claim = { ...named, name: diskOf(full[0]!) };
+    return { id: 'Full', title, message, command: kubectlCommand('describe', 'pvc', claim), tells: ['progress'] };
+  }
+  const size = suggestLargerDisk(cluster.spec, present, sizeBytes);
+  const patch = JSON.stringify({ spec: { storage: { size } } });
+  const command = `${kubectlCommand('patch', cluster.kind, named)} --type=merge -p '${patch}'`;
+  return { id: 'Full', title, message: describeFullVolumes(full), command };
 }

@@ -17,7 +17,7 @@ import { findDifference, listOddMembers } from '../resources/odd-members.ts';
 import { isAttachedElsewhere, releaseNode, releaseVolumeSteps } from '../resources/pods/dead-node.ts';
 import { DISARM_BELOW_PERCENT } from '../resources/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
-import { describeDivergedLoss, findDivergence, findLongHang, nameDiverged } from './disk-troubles.ts';
+import { describeDivergedLoss, findDivergence, findFullVolume, findLongHang, nameDiverged } from './disk-troubles.ts';
 import type { Cause, Trouble } from './finding.ts';
 import {
   keepsDisks,
@@ -98,6 +98,8 @@ function judgeWithMajority(
   const notServing: Trouble = { id: 'MembersNotServing', title, message, command, ...cure, follows };
   // No member is replaced while another one is down, so a dead node comes first.
   const known = findDeadNodes(cluster) ?? needsDisk;
+  const fullVolume = findFullVolume(cluster);
+  if (fullVolume) return fullVolume;
   if (isFull(cluster) && isBelowQuota(cluster)) {
     const isHeld = known || (members.some(({ ready }) => !ready) && hasLasted(cluster, patience));
     return isHeld ? describeHeldAlarm(known ?? notServing) : describeAlarmWithRoom(cluster);
@@ -116,7 +118,7 @@ const describeAlarmWithRoom = (cluster: AnyCluster): Trouble => ({
   id: 'Full',
   title: 'It refuses writes, although it is below its quota',
   message:
-    'the alarm NoSpace is active. If a disk is full, enlarge it. Otherwise a compaction that keeps all old revisions ends the alarm',
+    'the alarm NoSpace is active, and no member reports a full volume. A compaction that keeps all old revisions ends the alarm',
   command: pluginCommand('compact', namedAs(cluster)),
 });
 
@@ -125,7 +127,7 @@ const describeHeldAlarm = (absence: Trouble): Trouble => ({
   ...absence,
   id: 'Full',
   title: `It is full. ${absence.title}`,
-  message: `It refuses writes until all members serve, even with a higher quota. If a disk is full, enlarge it. ${absence.message}`,
+  message: `It refuses writes until all members serve, even with a higher quota. ${absence.message}`,
   tells: ['heldAlarm'],
   follows: [],
 });

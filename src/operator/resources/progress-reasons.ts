@@ -73,6 +73,7 @@ const progressWeights = {
   NoPlaceForMember: stalls,
   OddMemberStays: stalls,
   QuotaTooSmall: stalls,
+  MemoryTooSmall: stalls,
   ReplaceInvalid: stalls,
   RestoreEnded: stalls,
   SnapshotFailed: stalls,

@@ -3,6 +3,7 @@ import { type AnyCluster, engineTypeOf, quotaOf } from '../../api/cluster.ts';
 import type { RaftCompaction } from '../../api/compaction.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
+import { diskOf } from './names.ts';
 
 export interface MemberSpace {
   readonly name: string;
@@ -42,6 +43,9 @@ export function findFullest(cluster: AnyCluster, answers: ReadonlyMap<string, Me
 export const percentOf = ({ countedBytes, quotaBytes }: MemberSpace): number => (100 * countedBytes) / quotaBytes;
 
 export const heapPercentOf = ({ room }: MemberStatus): number => 100 * (room?.heapShare ?? 0);
+
+export const describeFullVolumes = (members: readonly string[]): string =>
+  `${members.length === 1 ? 'the volume' : 'the volumes'} ${members.map(diskOf).join(', ')} ${members.length === 1 ? 'is' : 'are'} full. Raise spec.storage.size: the alarm then ends by itself`;
 
 /** If more than this share of the quota is used, a disarmed alarm would be back at once. */
 export const DISARM_BELOW_PERCENT = 90;

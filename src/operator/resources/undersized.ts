@@ -6,7 +6,7 @@ import type { Live } from '../../kube/objects.ts';
 import type { Dependencies } from './dependencies.ts';
 import { memberPods } from './pods/pod-template-merge.ts';
 import { findMemoryLimit } from './pods/pods.ts';
-import { type Load, sizeMember } from './pods/sizing.ts';
+import { describeLimit, type Load, sizeMember } from './pods/sizing.ts';
 import { fitsNewDisks } from './restore-disk.ts';
 
 interface Seen extends Pick<Dependencies, 'settings'> {
@@ -30,15 +30,12 @@ function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Short
   const limit = findMemoryLimit(pods, asked);
   if (limit === undefined || (load?.versions === 0 && load.valueBytes === undefined)) return undefined;
   if (load?.versions === undefined) return recallShortage(cluster, 'MemoryLow');
-  const { memory } = sizeMember(
-    { ...cluster.spec, podTemplate: { resources: { limits: { memory: limit } } } },
-    { ...load, dataBytes: cluster.status?.sizeBytes ?? 0 },
-  );
+  const memory = sizeMemory(cluster, limit, load);
   if (memory.fits) return undefined;
   const advice =
     memory.logBytes > memory.bytes / 2
-      ? `A member keeps its log in memory, and with values of this size it may run out. Set the limit to ${memory.suggested}, or keep fewer entries with spec.log.snapshotThreshold and spec.log.trailingLogs`
-      : `With this many keys and older versions, a member may run out of memory when it starts and catches up. Set the limit to ${memory.suggested}, or delete keys and compact the cluster`;
+      ? `A member keeps its log in memory, and with values of this size it may run out. Set the limit to ${describeLimit(cluster.spec, memory.suggested)}, or keep fewer entries with spec.log.snapshotThreshold and spec.log.trailingLogs`
+      : `With this many keys and older versions, a member may run out of memory when it starts and catches up. Set the limit to ${describeLimit(cluster.spec, memory.suggested)}, or delete keys and compact the cluster`;
   const admitted =
     limit === asked ? '' : `, but members run with ${limit}, from a LimitRange, a webhook or an earlier spec`;
   return {
@@ -46,6 +43,13 @@ function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Short
     message: `spec.podTemplate.resources.limits.memory is ${asked ?? 'not set'}${admitted}. ${advice}`,
   };
 }
+
+/** What the present data need, and whether they fit this limit. */
+export const sizeMemory = ({ spec, status }: RaftCluster, limit: string | number, load: Load) =>
+  sizeMember(
+    { ...spec, podTemplate: { resources: { limits: { memory: limit } } } },
+    { ...load, dataBytes: status?.sizeBytes ?? 0 },
+  ).memory;
 
 /** Members that have run out of memory or disk tell nothing. */
 function recallShortage({ metadata, status }: RaftCluster, reason: string): Shortage | undefined {

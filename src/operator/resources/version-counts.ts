@@ -6,8 +6,7 @@ import type { Pod } from '../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { Polls } from '../runtime/polls.ts';
 import type { Dependencies } from './dependencies.ts';
-import { memberPods } from './pods/pod-template-merge.ts';
-import { findMemoryLimit, podReady } from './pods/pods.ts';
+import { podReady } from './pods/pods.ts';
 import type { Load } from './pods/sizing.ts';
 
 /** Less data have too few keys to matter. */
@@ -33,23 +32,21 @@ export class VersionCounts {
 
   /** Returns the last answer, and undefined until there is one. `versions` is 0 if it does not matter. */
   ask(cluster: Live<RaftCluster>, pods: readonly Live<Pod>[]): Load | undefined {
-    const { certificates, settings } = this.#deps;
+    const { certificates } = this.#deps;
     const key = keyOf(cluster);
     const { sizeBytes = 0, clusterId = '' } = cluster.status ?? {};
-    const hasLimit =
-      findMemoryLimit(pods, memberPods(settings, cluster.spec).resources?.limits?.['memory']) !== undefined;
     const engine = this.#deps.engine(cluster.spec.engine.type);
-    if (sizeBytes < MIN_BYTES || !(hasLimit || engine.readValueBytes)) {
+    if (sizeBytes < MIN_BYTES) {
       this.forget(key);
       return { versions: 0 };
     }
     const pod = pods.find(podReady);
     const endpoint = pod && certificates.endpoint(cluster, pod);
     const logEntries = profileOf(cluster.spec.engine.type).needs.sizeLog?.(cluster.spec, 0).entries ?? 0;
-    const again = `${endpoint !== undefined} ${hasLimit} ${logEntries} ${Math.round(Math.log(sizeBytes) / Math.log(SIZE_STEP))}`;
+    const again = `${endpoint !== undefined} ${logEntries} ${Math.round(Math.log(sizeBytes) / Math.log(SIZE_STEP))}`;
     const ask = async (signal: AbortSignal) =>
       endpoint && {
-        versions: hasLimit ? await engine.countVersions?.(endpoint, { signal, timeoutMs: TIMEOUT_MS }) : 0,
+        versions: await engine.countVersions?.(endpoint, { signal, timeoutMs: TIMEOUT_MS }),
         valueBytes: await engine.readValueBytes?.(endpoint, logEntries, signal),
       };
     this.#polls.ask(key, [{ id: 'count', of: clusterId, again, ask }]);

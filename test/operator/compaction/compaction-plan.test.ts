@@ -326,15 +326,15 @@ describe('the alarm NoSpace', () => {
     expect(run.complete?.message).toContain('c-1 uses 127.0 MiB, more than 90 % of its quota: delete keys');
   });
 
-  test.each([['versions fill the heap', { heapShare: 0.91 }, /limit on versions.*NODE_OPTIONS/]])(
-    'stays while %s, since it would be back at once',
-    (_, room, words) => {
-      const live = liveOf('c-0', {}, { alarms, room: { versions: 1, ...room } });
-      const input = { spec: { clusterName: 'c', disarm: true }, status: {}, live, samples: [], now: start };
-      const quota = { bytes: 2 ** 31, bounds: 'sizeInUseBytes', raise: '' } as const;
-      expect(nextWork({ ...input, quota })).toEqual({ kind: 'done', remarks: [expect.stringMatching(words)] });
-    },
-  );
+  test.each([
+    ['versions fill the heap', { heapShare: 0.91 }, /limit on versions.*NODE_OPTIONS/],
+    ['a volume is full', { heapShare: 0, isDiskFull: true }, /data-c-0 is full. Raise spec.storage.size/],
+  ])('stays while %s, since it would be back at once', (_, room, words) => {
+    const live = liveOf('c-0', {}, { alarms, room: { versions: 1, ...room } });
+    const input = { spec: { clusterName: 'c', disarm: true }, status: {}, live, samples: [], now: start };
+    const quota = { bytes: 2 ** 31, bounds: 'sizeInUseBytes', raise: '' } as const;
+    expect(nextWork({ ...input, quota })).toEqual({ kind: 'done', remarks: [expect.stringMatching(words)] });
+  });
 
   test('depends on the size that the engine’s quota limits', () => {
     const gaps = { size: 127 * MiB, inUse: 20 * MiB };

@@ -183,7 +183,13 @@ test('runs that fail are repeated less and less often', () => {
 test.each([
   ['a run that waits', { outcome: 'WaitingForSnapshot' }, 1, 'waits: WaitingForSnapshot'],
   ['unarchived changes', { more: { archiving: [{ policy: 's' }] } }, 1, '"s" has not archived'],
-  ['a full disk', { more: { answers: using(5, full) } }, 1, 'whether a disk is full'],
+  ['an alarm without a cause', { more: { answers: using(5, full) } }, 1, 'a write that does not fit'],
+  [
+    'a full disk',
+    { more: { answers: using(5, { ...full, room: { versions: 1, heapShare: 0, isDiskFull: true } }) } },
+    1,
+    'data-c-0, data-c-1, data-c-2 are full. Raise spec.storage.size',
+  ],
   ['a refusal by Kubernetes', { refused: 'exceeded quota' }, 0, 'can be created: exceeded quota'],
   ['another policy', { more: { actingPolicy: 'older' } }, 0, '"older" already watches'],
   [

@@ -106,7 +106,7 @@ test("the chart's limit counts too. The warning comes once, stays while no membe
   expect(plan(1_000, status).reason).toBeUndefined();
 });
 
-test('members count only under a limit, and again when their data have grown', async () => {
+test('members count once they have some data, also without a limit, and again when their data have grown', async () => {
   const clock = manualClock();
   let calls = 0;
   const counts = new VersionCounts(
@@ -119,8 +119,8 @@ test('members count only under a limit, and again when their data have grown', a
     await clock.advance(100);
     return ask()?.versions;
   };
-  expect([await countAt(1e9, {}), await countAt(1e6), calls]).toEqual([0, 0, 0]);
-  expect([await countAt(1e9), await countAt(1e9 + 1), await countAt(1.1e9)]).toEqual([1, 1, 2]);
+  expect([await countAt(1e6), calls]).toEqual([0, 0]);
+  expect([await countAt(1e9, {}), await countAt(1e9 + 1), await countAt(1.1e9)]).toEqual([1, 1, 2]);
   counts.close();
 });
 

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "800"
+    raftsman.dev/extent: "802"
 spec:
   group: raftsman.dev
   names:
@@ -3172,6 +3172,13 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                versions:
+                  description: The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of
+                    data.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 versionsPercent:
                   description: How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.
                   type: integer
@@ -3505,6 +3512,9 @@ spec:
                         type: boolean
                       diverged:
                         description: It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.
+                        type: boolean
+                      volumeFull:
+                        description: Its volume has too little free space, so all members refuse writes.
                         type: boolean
                       hungSince:
                         description: Since when this member of etcd has hung while the others serve. A restart does not change this time.

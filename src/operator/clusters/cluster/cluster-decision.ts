@@ -34,6 +34,7 @@ import { bornWith, hasOtherMarks, planDisks } from './objects/disks.ts';
 import { wantedOf } from './objects/member-template.ts';
 import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
 import { readVersionNotes } from './updates/data-version.ts';
+import { findMemoryTooSmall } from './updates/memory-change.ts';
 import { planOutdatedTrust } from './updates/outdated-trust.ts';
 import { findQuotaTooSmall } from './updates/quota-change.ts';
 import { templateAnnotations } from './updates/template-revision.ts';
@@ -152,7 +153,10 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
     snapshots,
     policies,
     pace: observed.pace,
-    refused: findQuotaTooSmall(cluster, children.statefulSet, members) ?? findFatalLimit(cluster, members),
+    refused:
+      findQuotaTooSmall(cluster, children.statefulSet, members) ??
+      findFatalLimit(cluster, members) ??
+      findMemoryTooSmall(observed),
     noted: formed && kept.length > 0 ? readVersionNotes(cluster, profile, kept) : undefined,
     replacesData: observed.replacement?.lineage !== undefined,
     now,

@@ -110,8 +110,10 @@ export function withCures(
   return waits.length === 0 ? work : { ...work, recheckMs: Math.min(...waits) };
 }
 
-/** Asked only once, when an update ends: the alarm of a full disk would return again and again. */
+/** Asked only once, when an update ends: an alarm with another cause would return again and again. */
 function mayDisarm(observed: ClusterObserved): boolean {
   const isForbidden = observed.related?.policies.some(({ spec }) => 'disarm' in spec && !spec.disarm);
-  return hasSpaceAlarm(observed.cluster) && !isForbidden && usedPercent(observed) <= DISARM_BELOW_PERCENT;
+  const isDiskFull = [...statusesIn(observed.views).values()].some(({ room }) => room?.isDiskFull);
+  const hasRoom = !isDiskFull && usedPercent(observed) <= DISARM_BELOW_PERCENT;
+  return hasSpaceAlarm(observed.cluster) && !isForbidden && hasRoom;
 }

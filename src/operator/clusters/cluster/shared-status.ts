@@ -8,7 +8,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import { describeDeadNode } from '../../overview/outage-cures.ts';
 import { MORE_HEAP } from '../../resources/pods/sizing.ts';
 import { isResting } from '../../resources/progress-reasons.ts';
-import { DISARM_BELOW_PERCENT, heapPercentOf } from '../../resources/space.ts';
+import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../../resources/space.ts';
 import { listedMember } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -31,7 +31,7 @@ export interface Cures extends Readonly<Record<Exclude<Alarm['type'], 'Shut'>, s
 
 const ours: Cures = {
   NoSpace:
-    'members refuse writes until there is space. Delete keys, compact and defragment, or raise spec.engine.quotaBytes (or free or grow the disk). If the alarm stays after that, disarm it (etcdctl alarm disarm)',
+    'members refuse writes until there is space. Delete keys, compact and defragment, or raise spec.engine.quotaBytes. If the alarm stays after that, disarm it (etcdctl alarm disarm)',
   Corrupt:
     'its data differ from those of the others, and all members refuse to serve. Delete its disk and its pod, then disarm the alarm (etcdctl alarm disarm): the operator replaces the member',
   unknown:
@@ -48,6 +48,7 @@ const UNKNOWN = 'unknown';
 /** The cure for the member's alarm, if its own answer shows another cause than the quota. */
 function explainNoSpace(answers: readonly MemberStatus[], memberId: string): string | undefined {
   const own = answers.find((answer) => answer.memberId === memberId);
+  if (own?.room?.isDiskFull) return describeFullVolumes([own.name]);
   if (own && heapPercentOf(own) > DISARM_BELOW_PERCENT)
     return `keys and their versions fill its heap, so members refuse writes. Delete keys and compact, or raise ${MORE_HEAP}`;
   return undefined;
@@ -133,8 +134,8 @@ export function worthWriting(
 ): { toWrite?: RaftClusterStatus; waitMs?: number } {
   const old = cluster.status;
   if (same(old, status)) return {};
-  const { revision, index, sizeBytes, versionsPercent, term } = old ?? {};
-  const figures = { revision, index, sizeBytes, versionsPercent, term };
+  const { revision, index, sizeBytes, versions, versionsPercent, term } = old ?? {};
+  const figures = { revision, index, sizeBytes, versions, versionsPercent, term };
   if ((old?.revision ?? old?.index) === undefined || !same(old, { ...status, ...figures })) return { toWrite: status };
   const waitMs = (revisionWrittenAt ?? 0) + REVISION_EVERY_MS - now.getTime();
   return waitMs <= 0 ? { toWrite: status } : { waitMs };

@@ -3,6 +3,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import { deletesHistory } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
+import { findFullVolume } from '../disk-troubles.ts';
 import type { Finding, Trouble } from '../finding.ts';
 import { isBelowQuota, isFull } from '../member-troubles.ts';
 import { nameWithKind } from '../related.ts';
@@ -20,7 +21,8 @@ export const isOfSpace = (reason: string): boolean => reason in spaceTitles;
 /** Why compaction near the quota has not made room. Without a policy, the cluster's own status tells it. */
 export function findSpaceTrouble(cluster: AnyCluster, policy?: Policy): Trouble | undefined {
   const { reason = '', message = '' } = (policy ? findPolicyProblem(policy) : cluster.status?.nearQuota?.trouble) ?? {};
-  if (!isOfSpace(reason)) return undefined;
+  // A full volume has a cure of its own.
+  if (!isOfSpace(reason) || findFullVolume(cluster)) return undefined;
   const teller = policy ?? cluster;
   return {
     id: 'NearQuota',
@@ -59,6 +61,7 @@ export function explainFull(
   { ofSpace, recorded }: { readonly ofSpace: Finding | undefined; readonly recorded: Finding | undefined },
 ): Finding | undefined {
   if (ofMembers === undefined || !isFull(cluster) || ofMembers.tells?.includes('heldAlarm')) return ofMembers;
+  if (findFullVolume(cluster)) return ofMembers;
   const isOfCompaction = recorded?.id === 'Recorded' && recorded.about?.startsWith('RaftCompaction');
   const cause = ofSpace ?? findFutileCompaction(cluster, runs) ?? (isOfCompaction ? recorded : undefined);
   return cause ? { ...cause, id: 'Full', tells: ofMembers.tells, follows: [] } : ofMembers;

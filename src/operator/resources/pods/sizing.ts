@@ -68,6 +68,26 @@ const HEAP_OPTION = 'put NODE_OPTIONS=--max-old-space-size-percentage=50 into sp
 /** What follows "raise" where an embedded member is short of memory. */
 export const MORE_HEAP = `spec.podTemplate.resources.limits.memory if it is set, and ${HEAP_OPTION}`;
 
+/** Up to this limit, Node's heap gets half of the memory by itself. */
+const MAX_PLAIN_LIMIT_BYTES = 4096 * MIB;
+
+/** The suggested memory limit, and what else a member needs to use it. */
+export function describeLimit({ engine, podTemplate }: NewClusterSpec, suggested: string): string {
+  const isCapped = engine.type === 'Embedded' && !isWithin(quantity(suggested) ?? 0, MAX_PLAIN_LIMIT_BYTES);
+  const hasOption = podTemplate?.env?.some(({ name }) => name === 'NODE_OPTIONS');
+  return isCapped && !hasOption ? `${suggested} (and ${HEAP_OPTION})` : suggested;
+}
+
+/** A full quota, with the versions that exist if those are more than usual for it. */
+export const loadAtQuota = (dataBytes: number, versions = 0): Load => ({
+  dataBytes,
+  versions: Math.max(versions, dataBytes / USUAL_VALUE_BYTES),
+});
+
+/** For a full volume. Other files may have filled it, so the data alone do not tell how much it needs. */
+export const suggestLargerDisk = (spec: NewClusterSpec, presentBytes: number, dataBytes: number): string =>
+  suggestSize(Math.max(1.6 * presentBytes, sizeMember(spec, { dataBytes }).disk.bytes));
+
 /** Without clients, a member writes no log and no further snapshot: it holds the archive and the data. */
 export const COPIES_IN_RESTORE_TEST = 2;
 

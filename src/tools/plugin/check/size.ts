@@ -4,7 +4,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import { persistentVolumeClaims } from '../../../kube/kinds.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
+import { describeLimit, loadAtQuota, sizeMember } from '../../../operator/resources/pods/sizing.ts';
 import { inUnits } from '../../../operator/resources/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { advisePending, findUnseenPod, listRunning, type RunningMember, readFlag } from './running-members.ts';
@@ -44,11 +44,14 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
     ...spec,
     podTemplate: { resources: { limits: memory ? { memory } : {} } },
   });
-  const { memory, disk } = sizeMember({ ...limitTo(limit), storage: { ...spec.storage, size } }, { dataBytes });
+  const { memory, disk } = sizeMember(
+    { ...limitTo(limit), storage: { ...spec.storage, size } },
+    loadAtQuota(dataBytes, status?.versions),
+  );
   // The operator may add a limit of its own, which only the pods show.
-  const asked = sizeMember(limitTo(askedLimit ?? limit));
+  const asked = sizeMember(limitTo(askedLimit ?? limit), loadAtQuota(quotaOf(cluster), status?.versions));
   const quota = `the quota of ${inUnits(dataBytes)}`;
-  const setMemory = `spec.podTemplate.resources.limits.memory to ${asked.memory.suggested}`;
+  const setMemory = `spec.podTemplate.resources.limits.memory to ${describeLimit(spec, asked.memory.suggested)}`;
   const short = [...(memory.fits ? [] : [`${limit} of memory`]), ...(disk.fits ? [] : [`a volume of ${size}`])];
   const fields = [
     ...(asked.memory.fits ? [] : [setMemory]),

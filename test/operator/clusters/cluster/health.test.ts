@@ -225,3 +225,37 @@ test('a cluster whose versions fill the heap is told to delete history, or to gi
     health: { state: 'Down', command: 'kubectl raftsman compact c -n default --keep 1000' },
   });
 });
+
+test.each([
+  [undefined, '1Gi', 5e6, true],
+  ['8Gi', '1Gi', 5e6, true],
+  [undefined, '8Gi', 5e6, false],
+  [undefined, '1Gi', 1e5, false],
+  ['512Mi', '1Gi', 5e6, false],
+  ['1Gi', undefined, 5e6, false],
+])('a memory limit from %s to %s with %i versions: held back is %s', (from, to, versions, isHeld) => {
+  const withLimit = (memory?: string) =>
+    running({ spec: { podTemplate: { resources: { limits: memory ? { memory } : {} } } } });
+  const observed = { ...withLimit(from), cluster: withLimit(to).cluster, load: { versions } };
+  const status = statusOf(observed);
+  expect([status?.versions, findCondition(status?.conditions, 'Stalled')?.reason]).toEqual([
+    versions,
+    isHeld ? 'MemoryTooSmall' : undefined,
+  ]);
+  expect(actionsOf(observed).some((action) => action.kind === 'apply' && action.part === 'statefulSet')).toBe(!isHeld);
+});
+
+test('a full volume is named, and the command grows it, whatever compaction reports', () => {
+  const alarms = [{ type: 'NoSpace', memberId: '1a' }];
+  const withFull = viewsOf('c', 0, 3, { alarms, room: { versions: 1, heapShare: 0, isDiskFull: true } });
+  const views = new Map(viewsOf('c', 0, 3, { alarms })).set('c-1', withFull.get('c-1')!);
+  const before = { ...formedStatus, nearQuota: { trouble: { reason: 'CompactionHeldUp', message: 'it waits' } } };
+  expect(statusOf(running({ views, status: before, spec: { storage: { size: '1Gi' } } }))).toMatchObject({
+    alarms: [{ message: expect.stringContaining('data-c-1 is full. Raise spec.storage.size') }],
+    health: {
+      state: 'Down',
+      summary: 'It refuses writes: the volume of c-1 is full',
+      command: `kubectl patch raftcluster c -n default --type=merge -p '{"spec":{"storage":{"size":"2Gi"}}}'`,
+    },
+  });
+});

@@ -430,6 +430,12 @@ const rows: Row[] = [
   ],
   ['no limit', { spec: { podTemplate: {} } }, 'size', /^Note.*no memory limit/],
   [
+    'no limit, and five million versions',
+    { spec: { podTemplate: {} }, status: { versions: 5e6 } },
+    'size',
+    /^Note.*limits.memory to 8Gi .*NODE_OPTIONS/,
+  ],
+  [
     'outgrown',
     { status: { conditions: [condition('Undersized', 'True', 'MemoryLow', 'set the limit')] } },
     'size',
