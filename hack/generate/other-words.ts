@@ -16,7 +16,7 @@ const groups = {
   'verdicts on members': 'Agreed Differ NoMajority',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
-    DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn
+    DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn MarkIgnored
     ManagedElsewhere MemberDefragmented MemberReturned MissedSchedule MovingLeader NodeSilent NoSnapshot NotScaled PromotingMember ProofAbandoned
     ProofFailed RecordsRewound RecoveryReturned RemovingMember RenewingDisk RenewingStatefulSet ReplacingMember RestoreCompleted Restored RestoreFailed
     RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordNotRecorded RootPasswordSet SnapshotCompleted

@@ -63,7 +63,7 @@ export const policySpec = Type.Object(
     deletionPolicy: deletionPolicy(
       'spec.deletionPolicy',
       'Delete',
-      'What happens to an archive when its RaftSnapshot is deleted, by retention or by hand. Delete: it is deleted too. Retain: it stays in the store. Existing snapshots do not change.',
+      'What happens to an archive when retention deletes its RaftSnapshot. Delete: it is deleted too. Retain: it stays in the store. If you delete the RaftSnapshot yourself, the archive always stays. Existing snapshots do not change.',
     ),
     verification: Type.Optional(verificationSpec),
     lockDays: lockDays('an archive'),

@@ -51,7 +51,7 @@ export const snapshotSpec = Type.Object(
     deletionPolicy: deletionPolicy(
       'spec.deletionPolicy',
       'Retain',
-      'What happens to the archive when this RaftSnapshot is deleted. Retain: it stays in the store. Delete: it is deleted too.',
+      "What happens to the archive when this RaftSnapshot is deleted. Retain: it stays in the store. Delete: it is deleted too. But the archive of a policy's snapshot is deleted only if retention or you set the annotation raftsman.dev/expired.",
       another,
     ),
     copyOf: Type.Optional(

@@ -66,7 +66,7 @@ type EncryptionSpec = NonNullable<Type.Static<typeof encryption>>;
 const earlierArchives = Type.Optional(
   choice(
     ['Kept', 'Owned', 'Ignored'],
-    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again. When it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
+    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again. Their archives are never deleted, because the old Kubernetes cluster may still need them. Archived changes from that time stay too. Owned: as Kept, but retention and the annotation raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
   ),
 );
 
@@ -162,6 +162,9 @@ const unrecorded = Type.Object(
   {
     clusterName: text('The name of the cluster.', 253),
     earlier: count('The number of those that are older than this RaftSnapshotStore. No retention deletes them.'),
+    newer: Type.Optional(
+      count('The number of the others, such as those whose RaftSnapshots you have deleted. No retention deletes them.'),
+    ),
     otherWriter: Type.Optional(
       Type.Object(
         { clusterId: text('The ID of that cluster.', 64), time: time('The time of its newest snapshot.') },

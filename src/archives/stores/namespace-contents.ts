@@ -38,7 +38,7 @@ export interface Contents {
   readonly earlierLeft?: number;
   /** Absent without `storeCreatedAt`. */
   readonly unrecorded?: readonly Unrecorded[];
-  /** The answer to `recent`, oldest first. `unrecorded` leaves these out. */
+  /** The answer to `recent`, oldest first. */
   readonly recent?: readonly KnownArchive[];
   /** How many of the oldest of these had no room in the result of a Job. */
   readonly recentLeft?: number;
@@ -82,6 +82,7 @@ export async function takeInventory(
     const returned = (contents.earlier ?? []).map(({ held }) => held).filter(({ key }) => !listed.has(key));
     const { own, others = [] } = (await recent?.read(store, { signal: options.signal })) ?? {};
     for (const held of others) unexpected?.add(held);
+    for (const { held } of own ?? []) unexpected?.add(held, true);
     const unrecorded = await unexpected?.sumUp(store, returned, { signal: options.signal });
     return {
       contents: { ...contents, ...(unrecorded && { unrecorded }), ...(own && { recent: own }) },

@@ -1,4 +1,4 @@
-/** Sums up the archives that have no RaftSnapshot: an earlier Kubernetes cluster has left them, or another one writes them. */
+/** Sums up the archives that have no RaftSnapshot: it was deleted, or an earlier or another Kubernetes cluster has it. */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { count, text, time } from '../../api/schema.ts';
@@ -11,7 +11,8 @@ import type { HeldArchive } from './survey-archives.ts';
 const schema = Type.Object({
   clusterName: text('The name that they have in their keys.', 253),
   earlier: count('How many are older than the RaftSnapshotStore.'),
-  /** The newest of the others. */
+  newer: Type.Optional(count('How many are not.')),
+  /** The newest of these that another RaftSnapshotStore may have written. */
   later: Type.Optional(
     Type.Object({
       clusterId: text('The ID of its cluster.', 64),
@@ -26,28 +27,34 @@ export const isUnrecorded = (value: unknown): value is Unrecorded => Check(schem
 
 export class UnrecordedArchives {
   readonly #storeCreatedAt: Date;
-  readonly #clusters = new Map<string, { earlier: number; later?: HeldArchive }>();
+  readonly #clusters = new Map<string, { earlier: number; newer: number; later?: HeldArchive }>();
 
   constructor(storeCreatedAt: Date) {
     this.#storeCreatedAt = storeCreatedAt;
   }
 
-  add(held: HeldArchive): void {
-    const sum = this.#clusters.get(held.cluster) ?? { earlier: 0 };
+  /** `isOwn`: it is known to be of this RaftSnapshotStore. */
+  add(held: HeldArchive, isOwn = false): void {
+    const sum = this.#clusters.get(held.cluster) ?? { earlier: 0, newer: 0 };
     this.#clusters.set(held.cluster, sum);
-    if (held.takenAt < this.#storeCreatedAt) sum.earlier += 1;
-    else if (sum.later === undefined || held.takenAt > sum.later.takenAt) sum.later = held;
+    if (!isOwn && held.takenAt < this.#storeCreatedAt) {
+      sum.earlier += 1;
+      return;
+    }
+    sum.newer += 1;
+    if (!isOwn && (sum.later === undefined || held.takenAt > sum.later.takenAt)) sum.later = held;
   }
 
   /** `returned`: those that are about to get a RaftSnapshot. The clusters with the latest writes come first. */
   async sumUp(store: Store, returned: readonly HeldArchive[], options: StoreCallOptions): Promise<Unrecorded[]> {
     const sums = [...this.#clusters]
-      .map(([clusterName, { earlier, later }]) => ({
+      .map(([clusterName, { earlier, newer, later }]) => ({
         clusterName,
         earlier: earlier - returned.filter(({ cluster }) => cluster === clusterName).length,
+        ...(newer > 0 && { newer }),
         later,
       }))
-      .filter(({ earlier, later }) => earlier > 0 || later)
+      .filter(({ earlier, newer }) => earlier > 0 || newer)
       .sort((a, b) => Number(b.later?.takenAt ?? 0) - Number(a.later?.takenAt ?? 0))
       .slice(0, MAX_UNRECORDED)
       .map(async ({ later, ...sum }) => ({ ...sum, ...(later && (await describeLater(store, later, options))) }));

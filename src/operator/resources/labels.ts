@@ -58,11 +58,13 @@ export const REPLACEMENT = 'raftsman.dev/replacement';
 export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 /** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
 export const VERIFY = 'raftsman.dev/verify';
+/** Set by retention or by users on a RaftSnapshot: the operator deletes its archive, and then the object. */
+export const EXPIRED = 'raftsman.dev/expired';
 /** Set by users on a RaftSnapshot: unless the value is `false`, its archive stays when the object is deleted. */
 export const KEEP_ARCHIVE = 'raftsman.dev/keep-archive';
 /** Set by users on a RaftSnapshotStore: whenever the value changes, the operator checks the store and its archives. */
 export const CHECK = 'raftsman.dev/check';
-/** Set by users on a RaftSnapshotStore: with each new value, its earlier archives get their RaftSnapshots again. */
+/** Set by users on a RaftSnapshotStore: with each new value, its archives get their RaftSnapshots again. */
 export const FIND_ARCHIVES = 'raftsman.dev/find-archives';
 /** Set by users on a RaftSnapshotPolicy: a time. All drops in the number of keys up to then are accepted. */
 export const ACCEPT_KEY_DROP = 'raftsman.dev/accept-key-drop';

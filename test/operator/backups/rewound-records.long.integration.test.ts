@@ -11,8 +11,7 @@ import { openStore } from '../../../src/archives/stores/open-store.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { EXPIRED } from '../../../src/operator/resources/expired-snapshots.ts';
-import { BROUGHT_BACK, KEEP_ARCHIVE, POLICY } from '../../../src/operator/resources/labels.ts';
+import { BROUGHT_BACK, EXPIRED, KEEP_ARCHIVE, POLICY } from '../../../src/operator/resources/labels.ts';
 import { isSound } from '../../../src/operator/resources/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { until } from '../../setup/until.ts';
@@ -87,7 +86,7 @@ const awaitRecords = (ground: Ground, wanted: readonly string[]) => {
 };
 
 async function remove({ client, namespace, until }: Ground, name: string) {
-  await client.delete(kinds.snapshot, { namespace, name });
+  await client.patch(kinds.snapshot, { namespace, name }, { metadata: { annotations: { [EXPIRED]: 'true' } } });
   await until(kinds.snapshot, name, (one) => one === undefined);
 }
 

@@ -360,8 +360,9 @@ spec:
                   minimum: 0
                   maximum: 100
                 deletionPolicy:
-                  description: "What happens to an archive when its RaftSnapshot is deleted, by retention or by hand. Delete: it is
-                    deleted too. Retain: it stays in the store. Existing snapshots do not change. Default: Delete."
+                  description: "What happens to an archive when retention deletes its RaftSnapshot. Delete: it is deleted too. Retain: it
+                    stays in the store. If you delete the RaftSnapshot yourself, the archive always stays. Existing
+                    snapshots do not change. Default: Delete."
                   type: string
                   enum:
                     - Retain

@@ -165,7 +165,8 @@ spec:
                       reason: FieldValueForbidden
                 deletionPolicy:
                   description: "What happens to the archive when this RaftSnapshot is deleted. Retain: it stays in the store. Delete: it
-                    is deleted too. Default: Retain."
+                    is deleted too. But the archive of a policy's snapshot is deleted only if retention or you set the
+                    annotation raftsman.dev/expired. Default: Retain."
                   type: string
                   enum:
                     - Retain

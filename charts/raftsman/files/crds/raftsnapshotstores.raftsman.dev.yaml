@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "513"
+    raftsman.dev/extent: "514"
 spec:
   group: raftsman.dev
   names:
@@ -496,9 +496,9 @@ spec:
                 earlierArchives:
                   description: "What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after
                     the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again.
-                    When it is deleted, the archive stays, because the old Kubernetes cluster may still need it.
-                    Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its
-                    RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old
+                    Their archives are never deleted, because the old Kubernetes cluster may still need them. Archived
+                    changes from that time stay too. Owned: as Kept, but retention and the annotation
+                    raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if the old
                     Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept."
                   type: string
                   enum:
@@ -2480,6 +2480,12 @@ spec:
                         maxLength: 253
                       earlier:
                         description: The number of those that are older than this RaftSnapshotStore. No retention deletes them.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      newer:
+                        description: The number of the others, such as those whose RaftSnapshots you have deleted. No retention deletes them.
                         type: integer
                         format: int64
                         minimum: 0

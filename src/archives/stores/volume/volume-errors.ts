@@ -43,7 +43,7 @@ function adviceOn(code: StoreErrorCode, volume: string): string | undefined {
     case 'STORE_NOT_WRITABLE':
       return `${volume} is read-only: name a claim that can be written, of access mode ReadWriteOnce or ReadWriteMany`;
     case 'STORE_FULL':
-      return `${volume} is full: ask for more in its spec.resources.requests.storage, or keep fewer archives there. If archived changes fill it, lower spec.changes.keepDays of their policy, or run raftsman archive delete-changes`;
+      return `${volume} is full: ask for more in its spec.resources.requests.storage, or delete archives there. If archived changes fill it, lower spec.changes.keepDays of their policy, or run raftsman archive delete-changes`;
     default:
       return undefined;
   }

@@ -22,7 +22,7 @@ import { explainReadOnly, isFull, readySince, storeFor } from '../../resources/s
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';
-import { holdForArchive } from '../store/archive-ownership.ts';
+import { markExpired } from '../store/archive-ownership.ts';
 import { listOfOtherWriters } from '../store/other-writers.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
@@ -382,7 +382,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };
     },
-    hold: (snapshot) => holdForArchive(deps, snapshot),
+    hold: (snapshot) => markExpired(deps, snapshot),
     queue: {
       wait: (policy, run, scheduled) => waitOf(deps, queues, policy, run, scheduled),
       leave: (policy) => queues.leave(policy),

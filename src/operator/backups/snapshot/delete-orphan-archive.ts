@@ -1,5 +1,5 @@
 /**
- * Deletes the archives of snapshots that a user has deleted, where they have no finalizer (see `isHeldBack`). If the operator is not running
+ * Deletes the archives of single snapshots that a user has deleted, where they have no finalizer (see `isHeldBack`). If the operator is not running
  * then, the archive stays in the store. If the user keeps the archive, the store gets a note of that instead.
  */
 
@@ -12,7 +12,7 @@ import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
 import { placeJob } from '../../resources/claim-node.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
-import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER, isSingleToDelete } from '../../resources/expired-snapshots.ts';
 import { isAtWork } from '../../resources/jobs/job-state.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
@@ -116,7 +116,7 @@ function chooseTask(snapshot: Live<RaftSnapshot>, { settings, views }: Dependenc
   const isKept = isArchiveKept(snapshot) || (isHeld && !hasIt && metadata.deletionTimestamp === undefined);
   if (isKept) return status?.sizeBytes === undefined || status.kept ? undefined : 'keep';
   // If the snapshot had the finalizer, its archive was deleted first.
-  return isHeld || hasIt ? undefined : 'delete';
+  return isSingleToDelete(snapshot) && !isHeld && !hasIt ? 'delete' : undefined;
 }
 
 function findWhyItStays(

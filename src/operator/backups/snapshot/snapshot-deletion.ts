@@ -10,7 +10,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER, losesArchive } from '../../resources/expired-snapshots.ts';
 import { currentJob, isAtWork, type JobState, remedy, withCure } from '../../resources/jobs/job-state.ts';
 import { KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
@@ -34,6 +34,8 @@ const ASK_AGAIN_MS = 15_000;
 export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, store } = observed;
   if (!hasFinalizer(snapshot, ARCHIVE_FINALIZER)) return { actions: [] };
+  // A policy's stored snapshot may still have the finalizer.
+  if (!losesArchive(snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
   const [removal, state] = currentJob(observed, [jobNames.remove(snapshot.metadata.name)], now);
   // A Job that still writes would put the archive back.
   const others = observed.jobs.filter((job) => job !== removal && job.metadata.deletionTimestamp === undefined);

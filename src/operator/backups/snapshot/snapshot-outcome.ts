@@ -120,7 +120,7 @@ export function fail(
 ): SnapshotPlan {
   const { copyOf } = observed.snapshot.spec;
   const what = copyOf === undefined ? 'the snapshot' : `the copy of RaftSnapshot "${copyOf}"`;
-  const message = `${what} failed: ${withRoomCure(why, code, observed.store?.status?.trial)}. ${again}`;
+  const message = `${what} failed: ${withRoomCure(why, code, { namespace: observed.snapshot.metadata.namespace, trial: observed.store?.status?.trial })}. ${again}`;
   const event = warning('SnapshotFailed', 'TakeSnapshot', message);
   // There is no archive that a lock could protect.
   const unlocked = observed.snapshot.status?.lockedUntil === undefined ? {} : { lockedUntil: undefined };

@@ -9,10 +9,10 @@ import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
-import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER, hasUnclearMark, isSingleToDelete } from '../../resources/expired-snapshots.ts';
 import { readHold } from '../../resources/holds.ts';
 import { currentJob, expiries, remedy, withCure } from '../../resources/jobs/job-state.ts';
-import { FOUND_BY, INHERITED_IN, TAKEN_AT } from '../../resources/labels.ts';
+import { EXPIRED, FOUND_BY, INHERITED_IN, TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { pastOf, type RunPast } from '../../resources/outcome.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
@@ -115,12 +115,15 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
   // A stored snapshot may have the finalizer where it would get none today.
   if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
     actions.push({ kind: 'removeFinalizer' });
+  if (hasUnclearMark(snapshot)) {
+    const text = `the annotation ${EXPIRED} has no effect with this value. To delete the archive and this RaftSnapshot, set it to true`;
+    actions.push({ kind: 'event', event: warning('MarkIgnored', 'DeleteArchive', text) });
+  }
   const isFound = [FOUND_BY, INHERITED_IN].some((one) => snapshot.metadata.annotations?.[one] !== undefined);
   if (past.kind === 'returned' && past.write.key !== keyOfArchive(snapshot) && !isFound) {
-    const stays =
-      snapshot.spec.deletionPolicy === 'Delete'
-        ? ', and its archive, if it still exists, stays when this object is deleted'
-        : '';
+    const stays = isSingleToDelete(snapshot)
+      ? ', and its archive, if it still exists, stays when this object is deleted'
+      : '';
     const text = `this snapshot was taken before the object was deleted and created again. It has its status back, and nothing is taken${stays}. For a new snapshot, create a RaftSnapshot with another name`;
     actions.push({ kind: 'event', event: note('SnapshotReturned', 'TakeSnapshot', text) });
   }

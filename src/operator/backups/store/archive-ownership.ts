@@ -4,11 +4,10 @@ import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
-import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { ARCHIVE_FINALIZER, EXPIRED } from '../../resources/expired-snapshots.ts';
-import { FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../../resources/labels.ts';
+import { isSingleToDelete } from '../../resources/expired-snapshots.ts';
+import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../../resources/labels.ts';
 import { archiveKey } from '../../resources/names.ts';
 import { provenOutcome } from '../../resources/outcome.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
@@ -63,37 +62,20 @@ export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
  * Whether Raftsman's finalizer holds a snapshot until its archive is deleted. If the operator or its Role is deleted with the namespace, it
  * could never remove that finalizer.
  */
-export function isHeldBack(
-  { metadata, spec }: Live<RaftSnapshot>,
-  { operatorNamespace, hasRoles }: PodSettings,
-): boolean {
-  return spec.deletionPolicy === 'Delete' && metadata.namespace !== operatorNamespace && !hasRoles;
+export function isHeldBack(snapshot: Live<RaftSnapshot>, { operatorNamespace, hasRoles }: PodSettings): boolean {
+  return isSingleToDelete(snapshot) && snapshot.metadata.namespace !== operatorNamespace && !hasRoles;
 }
 
 /** Whether a user wants the archive to outlive the object. */
 export const isArchiveKept = ({ metadata }: RaftSnapshot): boolean =>
   (metadata.annotations?.[KEEP_ARCHIVE] ?? 'false') !== 'false';
 
-/** Whether the archive is deleted with the snapshot: only if this very object wrote it, or has inherited it. */
-function owesDeletion(snapshot: Live<RaftSnapshot>): boolean {
-  const isOwn =
-    snapshot.status?.key === keyOfArchive(snapshot) || INHERITED_IN in (snapshot.metadata.annotations ?? {});
-  return snapshot.spec.deletionPolicy === 'Delete' && isOwn;
-}
-
-/**
- * For a snapshot that its policy gives up, so that its archive is deleted too. Resolves to the object if it is marked, and must not be deleted
- * yet. Otherwise it has the finalizer, which it may have lost while the operator was removed.
- */
-export async function holdForArchive(
-  { client, settings, clock }: Pick<Dependencies, 'client' | 'settings' | 'clock'>,
-  snapshot: Live<RaftSnapshot>,
+/** For a snapshot that its policy gives up. Resolves to the marked object, or to nothing if its archive is retained. */
+export async function markExpired(
+  { client, clock }: Pick<Dependencies, 'client' | 'clock'>,
+  { metadata, spec }: Live<RaftSnapshot>,
 ): Promise<Live<RaftSnapshot> | undefined> {
-  const { metadata, spec } = snapshot;
-  if (spec.deletionPolicy === 'Delete' && !isHeldBack(snapshot, settings)) {
-    const annotations = { [EXPIRED]: timestamp(new Date(clock.now())) };
-    return client.patch<RaftSnapshot>(raftSnapshot, metadata, { metadata: { uid: metadata.uid, annotations } });
-  }
-  if (owesDeletion(snapshot)) await addFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER);
-  return undefined;
+  if (spec.deletionPolicy !== 'Delete') return undefined;
+  const annotations = { [EXPIRED]: timestamp(new Date(clock.now())) };
+  return client.patch<RaftSnapshot>(raftSnapshot, metadata, { metadata: { uid: metadata.uid, annotations } });
 }

@@ -16,12 +16,10 @@ import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { ARCHIVE_FINALIZER } from '../../resources/expired-snapshots.ts';
 import { FOUND_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
 import { counted } from '../../resources/units.ts';
 import { runName } from '../../schedule/index.ts';
-import { isHeldBack } from './archive-ownership.ts';
 import { planSearch } from './earlier-search.ts';
 
 /** Archives from before this time get their RaftSnapshots; undefined if none do. */
@@ -30,6 +28,10 @@ export function awaitedSince(store: Live<RaftSnapshotStore>): Date | undefined {
   const awaits = planSearch(store).earlierArchives === 'Awaited';
   return awaits && spec.earlierArchives !== 'Ignored' ? new Date(metadata.creationTimestamp) : undefined;
 }
+
+/** Whether a user has asked for the RaftSnapshots of all archives, also of those whose RaftSnapshots were deleted. */
+export const awaitsDeleted = (store: Live<RaftSnapshotStore>): boolean =>
+  awaitedSince(store) !== undefined && planSearch(store).earlierSearch?.request !== undefined;
 
 /** For the status of the store. */
 export function listEarlierChanges(earlier: readonly Earlier[]) {
@@ -69,7 +71,7 @@ interface Created {
 
 /** `records`: the oldest first. */
 export async function createRecords(
-  { client, views, settings }: Dependencies,
+  { client, views }: Dependencies,
   records: readonly Live<RaftSnapshot>[],
   log: Log,
 ): Promise<Created> {
@@ -79,11 +81,9 @@ export async function createRecords(
   while (left.length > 0)
     await Promise.all(
       left.splice(0, atOnce).map(async (record) => {
-        const { metadata } = record;
         const key = provenOutcome(record)?.key ?? '';
-        const held = isHeldBack(record, settings) ? { ...metadata, finalizers: [ARCHIVE_FINALIZER] } : metadata;
         try {
-          views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, { ...record, metadata: held }));
+          views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, record));
           created.keys.push(key);
         } catch (error) {
           if (isAlreadyExists(error)) created.taken += 1;
@@ -118,7 +118,7 @@ export function buildSnapshotRecord(
         ...(scheduled ? { [SCHEDULED_AT]: scheduled, [MADE_AT]: scheduled } : {}),
       },
     },
-    // Unless it has moved or a user keeps the archive, the store decides whether the archive is deleted with this object, at the time of the deletion.
+    // Unless it has moved or a user keeps the archive, the store decides whether retention deletes the archive.
     spec: {
       clusterName: cluster,
       storeName: store.metadata.name,

@@ -40,19 +40,42 @@ export function buildLostRecords(
   return lost.flatMap((known) => {
     const { held, facts } = known;
     if (facts?.record === undefined || facts.kept) return [];
-    // A policy makes up for the snapshot that it seems to have missed, under the same name.
-    const name = taken.has(held.snapshot) ? spareName(held) : held.snapshot;
-    taken.add(name);
-    const bare = buildBare(store, name, known, facts.record, around);
+    const bare = buildBare(store, takeName(held, taken), known, facts.record, around);
     return [withOutcomeOf(bare, store, known, 'and a restore of Kubernetes objects has lost its RaftSnapshot')];
   });
+}
+
+/**
+ * For archives of this store whose RaftSnapshots were deleted. They join no policy, and are retained: a user who only
+ * asks for a list must lose no archive by that.
+ */
+export function buildDeletedRecords(
+  store: Live<RaftSnapshotStore>,
+  archives: readonly KnownArchive[],
+  snapshots: readonly Snapshot[],
+): Snapshot[] {
+  const recorded = new Set(snapshots.map(keyInRecord));
+  const taken = new Set(snapshots.map(({ metadata }) => metadata.name));
+  return archives
+    .filter(({ held }) => !recorded.has(held.key))
+    .map((known) => {
+      const bare = buildBare(store, takeName(known.held, taken), known, {}, { snapshots, policies: [] });
+      return withOutcomeOf(bare, store, known, 'and its first RaftSnapshot was deleted');
+    });
+}
+
+/** A policy makes up for a snapshot that it seems to have missed, under the same name. */
+function takeName(held: KnownArchive['held'], taken: Set<string>): string {
+  const name = taken.has(held.snapshot) ? spareName(held) : held.snapshot;
+  taken.add(name);
+  return name;
 }
 
 function buildBare(
   store: Live<RaftSnapshotStore>,
   name: string,
   { held }: KnownArchive,
-  note: RecordNote,
+  note: Partial<RecordNote>,
   around: Namespace,
 ): Snapshot {
   const policy = around.policies.find(({ metadata }) => metadata.name === note.policy);
@@ -82,7 +105,7 @@ function buildBare(
   } as unknown as Snapshot;
 }
 
-function labelsOf(cluster: string, note: RecordNote, policy: RaftSnapshotPolicy | undefined): Labels {
+function labelsOf(cluster: string, note: Partial<RecordNote>, policy: RaftSnapshotPolicy | undefined): Labels {
   if (note.policy === undefined) return {};
   const marks = { [MANAGED_BY]: 'raftsman', [CLUSTER]: cluster };
   if (note.copyOf !== undefined) return { ...marks, [COPIED_BY]: note.policy };

@@ -1,8 +1,10 @@
 /** Notices a second cluster that backs up under the name of one here, and keeps retention away from its archives. Pure. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Unrecorded } from '../../../archives/stores/unrecorded-archives.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -11,24 +13,32 @@ import { warning } from '../../runtime/event-words.ts';
 import { nextAfter, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { keyOfArchive, ownsArchive } from './archive-ownership.ts';
 
-/** The next `status.unrecorded`. `snapshots`: those of this store. */
+/** The next `status.unrecorded`. `snapshots`: those of this store. `recent`: see `Contents`. */
 export function planUnrecorded(
   store: RaftSnapshotStore,
   found: readonly Unrecorded[],
   findCluster: (name: string) => Live<AnyCluster> | undefined,
   snapshots: readonly RaftSnapshot[],
+  recent: readonly KnownArchive[] = [],
 ) {
+  // A look does not expect the archive of a snapshot that is still being written, or whose deletion is held up.
+  const recentKeys = new Set(recent.map(({ held }) => held.key));
+  const unexpected = snapshots.filter(
+    ({ status }) => recentKeys.has(status?.key ?? '') || findCondition(status?.conditions, 'Deleting'),
+  );
   // The archives in a read-only store are expected to be another cluster's.
   const all = (store.spec.readOnly ? [] : found)
-    .map(({ clusterName, earlier, later }) => {
+    .map(({ clusterName, earlier, newer = 0, later }) => {
+      const recorded = unexpected.filter(({ spec }) => spec.clusterName === clusterName).length;
       const isOther = later && isOfOtherCluster(later, findCluster(clusterName), snapshots);
       return {
         clusterName,
         earlier,
+        newer: Math.max(0, newer - recorded) || undefined,
         otherWriter: isOther ? { clusterId: later.clusterId, time: later.time } : undefined,
       };
     })
-    .filter(({ earlier, otherWriter }) => earlier > 0 || otherWriter);
+    .filter(({ earlier, newer, otherWriter }) => earlier > 0 || newer || otherWriter);
   const events = all.flatMap(({ clusterName, otherWriter }) =>
     otherWriter && otherWriter.clusterId !== findUnrecorded(store, clusterName)?.otherWriter?.clusterId
       ? [warning('PrefixShared', 'CheckStore', describeOtherWriter(store, clusterName, otherWriter))]

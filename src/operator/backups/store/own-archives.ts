@@ -7,8 +7,9 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
+import { losesArchive } from '../../resources/expired-snapshots.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
-import { keyOfArchive, ownsArchive } from './archive-ownership.ts';
+import { isArchiveKept, keyOfArchive, ownsArchive } from './archive-ownership.ts';
 import type { Sums } from './store-plan.ts';
 
 /** The archive of a RaftSnapshot in this Kubernetes cluster. */
@@ -30,17 +31,25 @@ export interface Counted {
   readonly own: OwnArchives;
 }
 
+const goesWithObject = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore>): boolean =>
+  losesArchive(snapshot) && !isArchiveKept(snapshot) && ownsArchive(snapshot, store);
+
+/** Whether the archive is being deleted, and no condition says that something holds that up. */
+const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore>): boolean =>
+  snapshot.metadata.deletionTimestamp !== undefined &&
+  goesWithObject(snapshot, store) &&
+  !findCondition(snapshot.status?.conditions, 'Deleting');
+
 /** `snapshots`: those of this store. */
 function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
-      const { metadata, spec, status = {} } = snapshot;
+      const { metadata, status = {} } = snapshot;
       if (!isTrue(status.conditions, 'Complete') || status.key === undefined) return [];
       // The count has left it out already.
       if (isMarkedMissing(snapshot)) return [[metadata.uid, { isNew: false, sizeBytes: 0, takenAt: 0, stays: true }]];
-      const stays = spec.deletionPolicy !== 'Delete' || !ownsArchive(snapshot, store);
-      // The archive is about to be deleted, unless a condition says what holds it up.
-      if (metadata.deletionTimestamp && !stays && !findCondition(status.conditions, 'Deleting')) return [];
+      if (isAboutToGo(snapshot, store)) return [];
+      const stays = !goesWithObject(snapshot, store);
       const takenAt = Date.parse(status.completionTime ?? metadata.creationTimestamp);
       const isNew = status.key === keyOfArchive(snapshot);
       return [[metadata.uid, { isNew, sizeBytes: status.sizeBytes ?? 0, takenAt, stays }]];
@@ -48,10 +57,12 @@ function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<Ra
   );
 }
 
-/** What the store holds now. `own`: the archives of today's RaftSnapshots. */
-function heldNow({ sums, own: before }: Counted, own: OwnArchives): Sums {
+/** What the store holds now. `own`: the archives of today's RaftSnapshots. `going`: the UIDs of those about to go. */
+function heldNow({ sums, own: before }: Counted, own: OwnArchives, going: ReadonlySet<string>): Sums {
   const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid));
-  const went = Object.entries(before).filter(([uid, { stays }]) => !stays && !Object.hasOwn(own, uid));
+  const went = Object.entries(before).filter(
+    ([uid, { stays }]) => (!stays || going.has(uid)) && !Object.hasOwn(own, uid),
+  );
   const total = (some: readonly [string, Own][]) => some.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);
   const count = Math.max(0, sums.count + came.length - went.length);
   if (count === 0) return { count, bytes: 0 };
@@ -87,7 +98,8 @@ export class HeldByStores {
     const last = this.#last.get(key) ?? readRecordedCounts(store, own);
     const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
     if (!before) return undefined;
-    const sums = heldNow(before, own);
+    const going = this.#views.snapshots.byIndex('store', key).filter((snapshot) => isAboutToGo(snapshot, store));
+    const sums = heldNow(before, own, new Set(going.map(({ metadata }) => metadata.uid)));
     this.#last.set(key, { sums, own, from: counted ?? this.#last.get(key)?.from });
     return sums;
   }

@@ -15,7 +15,8 @@ import { counted } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { deleteCascading, writeStatus } from '../../runtime/writes.ts';
-import { awaitedSince, createRecords } from './existing-archives.ts';
+import { awaitedSince, awaitsDeleted, createRecords } from './existing-archives.ts';
+import { buildDeletedRecords } from './lost-records.ts';
 import { enterRecords, hasGoneBack, isDoubted } from './record-ledger.ts';
 import { planRewind, type RewindPlan } from './rewind-plan.ts';
 import type { StoreFinding } from './store-plan.ts';
@@ -77,9 +78,10 @@ export class Rewinds {
   }
 
   /** Which archives a look at the store should report. */
-  ask(key: Key): RecentQuestion | undefined {
-    const { uid, ledger, comparedUntil = '', isUnsettled } = this.#watched.get(key) ?? {};
+  ask(store: Store): RecentQuestion | undefined {
+    const { uid, ledger, comparedUntil = '', isUnsettled } = this.#watched.get(keyOf(store)) ?? {};
     if (uid === undefined || ledger === undefined || isUnsettled) return undefined;
+    if (awaitsDeleted(store)) return { store: uid, since: new Date(0) };
     return { store: uid, since: new Date(Math.max(Date.parse(ledger.since), Date.parse(comparedUntil) || 0)) };
   }
 
@@ -107,11 +109,19 @@ export class Rewinds {
         account: settings.accountUid,
       });
     const settled = plan ? await this.#carryOut(store, plan, log) : untouched;
-    // The result of a Job had no room for all.
-    if (recentLeft && settled.returned.length > 0) this.#lookAgain(keyOf(store));
-    else if (contents?.recent && lookedAt !== undefined && !recentLeft)
+    // Only a look that began after the request has `earlier`.
+    const asked =
+      awaitsDeleted(store) && contents?.earlier
+        ? recent.filter(({ held }) => !settled.returned.includes(held.key))
+        : [];
+    const deleted =
+      asked.length > 0 ? buildDeletedRecords(store, asked, views.snapshots.cache.list().filter(isBeside)) : [];
+    const returned = [...settled.returned, ...(await createRecords(this.#deps, deleted, log)).keys];
+    // The count has these as archives without a record, and the result of a Job may have had no room for all.
+    if (returned.length > 0) this.#lookAgain(keyOf(store));
+    if (contents?.recent && lookedAt !== undefined && !recentLeft)
       watched.comparedUntil = timestamp(new Date(lookedAt - OVERLAP_MS));
-    return settled;
+    return { ...settled, returned };
   }
 
   forget(key: Key): void {

@@ -8,6 +8,7 @@ import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { losesArchive } from '../../resources/expired-snapshots.ts';
 import { CHECK } from '../../resources/labels.ts';
 import { isMarkedMissing, usesWithKey } from '../../resources/restorable.ts';
 import { type Reference, References } from '../../resources/stores/secret-references.ts';
@@ -91,9 +92,14 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const contents = new ContentsPolls(deps, secrets, held, wake);
   const byJob = new LooksByJob(deps, STORE_CONTROLLER, awaited, reportJob);
   const keys = new KeyChecks(deps, secrets, wake);
-  const rewinds = new Rewinds(deps, (key) => {
+  const countAgain = (key: Key) => {
     byJob.doubt(key);
     contents.forget(key);
+    wake(key);
+  };
+  const rewinds = new Rewinds(deps, countAgain);
+  const unsubscribe = views.snapshots.cache.subscribe((before, after) => {
+    if (before && !after && leavesArchiveByHand(before)) countAgain(keyBeside(before, before.spec.storeName));
   });
   /** The version of each store, and of the objects that it names, at the last check. After a change, earlier results do not count. */
   const lookedAt = new Map<Key, string>();
@@ -178,7 +184,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     }
     byJob.leave(key);
     if (looked.finding.kind === 'ready') {
-      const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(key)) ?? {};
+      const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(store)) ?? {};
       const sums = held.now(key, store, counted);
       const finding = { ...looked.finding, ...seen, contents: sums && { ...counted?.contents, ...sums } };
       await report(store, finding, looked, context);
@@ -220,7 +226,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     found: JobInputs,
   ): Promise<ReconcileResult> {
     keys.leaveToJob(key);
-    const asked = { recent: rewinds.ask(key), keyQuestion: keys.questionOf(key) };
+    const asked = { recent: rewinds.ask(store), keyQuestion: keys.questionOf(key) };
     const result = await byJob.reconcile(key, store, context, { ...found, ...asked });
     const now = views.stores.get(key);
     const sums = now && held.now(key, now);
@@ -261,12 +267,11 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const settled = finding.kind === 'ready' ? await rewinds.settle(written, finding, log) : undefined;
     if (!isPlaceGone(finding)) await markSnapshots(store, finding, new Date(now), settled?.dropped);
     if (!settled || finding.kind !== 'ready' || finding.contents === undefined) return;
-    await reportEarlier(
-      await reportUnrecorded(settled.store, finding.contents),
-      finding.contents,
-      new Set([...(finding.sightings?.keys ?? []), ...settled.returned]),
-      log,
-    );
+    const counted = await reportUnrecorded(settled.store, finding.contents);
+    // The search goes on while a Job has no room for all archives that get their records back.
+    if (finding.contents.recentLeft && settled.returned.length > 0) return;
+    const recorded = new Set([...(finding.sightings?.keys ?? []), ...settled.returned]);
+    await reportEarlier(counted, finding.contents, recorded, log);
   }
 
   async function reportUnrecorded(
@@ -280,6 +285,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       found.unrecorded,
       findCluster,
       views.snapshots.byIndex('store', keyOf(store)),
+      found.recent,
     );
     const status: RaftSnapshotStoreStatus = { ...store.status, unrecorded };
     if (same(status, store.status)) return store;
@@ -398,6 +404,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       }
     },
     close() {
+      unsubscribe();
       references.close();
       statusPolls.close();
       contents.close();
@@ -406,6 +413,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     },
   };
 }
+
+/** Retention marks such a snapshot first. So a user has deleted it, and `check` should soon count its archive. */
+const leavesArchiveByHand = (snapshot: Live<RaftSnapshot>): boolean =>
+  snapshot.spec.deletionPolicy === 'Delete' && !losesArchive(snapshot) && snapshot.status?.sizeBytes !== undefined;
 
 function readSightings(finding: StoreFinding, snapshots: readonly RaftSnapshot[]): Sightings | undefined {
   if (finding.kind === 'ready') return finding.sightings;

@@ -328,7 +328,10 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
     case 'refused':
       return no(
         reasons[finding.code] ?? 'CheckFailed',
-        withRoomCure(withSecretName(store, finding.message), finding.code, trial),
+        withRoomCure(withSecretName(store, finding.message), finding.code, {
+          namespace: store.metadata.namespace,
+          trial,
+        }),
       );
   }
 }

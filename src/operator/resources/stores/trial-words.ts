@@ -1,5 +1,6 @@
 /** What the trial of a store means for its users, in the condition `Ready` and in `check`. Pure. */
 import type { StoreTrial } from '../../../api/store.ts';
+import { expireCommand } from '../expired-snapshots.ts';
 
 const faults = {
   Saves: 'its trial has failed, so snapshots will probably fail',
@@ -18,8 +19,15 @@ export const describeVersions = ({ keepsVersions }: Partial<StoreTrial>): string
 export const ROOM_WITH_VERSIONS =
   'the bucket keeps deleted archives as versions, so deleting frees nothing: add a lifecycle rule that expires old versions, or raise its quota';
 
-/** Adds the cure for a full bucket with versions to the message of an error with this code. */
-export function withRoomCure(message: string, code: string | undefined, trial: StoreTrial | undefined): string {
-  if (code !== 'STORE_FULL' || !trial?.keepsVersions) return message;
-  return `${message.replace(/\.$/, '')}. But ${ROOM_WITH_VERSIONS}`;
+/** Adds the cure for a full store to the message of an error with this code. */
+export function withRoomCure(
+  message: string,
+  code: string | undefined,
+  { namespace, trial }: { readonly namespace: string | undefined; readonly trial: StoreTrial | undefined },
+): string {
+  if (code !== 'STORE_FULL') return message;
+  const cure = trial?.keepsVersions
+    ? `But ${ROOM_WITH_VERSIONS}`
+    : `"${expireCommand(namespace)}" deletes a snapshot with its archive`;
+  return `${message.replace(/\.$/, '')}. ${cure}`;
 }

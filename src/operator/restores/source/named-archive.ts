@@ -7,6 +7,7 @@ import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { losesArchive } from '../../resources/expired-snapshots.ts';
 import type { JobInput } from '../../resources/jobs/job-manifest.ts';
 import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
@@ -40,7 +41,7 @@ export function lookUpSource({ restore, snapshot, copies = [], others }: Restore
       message: `spec.source.snapshotName: ${notFound('RaftSnapshot', { ...restore.metadata, name }, others)}: create it, or name the archive in spec.source.archive of another RaftRestore`,
     };
   const { status, spec, metadata } = snapshot;
-  if (metadata.deletionTimestamp !== undefined && spec.deletionPolicy === 'Delete')
+  if (metadata.deletionTimestamp !== undefined && losesArchive(snapshot))
     return { kind: 'rejected', message: `RaftSnapshot "${name}" is being deleted, and its archive with it` };
   const complete = findCondition(status?.conditions, 'Complete');
   if (complete?.status !== 'True' && status?.completionTime !== undefined)

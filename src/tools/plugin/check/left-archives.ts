@@ -2,8 +2,9 @@
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
-import { COPIED_BY, FIND_ARCHIVES, FOUND_BY, POLICY } from '../../../operator/resources/labels.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
+import { COPIED_BY, FIND_ARCHIVES, FOUND_BY, INHERITED_IN, POLICY } from '../../../operator/resources/labels.ts';
 import { newestFirst } from '../../../operator/resources/restorable.ts';
 import { findUnrecorded } from '../../../operator/resources/stores/unrecorded.ts';
 import { counted } from '../../../operator/resources/units.ts';
@@ -35,14 +36,35 @@ function checkStore(
   now: number,
 ): CheckFinding[] {
   if (store.spec.readOnly) return [];
-  const { earlier = 0 } = findUnrecorded(store, cluster) ?? {};
-  const found = snapshots.filter(({ metadata }) => metadata.annotations?.[FOUND_BY] === store.metadata.uid);
+  const { earlier = 0, newer = 0, otherWriter } = findUnrecorded(store, cluster) ?? {};
+  const listMarked = (annotation: string) =>
+    snapshots.filter(({ metadata }) => metadata.annotations?.[annotation] === store.metadata.uid);
+  const found = listMarked(FOUND_BY);
   const kept = earlier + (store.spec.earlierArchives === 'Owned' ? 0 : found.length);
-  if (kept > 0) return [adviseOwning(store, cluster, kept, now)];
-  const unruled = found.filter(
-    ({ metadata: { labels } }) => !policies.includes(labels?.[POLICY] ?? labels?.[COPIED_BY] ?? ''),
-  );
-  return unruled.length === 0 ? [] : [adviseDeleting(unruled.toReversed())];
+  // The other cluster's archives are among the newer ones.
+  if (newer > 0 && !otherWriter) return [adviseListing(store, cluster, newer, now)];
+  const unruled = [...listMarked(INHERITED_IN), ...(kept > 0 ? [] : found)]
+    .filter(({ metadata: { labels } }) => !policies.includes(labels?.[POLICY] ?? labels?.[COPIED_BY] ?? ''))
+    .sort(newestFirst);
+  if (unruled.length > 0) return [adviseDeleting(unruled.toReversed())];
+  return kept > 0 ? [adviseOwning(store, cluster, kept, now)] : [];
+}
+
+function adviseListing(store: RaftSnapshotStore, cluster: string, count: number, now: number): CheckFinding {
+  const { namespace, name } = store.metadata;
+  const message = `${counted(count, 'archive')} in ${namespace}/${cluster}/ of store ${name} ${count === 1 ? 'has' : 'have'} no RaftSnapshot, and no retention will delete ${count === 1 ? 'it' : 'them'}`;
+  if (store.spec.earlierArchives === 'Ignored')
+    return {
+      result: 'Note',
+      message,
+      advice: `to list and delete them, first set spec.earlierArchives of the store to Kept`,
+    };
+  return {
+    result: 'Note',
+    message,
+    advice: `to delete one, give them RaftSnapshots again. "${pluginCommand('snapshots', { namespace: namespace ?? 'default', name: cluster })}" then lists them, and "${expireCommand(namespace)}" deletes one. Begin with:`,
+    command: `${kubectlCommand('annotate', store.kind, namedAs(store))} --overwrite ${FIND_ARCHIVES}=${timestamp(new Date(now))}`,
+  };
 }
 
 function adviseOwning(store: RaftSnapshotStore, cluster: string, count: number, now: number): CheckFinding {
@@ -65,6 +87,6 @@ function adviseDeleting(oldestFirst: readonly RaftSnapshot[]): CheckFinding {
     result: 'Note',
     message: `no retention will delete ${joinNames([...names, ...more])}, which no policy has adopted`,
     advice: 'delete those that you no longer need, such as the oldest:',
-    command: kubectlCommand('delete', 'RaftSnapshot', namedAs(oldestFirst[0]!)),
+    command: expireCommand(oldestFirst[0]!.metadata.namespace, oldestFirst[0]!.metadata.name),
   };
 }

@@ -10,20 +10,22 @@ import {
 } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { findSpaceTrouble } from '../../../operator/overview/findings/space-findings.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
-import { CHECK } from '../../../operator/resources/labels.ts';
+import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
+import { CHECK, KEEP_ARCHIVE } from '../../../operator/resources/labels.ts';
 import {
   compactsByFlag,
   findQuotaGuard,
   isRetentionOn,
   RETENTION_FLAG,
 } from '../../../operator/resources/quota-guard.ts';
-import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
+import { isSound, judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
@@ -162,6 +164,28 @@ const MISSING_STORE: CheckFinding = {
   advice: 'create it, or correct the policy',
 };
 
+/** A lower retention frees nothing at once, since archived changes build on the snapshots. `own`: the newest first. */
+function adviseOnRoom(
+  { status }: RaftSnapshotStore,
+  own: readonly RaftSnapshot[],
+): Pick<CheckFinding, 'advice' | 'command'> {
+  if (status?.trial?.keepsVersions) return { advice: ROOM_WITH_VERSIONS };
+  const orChanges = status?.archives?.changesBytes ? ", or lower the policy's spec.changes.keepDays" : '';
+  const oldest = own.filter(isSound).slice(1).findLast(isSpare);
+  if (!oldest) return { advice: `enlarge it${orChanges}` };
+  const { namespace, name } = oldest.metadata;
+  return {
+    advice: `enlarge it${orChanges}. Or delete archives, such as the oldest:`,
+    command: expireCommand(namespace, name),
+  };
+}
+
+/** Whether only the counts of its policy keep a snapshot, or the moments that build on it. */
+const isSpare = ({ metadata, spec, status }: RaftSnapshot): boolean =>
+  spec.deletionPolicy === 'Delete' &&
+  metadata.annotations?.[KEEP_ARCHIVE] === undefined &&
+  !/held|proven|earlier|in-use|locked/.test(status?.keptFor ?? '');
+
 /** A store that passes its own small test may still refuse an archive, or have lost some. */
 function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore): CheckFinding[] {
   const { name } = store.metadata;
@@ -177,9 +201,7 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
     findings.push({
       result: 'Problem',
       message: `it had no room for the last snapshot${changesBytes ? `. Archived changes take ${inUnits(changesBytes)}` : ''}`,
-      advice: store.status?.trial?.keepsVersions
-        ? ROOM_WITH_VERSIONS
-        : `enlarge it, or lower the policy's retention${changesBytes ? ' and spec.changes.keepDays' : ''}`,
+      ...adviseOnRoom(store, own),
     });
   }
   for (const policy of around.policies) {

@@ -97,6 +97,7 @@ test('once it is deleted, one Job deletes its archive, and expires', async () =>
 test.each([
   ['is still there', () => changed(taken(), taken())],
   ['keeps its archive', () => changed(snapshotOf('n', {}, { key }))],
+  ['a policy has taken', () => changed(taken({ key }, { labels: { 'raftsman.dev/policy': 'p' } }))],
   ['did not write it', () => changed(taken({ key: 'default/c/n-01234567.snap' }))],
   ['is only missing from a list, as after a restore of Kubernetes', () => changed(taken(), undefined, false)],
   ['a user has marked', () => changed(taken({ key }, { annotations: { 'raftsman.dev/keep-archive': 'true' } }))],

@@ -3,7 +3,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER, asDeletedIfExpired } from '../../../../src/operator/resources/expired-snapshots.ts';
 import {
   clusterOf,
   completeJob,
@@ -175,4 +175,51 @@ test('a Job that Kubernetes refuses is reported as well, and tried again', () =>
   const observed = look({ refused: 'exceeded quota' });
   expect(kinds(observed)).toEqual(['status', 'event', 'createJob']);
   expect(said(observed)?.message).toContain('exceeded quota');
+});
+
+describe.each([
+  ["a policy's snapshot", { labels: { 'raftsman.dev/policy': 'p' } }],
+  ["a policy's copy", { labels: { 'raftsman.dev/copied-by': 'p' } }],
+  ['a snapshot that its store has found', { annotations: { 'raftsman.dev/found-by-store': 'uid' } }],
+])('%s', (_, metadata) => {
+  const ofPolicy = (status: object, more: object = {}) =>
+    snapshotOf('n', { deletionPolicy: 'Delete' }, status, { ...metadata, ...more });
+  const done = { key, completionTime: deleted };
+  const marked = (value: string, status: object = done, annotations: object = {}) =>
+    asDeletedIfExpired(ofPolicy(status, { annotations: { 'raftsman.dev/expired': value, ...annotations } }));
+
+  test('gets no finalizer, and loses a stored one', () => {
+    expect(kinds(look({ snapshot: ofPolicy({}) }))).not.toContain('addFinalizer');
+    expect(kinds(look({ snapshot: ofPolicy(done, { finalizers: [ARCHIVE_FINALIZER] }) }))).toContain('removeFinalizer');
+  });
+
+  test('leaves its archive if it is deleted with a stored finalizer', () => {
+    const snapshot = ofPolicy(done, { finalizers: [ARCHIVE_FINALIZER], deletionTimestamp: deleted });
+    expect(kinds(look({ snapshot }))).toEqual(['removeFinalizer']);
+  });
+
+  test.each([deleted, 'true', 'True'])('loses its archive with the mark %s', (value) =>
+    expect(kinds(look({ snapshot: marked(value) }))).toEqual(['createJob']),
+  );
+
+  test.each([
+    ['false', false],
+    ['no', true],
+    ['0', true],
+    ['', true],
+  ])('stays with the mark "%s", and warns: %s', (value, warns) => {
+    const { actions } = plan(look({ snapshot: marked(value) }));
+    expect(actions.map(({ kind }) => kind).filter((kind) => kind !== 'status')).toEqual(warns ? ['event'] : []);
+  });
+
+  test('keeps a marked archive that is locked, kept, written by another object, or in a read-only store', () => {
+    const locked = marked('true', { ...done, lockedUntil: after(60).toISOString() });
+    expect(said(look({ snapshot: locked }))?.reason).toBe('Locked');
+    for (const more of [
+      { snapshot: marked('true', done, { 'raftsman.dev/keep-archive': 'true' }) },
+      { snapshot: marked('true', { ...done, key: 'default/c/n-01234567.snap' }) },
+      { snapshot: marked('true'), store: { ...storeOf(), spec: { ...storeOf().spec, readOnly: true } } },
+    ])
+      expect(kinds(look(more)).filter((kind) => kind !== 'event')).toEqual(['removeFinalizer']);
+  });
 });

@@ -792,11 +792,14 @@ test.each([
   expect(lines.map(({ message }) => message).join()).toContain(words);
 });
 
-test('for a full bucket with versions, the advice is not to keep fewer snapshots', () => {
+test('for a full bucket with versions, the advice is not to delete archives', () => {
+  const [oldest, older] = ['held', 'last'].map((keptFor, at) =>
+    snapshot(keptFor, { deletionPolicy: 'Delete' }, { keptFor, completionTime: ago(900_000 - at) }),
+  );
   const adviseOn = (trial: object) =>
-    JSON.stringify(linesOf({ runs: [near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store);
-  expect(adviseOn(works)).toContain('retention');
-  expect(adviseOn({ ...works, keepsVersions: true })).not.toContain('retention');
+    JSON.stringify(linesOf({ runs: [oldest!, older!, near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store);
+  expect(adviseOn(works)).toContain('kubectl annotate raftsnapshot last -n default raftsman.dev/expired=true');
+  expect(adviseOn({ ...works, keepsVersions: true })).not.toContain('expired=true');
   expect(adviseOn({ ...works, keepsVersions: true })).toMatch(/deleting frees nothing.*lifecycle rule/);
 });
 
