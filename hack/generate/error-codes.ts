@@ -93,7 +93,7 @@ export const families: Vocabulary['families'] = [
       STORE_NOT_LOCKABLE:
         'The store cannot lock archives. Turn on [locks](../back-up/copies.md) for the bucket, or remove `lockDays`.',
       STORE_FULL:
-        'The store is full. Make it larger, keep fewer snapshots, or lower `spec.changes.keepDays`. `raftsman archive delete-changes` deletes archived changes at once. In a bucket with versions, deleting frees nothing without [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle).',
+        'The store is full. Make it larger, [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive), or lower `spec.changes.keepDays`. `raftsman archive delete-changes` deletes archived changes at once. In a bucket with versions, deleting frees nothing without [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle).',
       STORE_ANSWER_INVALID: 'A login page, a proxy or another service answers in place of the store. Check `endpoint`.',
       STORE_REDIRECTED: 'The server redirects to another address. Set the region or endpoint that the message names.',
       STORE_FAILED: 'The store answered with another error. The message quotes it.',

@@ -9,7 +9,7 @@ const groups = {
     Stuck Unproven Unseen Update Vault Deleted Overwritten`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
-    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad Unfit Unclear Outvoted Changing NoKey Yes`,
+    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold WrongSize Bad Unfit Unclear Outvoted Changing NoKey Yes`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'faults in the trial of a store': 'Saves',
   'answers of stores, and choices of autoRestore': 'Denied Empty One Silent Wait',
@@ -37,7 +37,7 @@ const groups = {
   'other names': 'AnyNamespace KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError OLD_KEY',
   'environment variables, or their ends': `RAFTSMAN_* AWS_* AZURE_* GOOGLE_* ETCDCTL_* HTTP_* POD_* AGENT_ADDR CACERT_BYTES CLIENT_CERT
     CLIENT_KEY CONFIG_PATH DISABLE_REDIRECTS ETCD_CONFIG_FILE ETCD_INITIAL_CLUSTER ETCD_INITIAL_CLUSTER_STATE GCE_METADATA_HOST HTTPS_PROXY
-    KUBECTL_KUBERC KUBERNETES_SERVICE_HOST LD_LIBRARY_PATH NODE_EXTRA_CA_CERTS NOTIFY_SOCKET NO_PROXY PROXY_ADDR SKIP_VERIFY SRV_LOOKUP SSL_CERT_FILE
+    KUBECTL_KUBERC KUBERNETES_SERVICE_HOST LD_LIBRARY_PATH NODE_EXTRA_CA_CERTS NODE_OPTIONS NOTIFY_SOCKET NO_PROXY PROXY_ADDR SKIP_VERIFY SRV_LOOKUP SSL_CERT_FILE
     TLS_SERVER_NAME CLOUDSDK_CONFIG TOKEN_PATH UV_THREADPOOL_SIZE`,
   'words of Node.js, libraries and protocols': `ERR_* TLS_AES_* TLS_CHACHA20_* ABORT_ERR CERT_HAS_EXPIRED EAI_AGAIN QUOTE_DOUBLE RST_STREAM WHEN_REQUIRED
     WINDOW_UPDATE INTELLIGENT_TIERING DEEP_ARCHIVE`,

@@ -251,7 +251,7 @@ export const reasons: Vocabulary['reasons'] = {
     FolderTaken: 'The folder has files of another program. Set `spec.volume.path` to a folder of its own.',
     NotWritable:
       "The pod's user may not write to the folder, or the volume is read-only. The message says what to change. You can still restore from it.",
-    Full: 'The store is full. Make it larger, or keep fewer snapshots. A bucket with versions also needs [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle). You can still restore from it.',
+    Full: 'The store is full. Make it larger, or [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive). A bucket with versions also needs [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle). You can still restore from it.',
   },
   'any object that names a store': {
     StoreNotFound: 'The RaftSnapshotStore does not exist in this namespace. Create it, or correct the name.',
@@ -334,6 +334,8 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftSnapshot: `Stored`': {
     ArchiveCold: 'The archive is in [cold storage](../back-up/missing-archives.md). Thaw it before a restore.',
+    ArchiveWrongSize:
+      'The archive is damaged: it has another size than was written. See [the runbook](../operations/alerts.md#raftarchivedamaged).',
     ArchiveUnconfirmed:
       "The store refuses to tell whether it has the archive. Allow the store's credentials to list and read.",
   },

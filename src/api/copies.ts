@@ -1,27 +1,21 @@
 /** `spec.copies` of a RaftSnapshotPolicy. */
 import * as Type from 'typebox';
-import { maxTotalSize, type RetentionSpec, retentionFields } from './retention.ts';
-import { integer, listOf, nameOf } from './schema.ts';
+import {
+  DEFAULT_LAST,
+  type FilledRetention,
+  fillRetention,
+  maxTotalSize,
+  type RetentionSpec,
+  retentionFields,
+} from './retention.ts';
+import { listOf, nameOf } from './schema.ts';
 import { lockDays } from './snapshot.ts';
 
-const byDefault = 7;
-
-/**
- * The same fields as for snapshots, but without defaults in the schema: tools that compare the whole list would report them
- * as differences.
- */
 const retention = Type.Object(
+  { ...retentionFields, maxTotalSize: maxTotalSize('spec.copies.retention') },
   {
-    ...retentionFields,
-    maxTotalSize: maxTotalSize('spec.copies.retention'),
-    last: Type.Optional(
-      integer(
-        `The number of newest copies to keep, whatever else is set. The last successful one is never deleted. Default: ${byDefault}.`,
-        { minimum: 1, maximum: 10_000 },
-      ),
-    ),
+    description: `Which copies to keep. The others are deleted. Default: the newest ${DEFAULT_LAST}, and those that spec.retention would keep. Its limits on age and size delete no copy.`,
   },
-  { description: 'Which copies to keep. The others are deleted.' },
 );
 
 const entry = Type.Object(
@@ -46,6 +40,10 @@ export const copies = Type.Optional(
 
 export type CopiesEntry = Type.Static<typeof entry>;
 
-export function retentionOf({ retention: given }: CopiesEntry): RetentionSpec {
-  return { last: byDefault, ...given };
+/** `ofPolicy`: its `spec.retention`. */
+export function retentionOf({ retention: own = {} }: CopiesEntry, ofPolicy: RetentionSpec): FilledRetention {
+  if (Object.keys(own).length > 0) return fillRetention(own);
+  // A limit is meant for the room in the first store.
+  const { maxAgeDays: _age, maxTotalSize: _size, last, ...kept } = fillRetention(ofPolicy);
+  return { ...kept, last: Math.max(last, DEFAULT_LAST) };
 }

@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { count, flag, integer, listOf, text, time } from './schema.ts';
 
 export const HOLD_DAYS = 30;
-export const MIN_DROPPED_KEYS = 100;
+export const MIN_DROPPED_KEYS = 10;
 export const DEFAULT_HOLD_PERCENT = 50;
 export const MAX_HOLDS = 3;
 

@@ -233,7 +233,12 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
       'Verified',
       'Whether the archive was verified successfully after it was taken. Unknown: the verification is not finished.',
     ),
-    condition('Stored', 'reason', 'Problem', 'Set if the archive is missing or cold, or if its store refuses to tell.'),
+    condition(
+      'Stored',
+      'reason',
+      'Problem',
+      'Set if the archive is missing, cold or of a wrong size, or if its store refuses to tell.',
+    ),
     column('Copy-Of', 'string', '.spec.copyOf', 'The RaftSnapshot that this one is a copy of.', 1),
     column('Kept-For', 'string', '.status.keptFor', "The fields of its policy's retention that keep it.", 1),
     age,

@@ -2,6 +2,9 @@
 import * as Type from 'typebox';
 import { atLeastMebibytes, count, flag, integer, listOf, quantity, rules, text, time } from './schema.ts';
 
+/** Not in the schema: a stored 7 could not be told from one that a user has written beside `maxAgeDays`. */
+export const DEFAULT_LAST = 7;
+
 const periods = (description: string) => Type.Optional(integer(description, { minimum: 0, maximum: 10_000 }));
 
 /** Without the minimum, a forgotten unit would delete nearly all archives. `path` is for the message. */
@@ -18,9 +21,11 @@ export const maxTotalSize = (path: string) =>
 
 /** A snapshot stays if any of these rules keeps it. */
 export const retentionFields = {
-  last: integer(
-    'The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is never deleted. If the cluster was created again under the same name, the last successful snapshot of each earlier cluster is kept too, up to this many.',
-    { minimum: 1, maximum: 10_000, default: 7 },
+  last: Type.Optional(
+    integer(
+      `The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is never deleted. If the cluster was created again under the same name, the last successful snapshot of each earlier cluster is kept too, up to this many. Default: ${DEFAULT_LAST}.`,
+      { minimum: 1, maximum: 10_000 },
+    ),
   ),
   hourly: periods(
     'The number of hourly snapshots to keep: the newest successful one of each hour. Hours without a snapshot do not count. All periods are in the time zone of spec.timeZone.',
@@ -39,7 +44,7 @@ export const retentionFields = {
   ),
   maxAgeDays: Type.Optional(
     integer(
-      'The largest age of snapshots, in days. Older ones are deleted, even if another field keeps them. The last successful and the last verified snapshot are never deleted. Default: no limit.',
+      'The largest age of snapshots, in days. Without last, hourly, daily, weekly, monthly and yearly, all younger ones are kept. Older ones are deleted, even if another field keeps them. The last successful and the last verified snapshot are never deleted. Default: no limit.',
       { minimum: 1, maximum: 36_500 },
     ),
   ),
@@ -55,6 +60,20 @@ export const retention = (description: string) => Type.Object(retentionFields, {
 
 const fields = Type.Object(retentionFields);
 export type RetentionSpec = Type.Static<typeof fields>;
+
+export interface FilledRetention extends RetentionSpec {
+  readonly last: number;
+  /** All snapshots that are younger than this are kept. */
+  readonly youngerThanDays?: number | undefined;
+}
+
+export const hasPeriods = ({ hourly, daily, weekly, monthly, yearly }: RetentionSpec): boolean =>
+  [hourly, daily, weekly, monthly, yearly].some(Boolean);
+
+export function fillRetention(spec: RetentionSpec): FilledRetention {
+  const hasCounts = spec.last !== undefined || hasPeriods(spec);
+  return { ...spec, last: spec.last ?? DEFAULT_LAST, youngerThanDays: hasCounts ? undefined : spec.maxAgeDays };
+}
 
 export const retentionStatus = Type.Object(
   {

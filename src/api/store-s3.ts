@@ -24,7 +24,8 @@ const ca = exactlyOne(
 const proxy = Type.Object(
   {
     url: Type.String({
-      description: 'The URL of the proxy, such as http://proxy.example.org:3128.',
+      description:
+        'The URL of the proxy, such as http://proxy.example.org:3128. All who may read the store see it, so set HTTPS_PROXY from a Secret if it needs a password.',
       minLength: 8,
       maxLength: 1024,
       ...rules({

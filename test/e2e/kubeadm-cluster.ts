@@ -1,4 +1,5 @@
 /** A real kubeadm cluster whose etcd is backed up as the manual says, and whose user has kept what "Kubernetes itself is down" lists. */
+
 import { strictEqual } from 'node:assert';
 import { join } from 'node:path';
 import { startKubeadm } from '../../hack/kubernetes/kubeadm/control-plane.ts';
@@ -6,6 +7,7 @@ import type { KubeadmMachine, MachineNumber } from '../../hack/kubernetes/kubead
 import type { Site } from '../../hack/kubernetes/kubeadm/site.ts';
 import { takeSupplies } from '../../hack/kubernetes/kubeadm/supplies.ts';
 import { ownArchitecture } from '../../hack/kubernetes/parts.ts';
+import { s3 } from '../../hack/kubernetes/s3.ts';
 import { buildStandalone } from '../../hack/release/standalone.ts';
 import { newFolder } from '../setup/folder.ts';
 import { patienceMs } from '../setup/until.ts';
@@ -114,7 +116,11 @@ export class KubeadmCluster {
   async #backUp(): Promise<void> {
     const first = this.machines[0]!;
     const files = {
-      'store-s3.yaml': example('store-s3.yaml', { 'http://s3.s3.svc:7070': this.site.bucketUrl }),
+      'store-s3-encrypted.yaml': example('store-s3-encrypted.yaml', {
+        'https://s3.example.com': this.site.bucketUrl,
+        YOUR_KEY_ID: s3.accessKeyId,
+        YOUR_SECRET_KEY: s3.secretAccessKey,
+      }),
       'policy-external.yaml': example('policy-external.yaml'),
     };
     for (const [name, input] of Object.entries(files))

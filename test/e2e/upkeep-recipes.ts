@@ -62,8 +62,17 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     await cluster.calm(3);
     expect(await kubectl.get('raftsnapshot', 'kept')).toBeUndefined();
     await user.reader.type(recipe('save-store'));
+    expect(await user.reader.type('stat -c %a store.yaml')).toContain('600');
     const verify = `${process.execPath} ${mainFile} archive verify --store store.yaml --key ${key}`;
     expect(await type(verify)).toContain(`${(await read()).length} keys`);
+  });
+
+  test('a marked snapshot is deleted with its archive, and the next one succeeds', async () => {
+    const key = await takeSnapshot('marked');
+    await type(recipe('expire-snapshot').replace('NAME', 'marked'));
+    await kubectl.run(['wait', '--for=delete', 'raftsnapshot/marked', '--timeout=2m']);
+    expect(await withStore((store) => store.head(key))).toBeUndefined();
+    await takeSnapshot('after-marked');
   });
 
   test('a check of the store finds a deleted archive', async () => {

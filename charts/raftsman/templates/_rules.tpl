@@ -16,7 +16,7 @@
   resources: [raftclusters, raftsnapshots, raftsnapshotpolicies, raftrestores, raftcompactions]
   verbs: [create]
 - apiGroups: [raftsman.dev]
-  # A snapshot has a finalizer while its archive exists. Snapshots, restores, recoveries and compactions keep their result in an annotation.
+  # A single snapshot can have a finalizer, and retention marks a policy's as expired. Snapshots, restores, recoveries and compactions keep their result in an annotation.
   resources: [raftsnapshots, raftsnapshotpolicies, raftrestores, raftrecoveries, raftcompactions]
   verbs: [patch]
 - apiGroups: [raftsman.dev]

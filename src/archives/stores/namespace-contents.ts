@@ -70,10 +70,12 @@ export async function takeInventory(
   { only = () => true, storeCreatedAt, recent: question, ...options }: InventoryOptions,
 ): Promise<Inventory> {
   const listed = new Map(expected.map(({ key }): [string, Presence] => [key, 'Missing']));
+  const byKey = new Map(expected.map((archive) => [archive.key, archive]));
   const unexpected = storeCreatedAt && new UnrecordedArchives(storeCreatedAt);
   const recent = question && new RecentArchives(question);
   const note = (held: HeldArchive) => {
-    if (listed.has(held.key)) listed.set(held.key, readPresence(held));
+    const archive = byKey.get(held.key);
+    if (archive) listed.set(held.key, readPresence(held, archive));
     else if (only(held) && !recent?.take(held)) unexpected?.add(held);
     return only(held);
   };

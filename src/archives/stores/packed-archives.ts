@@ -113,6 +113,11 @@ export function packKeys(keys: readonly string[]): string {
 
 export const unpackKeys = (text: string): string[] => inflate(text).filter((key) => typeof key === 'string');
 
+/** In the order of the keys that `packKeys` has packed. 0 stands for an unknown size. */
+export const packSizes = (sizes: readonly (number | undefined)[]): string => deflate(sizes.map((size) => size ?? 0));
+
+export const unpackSizes = (text: string): number[] => inflate(text).map((size) => (isCount(size) ? size : 0));
+
 export const packPresence = (all: readonly Presence[]): string => deflate(all.map((one) => presences.indexOf(one)));
 
 export const unpackPresence = (text: string): Presence[] =>
@@ -155,9 +160,9 @@ export function unpackKeyTrial(text: string): KeyTrial | undefined {
  */
 export function pack(archives: readonly Earlier[], room: number): string {
   for (let kept = archives; ; kept = kept.slice(Math.ceil(kept.length / 10))) {
-    const rows = kept.map(({ held, facts, changes }) => [
+    const rows = kept.map(({ held, facts, changes, writtenBytes }) => [
       held.key,
-      held.sizeBytes,
+      writtenBytes ?? held.sizeBytes,
       Math.floor(held.takenAt.getTime() / 1000),
       ...(facts ? [factsText(shorten(facts)).trimEnd()] : []),
       ...(facts && changes ? [changes.revision, changes.safeUntil] : []),

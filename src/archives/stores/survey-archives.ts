@@ -1,7 +1,7 @@
 /** Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow with their number. */
 
 import { DAY_MS } from '../../base/time-units.ts';
-import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
+import { type ArchiveFacts, isKeyOfFacts, readFactsOfKey } from './archive-facts.ts';
 import { isKeyOfChanges } from './archive-key.ts';
 import { confirmCold } from './cold-objects.ts';
 import { describeForeignObject } from './foreign-archives.ts';
@@ -136,6 +136,8 @@ export interface KnownArchive {
   readonly facts?: ArchiveFacts;
   /** What the file is, if another program has written it under a name like ours. */
   readonly stranger?: string;
+  /** The size in its facts, if the archive has another one now. */
+  readonly writtenBytes?: number | undefined;
 }
 
 /** Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed. */
@@ -150,12 +152,13 @@ export async function* withFacts(
 
 async function readKnown(store: Store, listed: HeldArchive, options: StoreCallOptions): Promise<KnownArchive> {
   const held = listed.isCold ? { ...listed, isCold: await confirmCold(store, listed, options) } : listed;
-  const facts = await readFacts(store, held, options);
-  if (facts) return { held: { ...held, takenAt: timeOf(facts.createdAt) ?? held.takenAt }, facts };
+  const facts = await readFactsOfKey(store, held.key, options);
+  if (facts?.sizeBytes === held.sizeBytes)
+    return { held: { ...held, takenAt: timeOf(facts.createdAt) ?? held.takenAt }, facts };
   if (held.isCold) return { held };
   try {
     const stranger = await describeForeignObject(store, held, options);
-    return { held, ...(stranger ? { stranger } : {}) };
+    return { held, ...(stranger ? { stranger } : facts && { writtenBytes: facts.sizeBytes }) };
   } catch (error) {
     if (isColdError(error)) return { held: { ...held, isCold: true } };
     throw error;

@@ -5,12 +5,14 @@ import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.t
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isPutBack, qualifiedName, type RaftRestore } from '../../api/restore.ts';
+import { fillRetention } from '../../api/retention.ts';
 import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
 import { findRestorable, judgeArchive } from '../resources/restorable.ts';
 import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
+import { periodRules } from '../schedule/index.ts';
 import { findPause } from './changes-row.ts';
 import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
@@ -168,14 +170,16 @@ export function policyRow(policy: Policy): PolicyRow {
       : usual;
     return { ...common, cluster: clusterName, stores: [], keeps };
   }
-  const { storeName, copies = [], retention, changes } = policy.spec;
-  const rules = (['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const).filter((rule) => retention[rule]);
+  const { storeName, copies = [], changes } = policy.spec;
+  const retention = fillRetention(policy.spec.retention);
+  const { last, youngerThanDays } = retention;
   return {
     ...common,
     cluster: isFleet(policy) ? undefined : policy.spec.clusterName,
     stores: [storeName, ...copies.map((copy) => copy.storeName)],
     keeps: [
-      ...rules.map((rule) => (rule === 'last' ? `last ${retention.last}` : `${retention[rule]} ${rule}`)),
+      youngerThanDays ? `all for ${counted(youngerThanDays, 'day')}` : `last ${last}`,
+      ...periodRules.flatMap((rule) => (retention[rule] ? `${retention[rule]} ${rule}` : [])),
       ...(changes ? [`changes for ${counted(fillChangesDefaults(changes).keepDays, 'day')}`] : []),
     ].join(', '),
   };

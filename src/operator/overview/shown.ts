@@ -266,6 +266,7 @@ export const trimIfDown = <T extends ClusterDetails>(cluster: T): T =>
 
 const keptWords: Readonly<Record<string, string>> = {
   last: 'one of the newest',
+  maxAgeDays: 'younger than maxAgeDays',
   held: 'last before keys vanished',
   proven: 'last verified',
   earlier: 'last of an earlier cluster',

@@ -8,7 +8,7 @@ import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapsho
 import { findFailedProof } from '../../api/verification.ts';
 
 /**
- * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: a verification could not restore it.
+ * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: it has a wrong size, or a verification could not restore it.
  * `Unfit`: it is intact, but lacks expected keys or stays sealed. `Outvoted`: it comes from a member whose data differ.
  * `NoKey`: it would count, but no encryption key opens it.
  */
@@ -46,6 +46,9 @@ export const usesOf = (snapshot: RaftSnapshot): ArchiveUses => uses[judgeArchive
 /** The same if its encryption key were back. The key may come back, so retention and all that must not take older data ask this. */
 export const usesWithKey = (snapshot: RaftSnapshot): ArchiveUses => uses[judgeWithKey(snapshot) ?? 'None'];
 
+/** Of the condition `Stored`. */
+export const WRONG_SIZE = 'ArchiveWrongSize';
+
 /** The reasons with which an intact archive fails its verification. */
 const UNFIT_REASONS = ['KeysMissing', 'StaysSealed'];
 
@@ -74,6 +77,7 @@ export function judgeWithKey(snapshot: RaftSnapshot): Exclude<ArchiveState, 'NoK
   const { metadata, status } = snapshot;
   if (!isTrue(status?.conditions, 'Complete') || metadata.deletionTimestamp !== undefined) return undefined;
   const stored = findCondition(status?.conditions, STORED);
+  if (stored?.reason === WRONG_SIZE) return 'Bad';
   if (stored?.status === 'False') return stored.reason === 'ArchiveCold' ? 'Cold' : 'Missing';
   if (isDamaged(snapshot)) return 'Bad';
   if (isOutvoted(snapshot)) return 'Outvoted';
@@ -91,6 +95,8 @@ export function isDamaged({ status }: RaftSnapshot): boolean {
 
 /** Why its archive, or the changes before it, are bad. A snapshot that has come back after a rebuild has only the store's note. */
 export function describeFault(snapshot: RaftSnapshot): string | undefined {
+  const stored = findCondition(snapshot.status?.conditions, STORED);
+  if (stored?.reason === WRONG_SIZE) return stored.message;
   const noted = judgeArchive(snapshot) === 'Bad' ? 'a note in its store says that its archive is damaged' : undefined;
   return findFailedProof(snapshot.status?.conditions)?.message ?? noted;
 }

@@ -51,6 +51,8 @@ export interface Retention {
   readonly failed: number;
   /** For how many hours, days and so on the newest good snapshot of each is kept, by the clocks and calendars of a zone. */
   readonly periods?: ({ readonly zone: Zone } & { readonly [Rule in PeriodRule]?: number | undefined }) | undefined;
+  /** All good snapshots that are younger than this are kept. */
+  readonly youngerThanDays?: number | undefined;
   /** For how many days any moment can be restored from archived changes. */
   readonly momentDays?: number | undefined;
   /** Where these changes go on after gaps. */
@@ -63,11 +65,17 @@ export interface Retention {
 export function ageless(retention: Retention): Retention {
   // The window of moments is a limit on age too.
   const momentDays = retention.momentDays && Number.POSITIVE_INFINITY;
-  return { ...retention, maxAgeDays: undefined, ...(momentDays && { momentDays }) };
+  const youngerThanDays = retention.youngerThanDays && Number.POSITIVE_INFINITY;
+  return {
+    ...retention,
+    maxAgeDays: undefined,
+    ...(momentDays && { momentDays }),
+    ...(youngerThanDays && { youngerThanDays }),
+  };
 }
 
 /**
- * Why a snapshot stays. `last`, and `hourly` to `yearly`: this rule keeps it. `moments`: archived changes build on it.
+ * Why a snapshot stays. `last`, `hourly` to `yearly`, and `maxAgeDays`: this field keeps it. `moments`: archived changes build on it.
  * `interim`: it is one of the newest interim snapshots. `held`: see `isHeld`. `proven`: it is the last proven one. `earlier`:
  * it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted. `undated`: a clock
  * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
@@ -76,6 +84,7 @@ export function ageless(retention: Retention): Retention {
 type Reason =
   | 'last'
   | PeriodRule
+  | 'maxAgeDays'
   | 'moments'
   | 'interim'
   | 'held'
@@ -206,8 +215,9 @@ const MAX_INTERIM = 3;
 
 const isPresent = ({ absence }: Kept): boolean => absence === undefined;
 
+const isOlder = ({ at }: Kept, days: number, now: Date): boolean => now.getTime() - at.getTime() >= days * DAY_MS;
+
 /** The reasons that rules and limits give to good snapshots, newest first. Snapshots that have to be deleted are left out. */
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
 function reasonsOf(
   all: readonly Kept[],
   guarded: ReadonlyMap<Kept, unknown>,
@@ -216,16 +226,10 @@ function reasonsOf(
 ): ReadonlyMap<Kept, readonly Reason[]> {
   const { maxAgeDays = Number.POSITIVE_INFINITY, maxTotalBytes = Number.POSITIVE_INFINITY } = retention;
   const good = all.filter(({ isInterim }) => !isInterim);
-  const reasons = new Map<Kept, Reason[]>();
-  const keep = (one: Kept, why: Reason) => reasons.set(one, [...(reasons.get(one) ?? []), why]);
-  for (const one of good.slice(0, Math.max(1, wholeNumber(retention.last)))) keep(one, 'last');
-  for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
-  for (const one of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(one, 'moments');
-  for (const one of good.filter(({ isHeld }) => isHeld)) keep(one, 'held');
+  const reasons = applyRules(good, retention, now);
 
   const [newest] = good;
-  const isOld = ({ at }: Kept) => now.getTime() - at.getTime() >= maxAgeDays * DAY_MS;
-  for (const one of good) if (one !== newest && isOld(one)) reasons.delete(one);
+  for (const one of good) if (one !== newest && isOlder(one, maxAgeDays, now)) reasons.delete(one);
 
   const kept = good.filter((one) => reasons.has(one) || guarded.has(one));
   let total = kept.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
@@ -235,20 +239,38 @@ function reasonsOf(
     reasons.delete(one);
     total -= one.sizeBytes ?? 0;
   }
+  return new Map([...reasons, ...keepInterim(all, maxTotalBytes - total, retention, now)]);
+}
 
-  // Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once.
-  const start = now.getTime() - (retention.momentDays ?? 0) * DAY_MS;
+function applyRules(good: readonly Kept[], retention: Retention, now: Date): Map<Kept, Reason[]> {
+  const { last, youngerThanDays } = retention;
+  const reasons = new Map<Kept, Reason[]>();
+  const keep = (one: Kept, why: Reason) => reasons.set(one, [...(reasons.get(one) ?? []), why]);
+  for (const one of good.slice(0, Math.max(1, wholeNumber(last)))) keep(one, 'last');
+  for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
+  for (const one of good) if (youngerThanDays && !isOlder(one, youngerThanDays, now)) keep(one, 'maxAgeDays');
+  for (const one of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(one, 'moments');
+  for (const one of good.filter(({ isHeld }) => isHeld)) keep(one, 'held');
+  return reasons;
+}
+
+/** Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once. */
+function keepInterim(all: readonly Kept[], roomBytes: number, retention: Retention, now: Date): Map<Kept, Reason[]> {
+  const { maxAgeDays = Number.POSITIVE_INFINITY, momentDays } = retention;
+  const start = now.getTime() - (momentDays ?? 0) * DAY_MS;
   const present = all.filter(isPresent);
   const firstBases = listFirstBases(present, retention, start);
   const cuts = listPossibleCuts(present, retention, now);
+  const isBase = (one: Kept) =>
+    cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && one.at.getTime() > start - DAY_MS);
+  const reasons = new Map<Kept, Reason[]>();
+  let leftBytes = roomBytes;
   for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = one;
-    const isBase =
-      cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && at.getTime() > start - DAY_MS);
-    const isWanted = isBase || one.isHeld || (place < MAX_INTERIM && at.getTime() > start);
-    if (one !== all[0] && (!isWanted || isOld(one) || total + sizeBytes > maxTotalBytes)) continue;
-    keep(one, one.isHeld ? 'held' : isBase && retention.momentDays !== undefined ? 'moments' : 'interim');
-    total += sizeBytes;
+    const isWanted = isBase(one) || one.isHeld || (place < MAX_INTERIM && at.getTime() > start);
+    if (one !== all[0] && (!isWanted || isOlder(one, maxAgeDays, now) || sizeBytes > leftBytes)) continue;
+    reasons.set(one, [one.isHeld ? 'held' : isBase(one) && momentDays !== undefined ? 'moments' : 'interim']);
+    leftBytes -= sizeBytes;
   }
   return reasons;
 }

@@ -22,13 +22,15 @@ async function look(listed: Answer, asked: Answer) {
     },
     head: () => answer(asked),
   } as unknown as Store;
-  return (await takeInventory(store, 'ns', [{ key }], {})).presence[0];
+  return (await takeInventory(store, 'ns', [{ key, sizeBytes: 1 }], {})).presence[0];
 }
 
 test.each([
   ['a listed archive needs no further request', warm, away, 'Stored'],
   ['a list that ends early loses no archive', undefined, warm, 'Stored'],
   ['an archive is missing once the store has said so', undefined, undefined, 'Missing'],
+  ['a truncated archive', { key, sizeBytes: 0 }, { key, sizeBytes: 0 }, 'WrongSize'],
+  ['a list with the size on disk', { key, sizeBytes: 33 }, warm, 'Stored'],
   ['a cold archive', cold, cold, 'Cold'],
   ['a thawed one that the list calls cold', cold, warm, 'Stored'],
   ['credentials that may not list', denied, undefined, 'Unknown'],
@@ -50,7 +52,7 @@ test("the first 4,000 keys fit into a Job's argument, and their presence into it
   );
   expect(packKeys(keys).length).toBeLessThan(128 * 1024);
   expect(unpackKeys(packKeys(keys))).toEqual(keys.slice(0, 4000).sort());
-  const mixed = Array.from({ length: 4000 }, (_, at) => presences[noise(at)[9]! % 4]!);
+  const mixed = Array.from({ length: 4000 }, (_, at) => presences[noise(at)[9]! % presences.length]!);
   expect(packPresence(mixed).length).toBeLessThan(2500);
   expect(unpackPresence(packPresence(mixed))).toEqual(mixed);
 });

@@ -19,7 +19,15 @@ test('versions, keys with their names, and leases count until they are gone', ()
   const store = new MvccStore();
   const put = (key: string) => {
     const before = store.heapBytes;
-    store.put({ kind: 'put', key, value: new Uint8Array(500), lease: noLease, previous: false });
+    store.put({
+      kind: 'put',
+      key,
+      value: new Uint8Array(500),
+      lease: noLease,
+      previous: false,
+      ignoreValue: false,
+      ignoreLease: false,
+    });
     return store.heapBytes - before;
   };
   expect([put('k'), put('k'), put('k'.repeat(1001))]).toEqual([289, 128, 1289]);

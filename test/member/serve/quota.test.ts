@@ -97,7 +97,7 @@ describe('the quota', () => {
     while (quota.admits(1)) put();
     expect([keyValues.store.versions, Math.floor(quota.heapShare)]).toEqual([15, 1]);
     await expect(quota.admit(1)).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
-    expect(keyValues.alarms.attachment).toEqual({ a: ['quota'] });
+    expect(keyValues.alarms).toMatchObject({ attachment: { a: ['quota'] } });
     expect(quota.admit(0)).toBeUndefined();
   });
 

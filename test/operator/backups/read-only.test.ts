@@ -53,7 +53,11 @@ test.each(['s', 'far'])(
 );
 
 test('a deleted snapshot leaves its archive, and does not wait', () => {
-  const metadata = { finalizers: [ARCHIVE_FINALIZER], deletionTimestamp: hoursAgo(0), annotations: { 'raftsman.dev/expired': 'true' } };
+  const metadata = {
+    finalizers: [ARCHIVE_FINALIZER],
+    deletionTimestamp: hoursAgo(0),
+    annotations: { 'raftsman.dev/expired': 'true' },
+  };
   const snapshot = backup('n1', 1, {
     spec: { deletionPolicy: 'Delete' },
     status: { key: keyOfArchive(runs[0]!) },

@@ -93,7 +93,11 @@ test('with a read-only store it gets the data at once, and changes no file', () 
     await restoreLast(on);
     expect(await listKeys(on)).toEqual(['real']);
     const name = (await production.get(kinds.policy, 'p'))!.status!.lastSnapshotName!;
-    await client.patch(kinds.snapshot, { namespace, name }, { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } });
+    await client.patch(
+      kinds.snapshot,
+      { namespace, name },
+      { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } },
+    );
     await on.until(kinds.snapshot, name, (one) => one === undefined);
     expect(describeFiles(on)).toEqual(before);
   }));

@@ -103,7 +103,7 @@ async function rememberMoment(ground: Ground) {
     for (const { metadata } of await listRecords(ground))
       if (!records.some((one) => one.metadata.uid === metadata.uid)) {
         await ground.client.patch(kinds.snapshot, metadata, { metadata: { finalizers: null } });
-        await remove(ground, metadata.name);
+        await ground.client.delete(kinds.snapshot, metadata);
       }
     const store = (await ground.get(kinds.store, 's'))!;
     await ground.client.replace(kinds.store, { ...store, status }, { subresource: 'status' });
@@ -218,7 +218,7 @@ test.concurrent.each([
       await deleteArchive(saved[0]!);
       for (const { metadata } of await listRecords(ground)) {
         await ground.client.patch(kinds.snapshot, metadata, { metadata: { finalizers: null } });
-        await remove(ground, metadata.name);
+        await ground.client.delete(kinds.snapshot, metadata);
       }
       await ground.client.delete(kinds.store, store.metadata);
 

@@ -96,13 +96,21 @@ describe('a store with earlier archives', () => {
       expect(nightly.metadata.labels).toEqual({ 'raftsman.dev/policy': 'nightly' });
 
       // Its archive may belong to a living cluster elsewhere.
-      await client.patch(kinds.snapshot, { namespace, name: 'nightly-29400870' }, { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } });
+      await client.patch(
+        kinds.snapshot,
+        { namespace, name: 'nightly-29400870' },
+        { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } },
+      );
       await ground.until(kinds.snapshot, 'nightly-29400870', (one) => one === undefined);
       expect(readdirSync(folder)).toContain('nightly-29400870-0badcafe.snap');
       await client.patch(kinds.store, { namespace, name: 'archives' }, { spec: { earlierArchives: 'Owned' } });
       await ground.condition(kinds.snapshot, 'nightly-29400870', 'Complete', { status: 'True' });
       await ground.until(kinds.store, 'archives', (one) => one?.status?.earlierArchives === 'Returned');
-      await client.patch(kinds.snapshot, { namespace, name: 'by-hand' }, { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } });
+      await client.patch(
+        kinds.snapshot,
+        { namespace, name: 'by-hand' },
+        { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } },
+      );
       await ground.until(kinds.snapshot, 'by-hand', (one) => one === undefined);
       expect(readdirSync(folder)).not.toContain('by-hand-0badcafe.snap');
       // The operator has updated the number itself, since the next count is hours away.

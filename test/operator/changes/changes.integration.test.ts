@@ -43,14 +43,14 @@ test('a new policy gets a Job and one snapshot, shows how far changes are archiv
     await until(async () => (await on.events('p')).includes('ChangesStopped'));
   }));
 
-test('when its snapshots are deleted, a policy says so and takes another, and the last moment can be restored', () =>
+test('when its snapshots are deleted with their archives, a policy says so and takes another, and the last moment can be restored', () =>
   server.on('deleted', async (on) => {
     const { client, namespace } = on;
     const archived = await afterArchivedMistake(on, {});
     archived.client.close();
     await waitForReason(on, 'p', 'Archiving');
     for (const { metadata } of (await client.listAll(kinds.snapshot, { namespace })).items)
-      await client.delete(kinds.snapshot, { namespace, name: metadata.name });
+      await client.patch(kinds.snapshot, metadata, { metadata: { annotations: { 'raftsman.dev/expired': 'true' } } });
     const { status } = await waitForReason(on, 'p', 'NeedsSnapshot');
     expect(status?.changes?.anyMomentSince).toBeUndefined();
     // A policy takes one snapshot a minute at most.

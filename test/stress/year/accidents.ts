@@ -1,8 +1,11 @@
 /** What users, other programs and bad luck do to a cluster and its stores. */
+
 import { revisionStep } from '../../../src/base/lineage.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
+import { isSound } from '../../../src/operator/resources/restorable.ts';
 import { policyOf } from '../../operator/resources/objects.ts';
-import { deleteRecord } from './jobs.ts';
+import type { Chance } from '../soak/random.ts';
+import { deleteRecord, expireRecord } from './jobs.ts';
 import type { Archive, Changes, ModelStore } from './model-store.ts';
 import { selectWithKeys } from './oracle.ts';
 import { BYTES, type State } from './state.ts';
@@ -112,11 +115,22 @@ function deleteArchive(state: State): Accident | undefined {
   return { what: `a user deletes ${one.key}` };
 }
 
-function deleteRecords(state: State): Accident | undefined {
+function expireRecords(state: State): Accident | undefined {
   if (state.policy.spec.lockDays) return undefined;
-  for (const name of state.records.keys()) deleteRecord(state, name);
+  for (const name of state.records.keys()) expireRecord(state, name);
   harm(state, state.home, 'deletes', state.home.archives);
-  return { what: 'a user deletes all RaftSnapshots' };
+  return { what: 'a user marks all RaftSnapshots as expired' };
+}
+
+export function deleteRecords(state: State, chance: Chance): Accident | undefined {
+  const sound = state.snapshots.filter(isSound);
+  if (sound.length === 0) return undefined;
+  const deleted = chance.pick([sound, sound.slice(0, 1), sound.slice(-1)]);
+  for (const { metadata, status } of deleted) {
+    deleteRecord(state, metadata.name);
+    state.left.add(status!.key!);
+  }
+  return { what: `a user deletes the RaftSnapshots ${deleted.map(({ metadata }) => metadata.name).join(', ')}` };
 }
 
 function cutLists({ home, chance }: State): Accident {
@@ -126,5 +140,5 @@ function cutLists({ home, chance }: State): Accident {
 
 export const accidents: readonly ((state: State) => Accident | undefined)[] = [
   ...[burst, burst, burst, restore, hibernate, rename, outage, fillVolume],
-  ...[changePrefix, addRule, addRule, deleteArchive, deleteRecords, cutLists],
+  ...[changePrefix, addRule, addRule, deleteArchive, expireRecords, cutLists],
 ];

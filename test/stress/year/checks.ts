@@ -115,7 +115,7 @@ function checkBounded(state: State, store: ModelStore): void {
   const byHand = records.filter(({ metadata }) => metadata.name.startsWith(BY_HAND)).length;
   const missing = records.filter(({ status }) => status?.key && !store.objects.has(status.key)).length;
   const days = new Set(store.changes.map(({ safeUntil }) => Math.floor(safeUntil / DAY_MS))).size;
-  const keys = new Set(records.map(({ status }) => status?.key));
+  const keys = new Set([...records.map(({ status }) => status?.key), ...state.left]);
   const counts = [
     ['archives without a record', store.archives.filter(({ key }) => !keys.has(key) && !state.kept.has(key)).length, 0],
     // A documented limit: a policy keeps further records of missing archives.

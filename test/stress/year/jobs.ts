@@ -8,8 +8,9 @@ import { describeRecord } from '../../../src/operator/backups/snapshot/describe-
 import { deleteJob, noteJob, readNotes } from '../../../src/operator/backups/snapshot/snapshot-jobs.ts';
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
 import { enterRecords, isDoubted } from '../../../src/operator/backups/store/record-ledger.ts';
+import { asDeletedIfExpired, losesArchive } from '../../../src/operator/resources/expired-snapshots.ts';
 import { argumentsOf } from '../../../src/operator/resources/jobs/job-state.ts';
-import { INTERIM, POLICY } from '../../../src/operator/resources/labels.ts';
+import { EXPIRED, INTERIM, POLICY } from '../../../src/operator/resources/labels.ts';
 import { provenOutcome } from '../../../src/operator/resources/outcome.ts';
 import { isMarkedMissing } from '../../../src/operator/resources/restorable.ts';
 import { isUsable } from '../../../src/operator/resources/stores/store-readiness.ts';
@@ -27,6 +28,13 @@ export function createRecord(state: State, manifest: RaftSnapshot): void {
 export function deleteRecord({ records, time }: State, name: string): void {
   const one = records.get(name)!;
   records.set(name, { ...one, metadata: { ...one.metadata, deletionTimestamp: time } });
+}
+
+/** As retention does, or a user who marks it. */
+export function expireRecord(state: State, name: string): void {
+  const one = state.records.get(name)!;
+  const annotations = { ...one.metadata.annotations, [EXPIRED]: state.time };
+  state.records.set(name, asDeletedIfExpired({ ...one, metadata: { ...one.metadata, annotations } }));
 }
 
 /** Returns whether a record has changed. */
@@ -71,6 +79,7 @@ function remove(state: State, record: Live<RaftSnapshot>): boolean {
   const store = state.findStore(spec.storeName);
   if (deletesArchive(store, record)) {
     if (state.kept.has(key) && store.objects.has(key)) throw new Violation(`kept: the operator deletes ${key}`);
+    if (state.left.has(key)) throw new Violation(`left: deleting a RaftSnapshot deletes ${key}`);
     if (!store.delete(key, state.now)) return false;
   }
   state.tell(`${metadata.name} is deleted`);
@@ -78,6 +87,7 @@ function remove(state: State, record: Live<RaftSnapshot>): boolean {
 }
 
 function deletesArchive({ resource, archives }: ModelStore, snapshot: Live<RaftSnapshot>): boolean {
+  if (!losesArchive(snapshot)) return false;
   if (isMarkedMissing(snapshot) || isArchiveKept(snapshot) || isDoubted(resource, snapshot)) return false;
   if (!ownsArchive(snapshot, resource)) return false;
   const isNoted = archives.some(({ key, kept }) => kept && key === snapshot.status?.key);

@@ -16,7 +16,7 @@ import { readySince, storeFor } from '../../../src/operator/resources/stores/sto
 import { findContradiction } from '../../operator/overview/screens.ts';
 import { patched } from '../../operator/resources/backups.ts';
 import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
-import { createRecord, deleteRecord, keepLedgers } from './jobs.ts';
+import { createRecord, deleteRecord, expireRecord, keepLedgers } from './jobs.ts';
 import { checkNotEarly, tryStoreKeys } from './key-trials.ts';
 import { checkExpiry } from './lost-data.ts';
 import type { ModelStore } from './model-store.ts';
@@ -92,7 +92,7 @@ export function reconcilePolicy(state: State): number {
     if (action.kind === 'delete') checkExpiry(state, action.name);
     if (action.kind === 'delete' && !observed.full) checkNotEarly(state, action.name);
     if (action.kind === 'create' || action.kind === 'copy') createRecord(state, action.run as unknown as RaftSnapshot);
-    else if (action.kind === 'delete') deleteRecord(state, action.name);
+    else if (action.kind === 'delete') expireRecord(state, action.name);
     else if (action.kind === 'patch')
       state.records.set(action.name, patched(state.records.get(action.name)!, action.patch));
     else if (action.kind === 'status') state.policy = { ...policy, status: action.status };

@@ -1,8 +1,10 @@
 /** A person who does only what the screens say. Reading a log repairs nothing. */
+
 import { findFailedProof } from '../../../src/api/verification.ts';
+import { expireCommand } from '../../../src/operator/resources/expired-snapshots.ts';
 import { adviseOnSnapshots } from '../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { snapshotOf } from '../../operator/resources/objects.ts';
-import { createRecord, deleteRecord } from './jobs.ts';
+import { createRecord, deleteRecord, expireRecord } from './jobs.ts';
 import { show } from './operator.ts';
 import { BYTES, type State } from './state.ts';
 
@@ -33,7 +35,7 @@ export function followAdvice(state: State): boolean {
 export function deleteDamaged(state: State): void {
   const taken = state.snapshots.filter(({ spec, status }) => !spec.copyOf && status?.key);
   for (const { metadata, status } of taken.slice(0, -1))
-    if (findFailedProof(status?.conditions)) run(state, `kubectl delete raftsnapshot ${metadata.name} -n default`);
+    if (findFailedProof(status?.conditions)) run(state, expireCommand('default', metadata.name));
 }
 
 function run(state: State, command: string): void {
@@ -41,6 +43,11 @@ function run(state: State, command: string): void {
   const [, names] = /^kubectl delete raftsnapshot (.+) -n default$/.exec(command) ?? [];
   if (names !== undefined) {
     for (const name of names.split(' ')) deleteRecord(state, name);
+    return;
+  }
+  const [, expired] = /^kubectl annotate raftsnapshot (\S+) -n default raftsman.dev\/expired=true$/.exec(command) ?? [];
+  if (expired !== undefined) {
+    expireRecord(state, expired);
     return;
   }
   const [, label, from, to = ''] = /^kubectl label raftsnapshots .* -l (\S+)=(\S+) \1=(\S+)/.exec(command) ?? [];

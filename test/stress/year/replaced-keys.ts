@@ -72,6 +72,7 @@ export function acceptLostKeys(state: State): boolean {
       .join(),
   )?.[1];
   if (copy === undefined) return results.includes(true);
+  state.left.add(state.records.get(copy)!.status!.key!);
   deleteRecord(state, copy);
   state.tell(`the person deletes ${copy}, whose key is lost`);
   return true;

@@ -94,11 +94,11 @@ function isBeyondLimits({ name, archives, objects, listLimit }: ModelStore, { sn
   return keys.some((key) => !objects.has(key)) && !unknown.some(({ modifiedAt }) => modifiedAt.getTime() > now);
 }
 
-export function checkRecords({ stores, snapshots, kept }: State): void {
+export function checkRecords({ stores, snapshots, kept, left }: State): void {
   const counts = Map.groupBy(snapshots, ({ status }) => status?.key);
   for (const { key, record } of stores.flatMap(({ archives }) => archives)) {
     const count = counts.get(key)?.length ?? 0;
-    if (count > 1 || (count === 0 && record?.policy !== undefined && !kept.has(key)))
+    if (count > 1 || (count === 0 && record?.policy !== undefined && !kept.has(key) && !left.has(key)))
       throw new Violation(`records: the policy's archive ${key} has ${count} records`);
   }
 }

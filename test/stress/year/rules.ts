@@ -62,6 +62,11 @@ const rules: Readonly<Record<string, Change>> = {
     from: '[...reasons, ...(alone.get(one) ?? [])]',
     to: 'alone.get(one) ?? []',
   },
+  'leaving-archives': {
+    file: 'operator/resources/expired-snapshots.ts',
+    from: 'isSingleToDelete(snapshot) || readExpiry',
+    to: 'true || readExpiry',
+  },
   'former-cluster': { file: 'operator/backups/policy/snapshot-policy.ts', from: 'setAside: setFormerAside,', to: '' },
   marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
 };

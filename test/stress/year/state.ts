@@ -33,12 +33,16 @@ export class State {
   readonly losesData: boolean;
   /** A third seed in four: Kubernetes is rolled back. */
   readonly isRewound: boolean;
+  /** The last seed in four: a user deletes RaftSnapshots. */
+  readonly deletesRecords: boolean;
   /** One seed in five: the stores encrypt, and their keys are replaced. */
   readonly replacesKeys: boolean;
   /** When that has happened. */
   readonly replacedAt = new Set<number>();
   /** The keys of the archives that a user has chosen to keep, with the time of that. */
   readonly kept = new Map<string, number>();
+  /** The keys of the archives whose RaftSnapshots a user has deleted. */
+  readonly left = new Set<string>();
   readonly story: string[] = [];
   readonly home = new ModelStore('s');
   readonly far = new ModelStore('far');
@@ -88,6 +92,7 @@ export class State {
     this.hasAutoRestore = seed % 4 === 1;
     this.losesData = seed % 4 === 0;
     this.isRewound = seed % 4 === 3;
+    this.deletesRecords = seed % 4 === 2;
     this.replacesKeys = seed % 5 === 0;
     this.periodDays = periodDays;
     this.policy = policyOf(spec, undefined, { creationTimestamp: this.time });

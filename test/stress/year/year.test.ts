@@ -8,6 +8,7 @@ test('all checks hold on each day of the year of seed 3, which has rollbacks', a
 // Other draws need other seeds: `make year ARGS='--without marks'` finds one.
 test.each([
   ['marks', 3, /offered: snapshot \S+ has no archive/],
+  ['leaving-archives', 2, /left: deleting a RaftSnapshot deletes/],
   ['former-cluster', 1, /spared: the policy of other deletes/],
   ['retries', 2, /recovered: .*STORE_UNREACHABLE/],
   ['interim-bases', 6, /kept: .* no longer restores/],

@@ -3,7 +3,7 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { isFull } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { Chance } from '../soak/random.ts';
-import { type Accident, accidents, shortOutage } from './accidents.ts';
+import { type Accident, accidents, deleteRecords, shortOutage } from './accidents.ts';
 import { applyAgain } from './apply-again.ts';
 import { checkDay } from './checks.ts';
 import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
@@ -26,11 +26,12 @@ export class Year {
   readonly counts = { days: 0, calmDays: 0, accidents: 0 };
   /** With the times of their ends. */
   readonly #lasting = new Map<Accident, number>();
-  /** Rehearsals, renewals, replaced keys and changed clusters have their own draws, so that they change no other event of a seed. */
+  /** Rehearsals, renewals, replaced keys, changed clusters and deleted RaftSnapshots have their own draws, so that they change no other event of a seed. */
   readonly #rehearsals: Chance;
   readonly #renewals: Chance;
   readonly #keys: Chance;
   readonly #clusters: Chance;
+  readonly #deletions: Chance;
   readonly #rewinds: Rewinds | undefined;
   #policyDue = START;
 
@@ -40,6 +41,7 @@ export class Year {
     this.#renewals = new Chance(seed + 3);
     this.#keys = new Chance(seed + 4);
     this.#clusters = new Chance(seed + 5);
+    this.#deletions = new Chance(seed + 6);
     this.#rewinds = this.state.isRewound ? new Rewinds(this.state, seed) : undefined;
   }
 
@@ -80,6 +82,12 @@ export class Year {
     if (state.losesData && chance.below(6) === 0) {
       await this.#runUntil(midnight + 705 * MINUTE_MS);
       this.#begin(chance.pick(dataAccidents)(state));
+      await this.#settle();
+    }
+    if (state.deletesRecords && this.#deletions.below(20) === 0) {
+      await this.#runUntil(midnight + 707 * MINUTE_MS);
+      await this.#settle();
+      this.#begin(deleteRecords(state, this.#deletions));
       await this.#settle();
     }
     if (state.hasAutoRestore && chance.below(10) === 0) {

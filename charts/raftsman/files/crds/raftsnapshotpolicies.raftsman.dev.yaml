@@ -276,8 +276,7 @@ spec:
                   description: Which snapshots of this policy to keep. A snapshot stays if any of last, hourly, daily, weekly, monthly and
                     yearly keeps it. The others are deleted.
                   type: object
-                  default:
-                    last: 7
+                  default: {}
                   properties:
                     last:
                       description: "The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is
@@ -287,7 +286,6 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 10000
-                      default: 7
                     hourly:
                       description: "The number of hourly snapshots to keep: the newest successful one of each hour. Hours without a snapshot
                         do not count. All periods are in the time zone of spec.timeZone."
@@ -324,7 +322,8 @@ spec:
                       minimum: 0
                       maximum: 10000
                     maxAgeDays:
-                      description: "The largest age of snapshots, in days. Older ones are deleted, even if another field keeps them. The last
+                      description: "The largest age of snapshots, in days. Without last, hourly, daily, weekly, monthly and yearly, all
+                        younger ones are kept. Older ones are deleted, even if another field keeps them. The last
                         successful and the last verified snapshot are never deleted. Default: no limit."
                       type: integer
                       format: int32
@@ -352,7 +351,7 @@ spec:
                         Use this to try new settings. Default: false."
                       type: boolean
                 holdBelowPercent:
-                  description: "If a snapshot has less than this share of the keys of the one before, and at least 100 fewer, retention
+                  description: "If a snapshot has less than this share of the keys of the one before, and at least 10 fewer, retention
                     holds the earlier one and its copies for 30 days. 0 turns this off, and ends all holds. Default:
                     50."
                   type: integer
@@ -549,12 +548,14 @@ spec:
                             message: 'spec.copies.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits, "-" and
                               "."'
                       retention:
-                        description: Which copies to keep. The others are deleted.
+                        description: "Which copies to keep. The others are deleted. Default: the newest 7, and those that spec.retention would
+                          keep. Its limits on age and size delete no copy."
                         type: object
                         properties:
                           last:
-                            description: "The number of newest copies to keep, whatever else is set. The last successful one is never deleted.
-                              Default: 7."
+                            description: "The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is
+                              never deleted. If the cluster was created again under the same name, the last successful
+                              snapshot of each earlier cluster is kept too, up to this many. Default: 7."
                             type: integer
                             format: int32
                             minimum: 1
@@ -595,7 +596,8 @@ spec:
                             minimum: 0
                             maximum: 10000
                           maxAgeDays:
-                            description: "The largest age of snapshots, in days. Older ones are deleted, even if another field keeps them. The last
+                            description: "The largest age of snapshots, in days. Without last, hourly, daily, weekly, monthly and yearly, all
+                              younger ones are kept. Older ones are deleted, even if another field keeps them. The last
                               successful and the last verified snapshot are never deleted. Default: no limit."
                             type: integer
                             format: int32

@@ -65,7 +65,7 @@ spec:
         - name: Problem
           type: string
           jsonPath: .status.conditions[?(@.type=="Stored")].reason
-          description: Set if the archive is missing or cold, or if its store refuses to tell.
+          description: Set if the archive is missing, cold or of a wrong size, or if its store refuses to tell.
         - name: Copy-Of
           type: string
           jsonPath: .spec.copyOf
@@ -435,11 +435,11 @@ spec:
                       description: Whether a restore that a person asked for explains the drop. It then raises no alert.
                       type: boolean
                 keptFor:
-                  description: 'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly
-                    are fields of the retention. moments: archived changes build on it. interim: it keeps the restores
-                    of a busy cluster short. held: most keys were gone in the next one. proven: it was the last one to
-                    be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is
-                    being restored or copied. locked: the store has locked it. undated: its time is in the future.
+                  description: 'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly, yearly and
+                    maxAgeDays are fields of the retention. moments: archived changes build on it. interim: it keeps the
+                    restores of a busy cluster short. held: most keys were gone in the next one. proven: it was the last
+                    one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it
+                    is being restored or copied. locked: the store has locked it. undated: its time is in the future.
                     missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold
                     storage, and has not expired. outvoted: it comes from a member whose data differ, and has not
                     expired. dry-run: only retention.dryRun keeps it.'

@@ -284,7 +284,8 @@ spec:
                         - url
                       properties:
                         url:
-                          description: The URL of the proxy, such as http://proxy.example.org:3128.
+                          description: The URL of the proxy, such as http://proxy.example.org:3128. All who may read the store see it, so set
+                            HTTPS_PROXY from a Secret if it needs a password.
                           type: string
                           minLength: 8
                           maxLength: 1024

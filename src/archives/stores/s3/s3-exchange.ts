@@ -81,7 +81,7 @@ export function guardExchanges(client: S3Client, server: string, { idleMs, compl
         }
         if (answer.statusCode >= 300 && answer.statusCode < 400) throw redirectError(server, answer, bytes);
         if (answer.statusCode === 407) {
-          const message = `the proxy on the way to ${server} asks for a user and a password: put them into spec.s3.proxy.url`;
+          const message = `the proxy on the way to ${server} asks for a user and a password: put its URL with both into a Secret, and set HTTP_PROXY and HTTPS_PROXY from that, in place of spec.s3.proxy`;
           throw new StoreError('STORE_UNREACHABLE', message, { lasting: true });
         }
         const root = rootOf(bytes);

@@ -80,7 +80,7 @@ function planStore(
   const kept = new Map(own.map((copy): [Kept, Snapshot] => [keptCopy(copy, held, needed), copy]));
   const inForce = clockInDoubt ? ageless(rules) : rules;
   const gone =
-    entry.retention?.dryRun || policy.metadata.unknownFields !== undefined
+    retentionOf(entry, policy.spec.retention).dryRun || policy.metadata.unknownFields !== undefined
       ? []
       : goesOf(judge([...kept.keys()], inForce, now)).map((one) => kept.get(one)!);
   const actions: PolicyAction[] = gone
@@ -124,7 +124,7 @@ function planStore(
 
 function readRules(policy: Live<RaftSnapshotPolicy>, entry: CopiesEntry): Retention | ScheduleError {
   try {
-    return rulesOf(retentionOf(entry), policy);
+    return rulesOf(retentionOf(entry, policy.spec.retention), policy);
   } catch (error) {
     if (error instanceof ScheduleError) return error;
     throw error;

@@ -3,7 +3,7 @@
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
-import type { RetentionSpec } from '../../../api/retention.ts';
+import { type FilledRetention, hasPeriods } from '../../../api/retention.ts';
 import type { ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
@@ -12,22 +12,21 @@ import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { BASE, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
 import { type ArchiveState, judgeWithKey, lacksKey, usesWithKey } from '../../resources/restorable.ts';
-import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
+import { isAhead, type Kept, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 
 /** `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time zone is unknown. */
-export function rulesOf(spec: RetentionSpec, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
+export function rulesOf(spec: FilledRetention, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
   const { timeZone, failedHistoryLimit: failed, changes } = policy.spec;
   const { clusterId, lastGaps } = policy.status?.changes ?? {};
   const gapEnds = lastGaps?.map(({ nextRevision }) => ({ of: clusterId, revision: nextRevision }));
-  const { last, hourly, daily, weekly, monthly, yearly, maxAgeDays, maxTotalSize } = spec;
+  const { last, hourly, daily, weekly, monthly, yearly, youngerThanDays, maxAgeDays, maxTotalSize } = spec;
   return {
     last,
     failed,
-    periods: periodRules.some((rule) => (spec[rule] ?? 0) > 0)
-      ? { zone: zoneOf(timeZone), hourly, daily, weekly, monthly, yearly }
-      : undefined,
+    periods: hasPeriods(spec) ? { zone: zoneOf(timeZone), hourly, daily, weekly, monthly, yearly } : undefined,
     ...(changes && { momentDays: fillChangesDefaults(changes).keepDays, gapEnds }),
+    youngerThanDays,
     maxAgeDays,
     maxTotalBytes: quantity(maxTotalSize),
   };

@@ -7,6 +7,7 @@ import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapsho
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { storeNameIn, targetName } from '../../../api/restore.ts';
+import { fillRetention } from '../../../api/retention.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -40,7 +41,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
   scheduledReason: 'SnapshotScheduled',
   lastName: 'lastSnapshotName',
-  retention: (policy) => rulesOf(policy.spec.retention, policy),
+  retention: (policy) => rulesOf(fillRetention(policy.spec.retention), policy),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
   kept: (observed, now) => {

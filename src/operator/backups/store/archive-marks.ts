@@ -1,11 +1,13 @@
 /** Records on each RaftSnapshot what its store has said of its archive. Pure. */
+
 import { findCondition, type Observation, setCondition } from '../../../api/conditions.ts';
 import { type RaftSnapshot, type RaftSnapshotStatus, STORED } from '../../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { ExpectedArchive, Presence } from '../../../archives/stores/archive-presence.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { judgeArchive, newestFirst, usesWithKey } from '../../resources/restorable.ts';
+import { expireCommand } from '../../resources/expired-snapshots.ts';
+import { judgeArchive, newestFirst, WRONG_SIZE } from '../../resources/restorable.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 
 /** What a store has said of some archives. Both lists have the same order. */
@@ -36,7 +38,7 @@ export function listExpected(snapshots: readonly RaftSnapshot[]): ExpectedArchiv
     .map(([, one]) => {
       const state = judgeArchive(one);
       const isSettled = (state === 'Missing' || state === 'Cold') && ++absent > MAX_ASKED_AGAIN;
-      return { key: one.status!.key!, settled: isSettled ? state : undefined };
+      return { key: one.status!.key!, sizeBytes: one.status!.sizeBytes, settled: isSettled ? state : undefined };
     });
 }
 
@@ -51,19 +53,19 @@ export function planMarks(
   const marks = snapshots.flatMap((snapshot): Mark[] => {
     const { key = '', conditions: before = [] } = snapshot.status ?? {};
     const found = seen.get(key);
-    const { isAbsent } = usesWithKey(snapshot);
-    // A refusal does not bring an archive back.
-    if (!found || judgeArchive(snapshot) === undefined || (found === 'Unknown' && isAbsent)) return [];
     const old = findCondition(before, STORED);
+    const wasFaulty = old?.status === 'False';
+    // A refusal does not bring an archive back.
+    if (!found || judgeArchive(snapshot) === undefined || (found === 'Unknown' && wasFaulty)) return [];
     if (found === 'Stored') {
       if (old === undefined) return [];
       // A verification that has missed the archive says nothing about its contents.
       const conditions = before.filter((one) => one !== old && one.reason !== 'ArchiveMissing');
       const text = `${locationOf(store)} gives out archive "${key}" again`;
-      const event = isAbsent ? note('ArchiveBack', 'CheckStore', text) : undefined;
+      const event = wasFaulty ? note('ArchiveBack', 'CheckStore', text) : undefined;
       return [{ snapshot, status: { ...snapshot.status, conditions }, event }];
     }
-    const mark = describe(found, key, store);
+    const mark = describe(found, snapshot, store);
     const conditions = setCondition(
       before,
       { type: STORED, ...mark, observedGeneration: snapshot.metadata.generation },
@@ -80,7 +82,7 @@ export function planMarks(
 
 function describe(
   found: Exclude<Presence, 'Stored'>,
-  key: string,
+  { metadata, status: { key, sizeBytes } = {} }: RaftSnapshot,
   store: RaftSnapshotStore,
 ): Omit<Observation, 'type'> {
   const location = locationOf(store);
@@ -90,6 +92,12 @@ function describe(
         status: 'False',
         reason: 'ArchiveMissing',
         message: `${location} does not have archive "${key}". A lifecycle rule or a person may have deleted it, or RaftSnapshotStore "${store.metadata.name}" names another place now. Put the archive back, or delete this RaftSnapshot to accept the loss`,
+      };
+    case 'WrongSize':
+      return {
+        status: 'False',
+        reason: WRONG_SIZE,
+        message: `archive "${key}" in ${location} is damaged: it no longer has the ${sizeBytes} bytes that were written. A copy to this place may have been cut off. Put the whole archive back, or delete it: ${expireCommand(metadata.namespace, metadata.name)}`,
       };
     case 'Cold':
       return {

@@ -149,9 +149,12 @@ export function withOutcomeOf(
 
 function statusOf(
   { metadata }: Live<RaftSnapshotStore>,
-  { held: { cluster, key, sizeBytes, takenAt }, facts: noted }: KnownArchive,
+  { held, facts: noted, writtenBytes }: KnownArchive,
   circumstance: string,
 ): RaftSnapshotStatus {
+  const { cluster, key, takenAt } = held;
+  // With the size that it was written with, the next look at the store finds the damage.
+  const sizeBytes = writtenBytes ?? held.sizeBytes;
   // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.
   const {
     cluster: _,

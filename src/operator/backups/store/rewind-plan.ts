@@ -80,7 +80,7 @@ function listDoubted(
   const before = new Set(ledger.doubted);
   return own.filter((one) => {
     const presence = presenceOf(one);
-    if (presence === 'Stored' || presence === 'Cold') return false;
+    if (presence === 'Stored' || presence === 'Cold' || presence === 'WrongSize') return false;
     return before.has(idOfRecord(one)) || (isRolledBack && presence === 'Missing');
   });
 }

@@ -9,6 +9,7 @@ import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import {
   packChoice,
   packKeys,
+  packSizes,
   unpackChoice,
   unpacked,
   unpackKeys,
@@ -74,12 +75,14 @@ export function checkJob(
   recent?: RecentQuestion,
   keyQuestion?: KeyQuestion,
 ): JobManifest {
-  const keys = listExpected(snapshots).map(({ key }) => key);
+  const sizes = new Map(listExpected(snapshots).map(({ key, sizeBytes }) => [key, sizeBytes]));
+  const keys = [...sizes.keys()];
   const before = awaitedSince(store);
   const left = before && planSearch(store).earlierSearch?.left;
   const packed = packKeys(keys);
+  const asked = unpackKeys(packed);
   // Only a Job that knows all records can tell which archives have none.
-  const knowsAll = unpackKeys(packed).length === keys.length;
+  const knowsAll = asked.length === keys.length;
   const manifest = jobManifest({
     name,
     namespace: store.metadata.namespace ?? 'default',
@@ -92,11 +95,11 @@ export function checkJob(
       `--prefix=${store.metadata.namespace}/`,
       ...(before ? [`--earlier-than=${before.toISOString()}`] : []),
       ...(left ? [`--oldest=${left}`] : []),
-      ...(keys.length > 0 ? [ARCHIVES_FLAG + packed] : []),
+      ...(keys.length > 0 ? [ARCHIVES_FLAG + packed, `--sizes=${packSizes(asked.map((key) => sizes.get(key)))}`] : []),
       ...(knowsAll ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
       ...(knowsAll && recent ? [`--recent-of=${recent.store}`, `--recent-since=${recent.since.toISOString()}`] : []),
       ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
-      ...(keyQuestion ? listKeyFlags(keyQuestion, unpackKeys(packed)) : []),
+      ...(keyQuestion ? listKeyFlags(keyQuestion, asked) : []),
     ],
     store: store.spec,
     storeName: store.metadata.name,

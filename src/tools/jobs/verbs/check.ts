@@ -1,6 +1,8 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
+
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import type { DeleteResult } from '../../../archives/contract/job-result.ts';
+import type { ExpectedArchive } from '../../../archives/stores/archive-presence.ts';
 import { tryKeys } from '../../../archives/stores/key-trial.ts';
 import { measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
 import {
@@ -9,6 +11,7 @@ import {
   packPresence,
   unpackChoice,
   unpackKeys,
+  unpackSizes,
 } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
@@ -32,12 +35,13 @@ export const run: RunVerb = (job) =>
       if (keyTrial) return { key: '', keyTrial, lacksKey };
       throw new StoreError('STORE_KEY_ABSENT', lacksKey);
     }
+    const sizes = unpackSizes(given.sizes ?? '');
     const store = given['recent-of'];
     const since = timeOf(given['recent-since']);
     const result = await check({
       ...work,
       prefix,
-      archives,
+      expected: archives.map((key, at) => ({ key, sizeBytes: sizes[at] })),
       before: timeOf(given['earlier-than']),
       oldest: given.oldest === undefined ? undefined : Number(given.oldest),
       storeCreatedAt: timeOf(given['created-at']),
@@ -64,7 +68,7 @@ async function tryUnread(
 interface CheckWork extends Omit<ArchiveWork, 'key'> {
   readonly prefix: string;
   /** The archives that the store should have. */
-  readonly archives: readonly string[];
+  readonly expected: readonly ExpectedArchive[];
   readonly before: Date | undefined;
   readonly oldest: number | undefined;
   readonly storeCreatedAt: Date | undefined;
@@ -87,12 +91,11 @@ async function check(work: CheckWork): Promise<DeleteResult> {
 }
 
 async function count(
-  { store, archives, before, oldest, storeCreatedAt, recent, keyTrial = '', signal }: CheckWork,
+  { store, expected, before, oldest, storeCreatedAt, recent, keyTrial = '', signal }: CheckWork,
   namespace: string,
 ): Promise<Pick<DeleteResult, 'contents' | 'presence'>> {
-  const expected = archives.map((key) => ({ key }));
   const found = await takeInventory(store, namespace, expected, { before, storeCreatedAt, recent, signal });
-  const presence = archives.length === 0 ? undefined : packPresence(found.presence);
+  const presence = expected.length === 0 ? undefined : packPresence(found.presence);
   if (found.contents === undefined) return { presence };
   const contents = await addEarlierChanges(store, found.contents, { signal });
   const changes = await measureChanges(store, namespace, { signal });

@@ -1,9 +1,11 @@
 /** Tells of a `maxAgeDays` that no snapshot lives to reach. People take that field for "keep so many days". Pure. */
+
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { retentionOf } from '../../../api/copies.ts';
 import type { AnySnapshotPolicy } from '../../../api/policy.ts';
-import type { RetentionSpec } from '../../../api/retention.ts';
+import { type FilledRetention, fillRetention, hasPeriods } from '../../../api/retention.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
+import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import {
@@ -18,6 +20,7 @@ import type { CheckFacts, CheckFinding } from './finding.ts';
 const periodDays: Record<PeriodRule, number> = { hourly: 1 / 24, daily: 1, weekly: 7, monthly: 31, yearly: 366 };
 /** Enough to meet the weekend of a schedule that runs each quarter of an hour. */
 const RUNS_AHEAD = 1000;
+const OWN = 'spec.retention';
 
 export function checkRetention({ around, now }: Pick<CheckFacts, 'around' | 'now'>): CheckFinding | undefined {
   const policies = around.policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy');
@@ -27,12 +30,12 @@ export function checkRetention({ around, now }: Pick<CheckFacts, 'around' | 'now
 function listIdleLimits(policy: AnySnapshotPolicy, now: number): CheckFinding[] {
   const { retention, copies = [], changes } = policy.spec;
   const fields = [
-    { path: 'spec.retention', rules: retention },
-    ...copies.map((entry, at) => ({ path: `spec.copies[${at}].retention`, rules: retentionOf(entry) })),
+    { path: OWN, rules: fillRetention(retention) },
+    ...copies.map((entry, at) => ({ path: `spec.copies[${at}].retention`, rules: retentionOf(entry, retention) })),
   ];
   return fields.flatMap(({ path, rules }): CheckFinding[] => {
-    const { maxAgeDays } = rules;
-    if (maxAgeDays === undefined) return [];
+    const { maxAgeDays, youngerThanDays } = rules;
+    if (maxAgeDays === undefined || youngerThanDays) return [];
     const pauseDays = findLongestPause(policy, now);
     const kept = Math.ceil(
       Math.max(countKeptDays(rules, pauseDays), changes ? fillChangesDefaults(changes).keepDays : 0),
@@ -41,14 +44,26 @@ function listIdleLimits(policy: AnySnapshotPolicy, now: number): CheckFinding[] 
     return [
       {
         result: 'Note',
-        message: `policy ${declaredNameOf(policy)} keeps at most ${counted(kept, 'day')}, and not ${maxAgeDays}: maxAgeDays only deletes`,
-        advice: `to keep ${maxAgeDays} days, add "daily: ${maxAgeDays}" to ${path}`,
+        message: `policy ${declaredNameOf(policy)} keeps at most ${counted(kept, 'day')}, and not ${maxAgeDays}: beside a count, maxAgeDays only deletes`,
+        ...adviseKeeping(policy, path, rules),
       },
     ];
   });
 }
 
-const countKeptDays = (rules: RetentionSpec, pauseDays: number): number =>
+function adviseKeeping(policy: AnySnapshotPolicy, path: string, rules: FilledRetention): Partial<CheckFinding> {
+  const aim = `to keep ${rules.maxAgeDays} days`;
+  if (hasPeriods(rules)) return { advice: `${aim}, add "daily: ${rules.maxAgeDays}" to ${path}` };
+  if (path !== OWN) return { advice: `${aim}, remove last from ${path}` };
+  // A stored policy may have a `last` that its manifest lacks, and applying the manifest does not remove that.
+  const declared = { ...namedAs(policy), name: declaredNameOf(policy) };
+  return {
+    advice: `${aim}, remove last from ${path}, also in your manifest if it is there:`,
+    command: `${kubectlCommand('patch', policy.kind, declared)} --type=merge -p '{"spec":{"retention":{"last":null}}}'`,
+  };
+}
+
+const countKeptDays = (rules: FilledRetention, pauseDays: number): number =>
   Math.max(
     rules.last * pauseDays,
     ...periodRules.map((rule) => (rules[rule] ? rules[rule] * Math.max(periodDays[rule], pauseDays) : 0)),

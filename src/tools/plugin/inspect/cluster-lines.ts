@@ -372,7 +372,7 @@ export function describeOutcome(row: SnapshotRow): string {
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
   const absence = describeAbsence(row);
   if (absence) return restoresFrom.length > 0 ? `${absence}, has a copy` : absence;
-  if (archive === 'Bad' && verified === undefined) return 'bad';
+  if (archive === 'Bad') return 'bad';
   if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';
   if (isOfLostHistory && verified?.outcome !== 'Failed') return 'lost history';
   if (archive === 'Unconfirmed') return 'unconfirmed';

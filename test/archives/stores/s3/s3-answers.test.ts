@@ -33,7 +33,7 @@ describe('a server in place of S3', () => {
     [400, 'Client sent an HTTP request to an HTTPS server.', 'speaks https: let spec.s3.endpoint begin with https://'],
     [400, '<html>The plain HTTP request was sent to HTTPS port</html>', 'let spec.s3.endpoint begin with https://'],
     [200, '<ListAllMyBucketsResult/>', 'set spec.s3.forcePathStyle to true'],
-    [407, '', 'asks for a user and a password: put them into spec.s3.proxy.url'],
+    [407, '', 'asks for a user and a password: put its URL with both into a Secret'],
   ])('may be S3 that was asked in the wrong way: status %i, %s', async (status, body, words) => {
     await expect(open(await serve(says(status, body))).check()).rejects.toThrow(words);
   });

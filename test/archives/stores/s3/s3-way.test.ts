@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
@@ -132,6 +133,8 @@ describe('a proxy', () => {
     await expect(open(`https://${host}`, { ...trust, proxy: { url: proxy.url } }).check()).rejects.toThrow(
       'The proxy blocks this: check spec.s3.proxy',
     );
+    const wrong = open(`https://${host}`, { ...trust, proxy: { url: proxy.url.replace('//', '//me:hunter2@') } });
+    expect(inspect(await wrong.check().catch((error) => error), { depth: 9 })).toMatch(/^(?!.*hunter2).*proxy blocks/s);
   });
 
   test('comes from the environment if the store names none, and is never used for this machine itself', async () => {

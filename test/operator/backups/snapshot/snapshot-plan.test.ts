@@ -258,7 +258,10 @@ describe('taking a snapshot', () => {
     expect(complete(observed)).toMatchObject({ status: 'False', reason: 'Failed' });
     expect(complete(observed)?.message).toContain('no room left (STORE_FULL)');
     expect(complete(observed)?.message).toContain('annotate raftsnapshot NAME -n default raftsman.dev/expired=true');
-    const stored = { ...complete(observed), message: 'no room (STORE_FULL). To try again, create another RaftSnapshot' };
+    const stored = {
+      ...complete(observed),
+      message: 'no room (STORE_FULL). To try again, create another RaftSnapshot',
+    };
     expect(failedWith({ status: { conditions: [stored] } } as never, 'STORE_FULL')).toBe(true);
     expect(statusOf(observed)).toMatchObject({ completionTime: expect.any(String), failureCode: 'STORE_FULL' });
     expect(events(observed)).toEqual(['SnapshotFailed']);

@@ -797,7 +797,9 @@ test('for a full bucket with versions, the advice is not to delete archives', ()
     snapshot(keptFor, { deletionPolicy: 'Delete' }, { keptFor, completionTime: ago(900_000 - at) }),
   );
   const adviseOn = (trial: object) =>
-    JSON.stringify(linesOf({ runs: [oldest!, older!, near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store);
+    JSON.stringify(
+      linesOf({ runs: [oldest!, older!, near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store,
+    );
   expect(adviseOn(works)).toContain('kubectl annotate raftsnapshot last -n default raftsman.dev/expired=true');
   expect(adviseOn({ ...works, keepsVersions: true })).not.toContain('expired=true');
   expect(adviseOn({ ...works, keepsVersions: true })).toMatch(/deleting frees nothing.*lifecycle rule/);
@@ -914,7 +916,10 @@ test.each([
   const facts = factsOf({ spec: { autoRestore } });
   const metadata = { ...facts.cluster.metadata, annotations: { 'raftsman.dev/accept-loss': 'all' } };
   const { rebuild } = checkCluster({ ...facts, cluster: { ...facts.cluster, metadata } }).lines;
-  expect(rebuild).toMatchObject({ result, command: 'kubectl annotate raftcluster c -n default raftsman.dev/accept-loss-' });
+  expect(rebuild).toMatchObject({
+    result,
+    command: 'kubectl annotate raftcluster c -n default raftsman.dev/accept-loss-',
+  });
 });
 
 test.each([

@@ -18,7 +18,17 @@ test.each<[string, object, string | undefined]>([
   ['two monthly ones', { retention: { last: 1, monthly: 2, maxAgeDays: 30 } }, undefined],
   ['30 days of changes', { changes: { keepDays: 30 }, retention: { last: 1, maxAgeDays: 30 } }, undefined],
   ['an invalid schedule', { schedule: 'nightly', retention: { last: 1, maxAgeDays: 30 } }, undefined],
+  ['no count', { retention: { maxAgeDays: 30 } }, undefined],
   ['no limit', { retention: { last: 1 } }, undefined],
 ])('maxAgeDays beside %s', (_, spec, kept) => {
-  expect(check(spec)?.message).toBe(kept && `policy p keeps at most ${kept}, and not 30: maxAgeDays only deletes`);
+  expect(check(spec)?.message).toBe(
+    kept && `policy p keeps at most ${kept}, and not 30: beside a count, maxAgeDays only deletes`,
+  );
+});
+
+test('the advice removes a stored count, or adds days to other periods', () => {
+  expect(check({ retention: { last: 7, maxAgeDays: 30 } })?.command).toBe(
+    `kubectl patch raftsnapshotpolicy p -n default --type=merge -p '{"spec":{"retention":{"last":null}}}'`,
+  );
+  expect(check({ retention: { hourly: 24, maxAgeDays: 30 } })?.advice).toContain('add "daily: 30"');
 });
