@@ -67,8 +67,9 @@ export interface FilledRetention extends RetentionSpec {
   readonly youngerThanDays?: number | undefined;
 }
 
-export const hasPeriods = ({ hourly, daily, weekly, monthly, yearly }: RetentionSpec): boolean =>
-  [hourly, daily, weekly, monthly, yearly].some(Boolean);
+export const periodFields = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+
+export const hasPeriods = (spec: RetentionSpec): boolean => periodFields.some((field) => spec[field]);
 
 export function fillRetention(spec: RetentionSpec): FilledRetention {
   const hasCounts = spec.last !== undefined || hasPeriods(spec);

@@ -81,7 +81,7 @@ describe('defaults', () => {
       timeZone: 'Etc/UTC',
       suspend: false,
       concurrencyPolicy: 'Forbid',
-      retention: { last: 7 },
+      retention: {},
       failedHistoryLimit: 3,
       deletionPolicy: 'Delete',
     });

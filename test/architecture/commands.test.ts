@@ -40,6 +40,7 @@ const unchecked: Readonly<Record<string, string>> = {
   $etcdctl: 'test/e2e/kubeadm-three.long.test.ts types its commands',
   sleep: 'no program of ours',
   mkdir: 'no program of ours',
+  install: 'no program of ours',
   chmod: 'no program of ours',
   ln: 'no program of ours',
   kubeadm: 'no program of ours',

@@ -20,8 +20,7 @@ import { image } from './setup.ts';
 
 const page = pageOf('docs/recover/control-plane.md');
 
-const setUpPage = pageOf('docs/external/kubeadm.md');
-export const [rehearsal] = commandsOf(setUpPage, '5. Rehearse') as [string];
+export const [rehearsal] = commandsOf(pageOf('docs/external/kubeadm.md'), '5. Rehearse') as [string];
 
 /** The first block of commands below a heading of the page. */
 export const blockOf = (heading: string): string => commandsOf(page, heading)[0]!;
@@ -128,10 +127,7 @@ export class KubeadmCluster {
     // Root has no kubeconfig of its own, and kubeadm's stays as it is.
     const readKubeconfig = () => first.run('cat /etc/kubernetes/admin.conf');
     const kubeconfig = await readKubeconfig();
-    await type(
-      first,
-      `export HOME=/tmp\n${recipe('describe-kubeadm')}${commandsOf(setUpPage, '3. Back it up').join('')}`,
-    );
+    await type(first, `export HOME=/tmp\n${recipe('describe-kubeadm')}${recipe('back-up-kubeadm')}`);
     strictEqual(await readKubeconfig(), kubeconfig);
     const kubectl = this.kubectl.in('etcd-backup');
     await untilArchived(kubectl, 'theirs-nightly');

@@ -6,7 +6,7 @@ import { apiVersion } from '../../src/api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../src/api/policy.ts';
 import { S3Store } from '../../src/archives/stores/s3/s3.ts';
 import type { S3Server } from '../archives/stores/s3/versitygw.ts';
-import { startReceiver } from '../operator/backups/heartbeat/receiver.ts';
+import { startReceiver } from '../operator/heartbeat/receiver.ts';
 import { freePort } from '../setup/ports.ts';
 import { mainFile } from '../setup/program.ts';
 import { patienceMs, until } from '../setup/until.ts';

@@ -5,14 +5,13 @@ import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.t
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isPutBack, qualifiedName, type RaftRestore } from '../../api/restore.ts';
-import { fillRetention } from '../../api/retention.ts';
+import { fillRetention, periodFields } from '../../api/retention.ts';
 import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
 import { findRestorable, judgeArchive } from '../resources/restorable.ts';
 import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
-import { periodRules } from '../schedule/index.ts';
 import { findPause } from './changes-row.ts';
 import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
@@ -179,7 +178,7 @@ export function policyRow(policy: Policy): PolicyRow {
     stores: [storeName, ...copies.map((copy) => copy.storeName)],
     keeps: [
       youngerThanDays ? `all for ${counted(youngerThanDays, 'day')}` : `last ${last}`,
-      ...periodRules.flatMap((rule) => (retention[rule] ? `${retention[rule]} ${rule}` : [])),
+      ...periodFields.flatMap((rule) => (retention[rule] ? `${retention[rule]} ${rule}` : [])),
       ...(changes ? [`changes for ${counted(fillChangesDefaults(changes).keepDays, 'day')}`] : []),
     ].join(', '),
   };

@@ -58,7 +58,7 @@ export const REPLACEMENT = 'raftsman.dev/replacement';
 export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 /** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
 export const VERIFY = 'raftsman.dev/verify';
-/** Set by retention or by users on a RaftSnapshot: the operator deletes its archive, and then the object. */
+/** Set by users or by retention on a RaftSnapshot: the operator deletes its archive, and then the object. */
 export const EXPIRED = 'raftsman.dev/expired';
 /** Set by users on a RaftSnapshot: unless the value is `false`, its archive stays when the object is deleted. */
 export const KEEP_ARCHIVE = 'raftsman.dev/keep-archive';

@@ -21,10 +21,10 @@ import { CHANGES, CHECK } from '../../../src/operator/resources/labels.ts';
 import { isSound, judgeArchive } from '../../../src/operator/resources/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { until } from '../../setup/until.ts';
+import { secretWith, startReceiver } from '../heartbeat/receiver.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
 import { last, newCluster, restore, roomy } from '../restores/changes/archiving.ts';
-import { secretWith, startReceiver } from './heartbeat/receiver.ts';
 
 let server: Plane;
 let s3: S3Server;

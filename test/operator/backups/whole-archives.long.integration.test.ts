@@ -3,7 +3,9 @@
  *
  * @needs root conda go
  */
+
 import { execFile } from 'node:child_process';
+import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
@@ -12,7 +14,7 @@ import type { Store } from '../../../src/archives/stores/store.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import { CHECK, POLICY } from '../../../src/operator/resources/labels.ts';
 import { judgeArchive } from '../../../src/operator/resources/restorable.ts';
-import { check } from '../../../src/tools/plugin/inspect/check.ts';
+import { checkClusters } from '../../../src/tools/plugin/inspect/check.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
@@ -54,7 +56,7 @@ async function createVolume(ground: Ground): Promise<Store> {
   await createClaim(ground, 's');
   const spec = { volume: { claimName: 's' } };
   await ground.create(kinds.store, 's', { ...spec, encryption });
-  return openStore(spec, { volumeRoot: ground.node.disk('s') });
+  return openStore(spec, { volumeMount: ground.node.disk('s') });
 }
 
 async function kubectl(command: string) {
@@ -97,7 +99,7 @@ describe.each([
       await ground.until(kinds.store, 's', (one) => one?.status?.unrecorded?.[0]?.newer === 1);
       expect([await listRecords(ground), await store.head(key)]).toMatchObject([[], { key }]);
 
-      const said = (await start({ server, namespace }, check, 'check c').ended).printed.replace(/\s+/g, ' ');
+      const said = (await start({ server, namespace }, checkClusters, 'check c').ended).printed.replace(/\s+/g, ' ');
       expect(said).toContain(`1 archive in ${namespace}/c/ of store s has no RaftSnapshot`);
       await kubectl(/kubectl annotate raftsnapshotstore .*?find-archives=\S+/.exec(said)![0]);
       const back = await ground.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
@@ -124,7 +126,7 @@ describe.each([
             yield bytes;
           })(),
         );
-      const whole = Buffer.concat(await Array.fromAsync((await store.get(key)).chunks));
+      const whole = await buffer((await store.get(key)).chunks);
       const awaitState = (state: string) => ground.until(kinds.snapshot, name, (one) => judgeArchive(one!) === state);
       ground.clock.aheadMs += 61_000;
       await putBytes(whole.subarray(0, -8));

@@ -1,6 +1,6 @@
 /** What each reader of a cluster's findings says, and whether two of them contradict each other. */
 import type { AnyCluster } from '../../../src/api/cluster.ts';
-import { explainSilence } from '../../../src/operator/backups/heartbeat/heartbeat-plan.ts';
+import { explainSilence } from '../../../src/operator/heartbeat/heartbeat-plan.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../../src/operator/overview/cluster-details.ts';
 import { recordHealth } from '../../../src/operator/overview/health.ts';
 import { describeState } from '../../../src/operator/overview/shown.ts';

@@ -87,7 +87,8 @@ test.each(['Embedded', 'Etcd'])('%s: data that only an enlarged volume holds cou
 test("the chart's limit counts too. The warning comes once, stays while no member counts, and ends with fewer keys", () => {
   const plan = (versions: number | undefined, before: RaftClusterStatus) => {
     const observed = {
-      ...running({ status: before }),
+      ...running({ spec: { podTemplate: limitTo('256Mi') } }),
+      cluster: running({ status: before }).cluster,
       settings: { ...settings, pods: limitTo('256Mi') },
       load: versions ? { versions } : undefined,
     };

@@ -109,7 +109,7 @@ export function clusterController(deps: Dependencies): ClusterController {
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
     const remembered = { deletedIds: deleted.idsOf(key), policiesDueInMs: sights.policiesDueInMs(key) };
-    const backups = await observeBackups(deps, seen, remembered, context.signal);
+    const backups = await observeBackups(deps, seen.cluster, seen.children.statefulSet, remembered, context.signal);
     const jobPods = backups?.jobPods ?? seen.serving?.pods ?? [];
     const idle = withoutPods([...(backups?.jobs ?? []), ...(seen.serving?.jobs ?? [])], jobPods);
     const lacking = [...shortOfPods(seen.children.statefulSet, seen.pods), ...idle];

@@ -69,7 +69,7 @@ describe('the policy for each cluster', () => {
     const clusters = ['a', 'b'].map((name) => clusterOf(name, {}, undefined, shop));
     const parts = partsOf({ policy, clusters: clusters.slice(0, 1), parts: [] });
     const made = partsOf({ policy, clusters, parts });
-    expect(made.map(({ spec }) => [spec.clusterName, spec.retention])).toEqual([['b', { last: 7, dryRun: true }]]);
+    expect(made.map(({ spec }) => [spec.clusterName, spec.retention])).toEqual([['b', { dryRun: true }]]);
   });
 
   const clusters = ['a', 'b'].map((name) => clusterOf(name, {}, undefined, shop));

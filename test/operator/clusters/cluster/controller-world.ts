@@ -61,6 +61,12 @@ export class ControllerWorld {
     return this.cluster.status?.members?.find(({ name }) => name === member)?.state;
   }
 
+  /** A new cluster creates no members until its policies have had time to come. */
+  async awaitPolicies(): Promise<void> {
+    await this.reconcile();
+    await this.clock.advance(2_000);
+  }
+
   /** Lets time pass. The controller reconciles when there are new answers. Returns the milliseconds until `holds`, or `maxMs`. */
   async until(holds: () => boolean, maxMs: number): Promise<number> {
     let passed = 0;
@@ -127,6 +133,7 @@ export class ControllerWorld {
       client: {
         find: async (type: KubeObject, { name }: ObjectRef) =>
           [this.cluster, ...disks].find(({ kind, metadata }) => kind === type.kind && metadata.name === name),
+        listAll: async () => ({ items: [] }),
         apply: keep,
         patch: async (_: unknown, { name }: ObjectRef) => write(`patch ${name}`),
         replace: async (_: unknown, object: Live<RaftCluster>) => {

@@ -7,6 +7,7 @@ import { ControllerWorld, urlOf } from './controller-world.ts';
 describe('a plan is carried out in its order', () => {
   test('every disk is marked, and the status says that the cluster has formed, before its configuration does', async () => {
     const world = new ControllerWorld(undefined, { formed: false });
+    await world.awaitPolicies();
     // The first reconcile creates the objects, and then their pods exist.
     await world.reconcile();
     await world.reconcile();

@@ -9,6 +9,7 @@ const quota = new ApiError('PATCH statefulsets', 403, { message: 'exceeded quota
 test('a refusal is reported once, and the objects are requested less and less often, until they are accepted', async () => {
   const world = new ControllerWorld(undefined, { formed: false });
   const progressing = () => findCondition(world.cluster.status?.conditions, 'Progressing');
+  await world.awaitPolicies();
   world.refuses.set('StatefulSet c', quota);
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 1 });
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 15_000 });

@@ -1,6 +1,6 @@
 /** `spec.autoRestore` with more than one store, and with a wrong one. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { explainSilence } from '../../../../src/operator/backups/heartbeat/heartbeat-plan.ts';
+import { explainSilence } from '../../../../src/operator/heartbeat/heartbeat-plan.ts';
 import { everythingOf } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { last, restore } from '../changes/archiving.ts';

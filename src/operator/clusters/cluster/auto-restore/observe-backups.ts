@@ -4,14 +4,13 @@ import { raftSnapshotPolicy } from '../../../../api/kinds.ts';
 import type { RaftRestore } from '../../../../api/restore.ts';
 import type { Clock } from '../../../../base/clock.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
-import type { Job } from '../../../../kube/kinds.ts';
+import type { Job, StatefulSet } from '../../../../kube/kinds.ts';
 import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
 import { listAskedStores } from '../../../rebuild/asked-stores.ts';
 import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { automaticName } from '../../../resources/first-data.ts';
 import { podEnded } from '../../../resources/pods/pods.ts';
-import type { ClusterObserved } from '../cluster-observe.ts';
 
 export interface BackupsObserved extends SurveysObserved {
   /** Those with this cluster's name as their target. */
@@ -27,7 +26,8 @@ export interface BackupsObserved extends SurveysObserved {
 /** Undefined for a cluster that has got its first data without the operator's choice. */
 export async function observeBackups(
   deps: Pick<Dependencies, 'client' | 'views'>,
-  { cluster, children }: Pick<ClusterObserved, 'cluster' | 'children'>,
+  cluster: Live<RaftCluster>,
+  statefulSet: Live<StatefulSet> | undefined,
   { deletedIds, policiesDueInMs }: Required<Pick<BackupsObserved, 'deletedIds' | 'policiesDueInMs'>>,
   signal: AbortSignal,
 ): Promise<BackupsObserved | undefined> {
@@ -41,7 +41,7 @@ export async function observeBackups(
   const mayChoose =
     !status?.formed &&
     spec.replicas > 0 &&
-    !children.statefulSet?.spec.replicas &&
+    !statefulSet?.spec.replicas &&
     status?.autoRestore?.restoreName === undefined;
   // Objects are applied in any order, and the cache may lack a policy that names the store with the data.
   const policies =

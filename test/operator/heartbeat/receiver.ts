@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { HEARTBEAT_LABEL } from '../../../../src/api/policy.ts';
-import type { Secret } from '../../../../src/kube/kinds.ts';
+import { HEARTBEAT_LABEL } from '../../../src/api/policy.ts';
+import type { Secret } from '../../../src/kube/kinds.ts';
 
 export async function startReceiver(address = '127.0.0.1') {
   const calls: IncomingMessage[] = [];

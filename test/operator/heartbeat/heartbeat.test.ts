@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { findCondition } from '../../../../src/api/conditions.ts';
-import type { Secret } from '../../../../src/kube/kinds.ts';
-import { heartbeatController } from '../../../../src/operator/backups/heartbeat/heartbeat-controller.ts';
-import { explainSilence } from '../../../../src/operator/backups/heartbeat/heartbeat-plan.ts';
-import { sendHeartbeat } from '../../../../src/operator/backups/heartbeat/send-heartbeat.ts';
-import { planFleet } from '../../../../src/operator/backups/policy/fleet-plan.ts';
-import { startConnectProxy } from '../../../archives/stores/connect-proxy.ts';
-import { manualClock } from '../../../base/manual-clock.ts';
-import { differing } from '../../clusters/comparison/verdicts.ts';
-import { hoursAgo } from '../../resources/backups.ts';
-import { fakeDependencies } from '../../resources/fake-dependencies.ts';
-import { clusterOf, condition, now, policyOf, view } from '../../resources/objects.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import type { Secret } from '../../../src/kube/kinds.ts';
+import { planFleet } from '../../../src/operator/backups/policy/fleet-plan.ts';
+import { heartbeatController } from '../../../src/operator/heartbeat/heartbeat-controller.ts';
+import { explainSilence } from '../../../src/operator/heartbeat/heartbeat-plan.ts';
+import { sendHeartbeat } from '../../../src/operator/heartbeat/send-heartbeat.ts';
+import { startConnectProxy } from '../../archives/stores/connect-proxy.ts';
+import { manualClock } from '../../base/manual-clock.ts';
+import { differing } from '../clusters/comparison/verdicts.ts';
+import { hoursAgo } from '../resources/backups.ts';
+import { fakeDependencies } from '../resources/fake-dependencies.ts';
+import { clusterOf, condition, now, policyOf, view } from '../resources/objects.ts';
 import { secretWith, startReceiver } from './receiver.ts';
 
 let receiver: Awaited<ReturnType<typeof startReceiver>>;

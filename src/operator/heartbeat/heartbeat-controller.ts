@@ -1,25 +1,25 @@
 /** Sends the heartbeats of RaftSnapshotPolicies. It has workers of its own, so a URL that hangs delays no backup. */
-import { findCondition, setCondition } from '../../../api/conditions.ts';
-import { raftCluster, raftSnapshotPolicy } from '../../../api/kinds.ts';
-import { type AnySnapshotPolicy, HEARTBEAT, HEARTBEAT_LABEL, isFleet } from '../../../api/policy.ts';
-import { MINUTE_MS } from '../../../base/time-units.ts';
-import { secrets } from '../../../kube/kinds.ts';
-import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
-import { HEARTBEAT_WITHHELD } from '../../resources/cluster-backups.ts';
-import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { notFound } from '../../resources/not-found.ts';
-import { findRelated } from '../../resources/related.ts';
-import { isSelected } from '../../resources/selected-clusters.ts';
-import { messageOf } from '../../runtime/event-words.ts';
-import type { Latest } from '../../runtime/latest.ts';
-import { same } from '../../runtime/manifests.ts';
+import { findCondition, setCondition } from '../../api/conditions.ts';
+import { raftCluster, raftSnapshotPolicy } from '../../api/kinds.ts';
+import { type AnySnapshotPolicy, HEARTBEAT, HEARTBEAT_LABEL, isFleet } from '../../api/policy.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
+import { secrets } from '../../kube/kinds.ts';
+import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../kube/objects.ts';
+import { HEARTBEAT_WITHHELD } from '../resources/cluster-backups.ts';
+import { allClusters, anyCluster, type Dependencies, selections } from '../resources/dependencies.ts';
+import { notFound } from '../resources/not-found.ts';
+import { findRelated } from '../resources/related.ts';
+import { isSelected } from '../resources/selected-clusters.ts';
+import { messageOf } from '../runtime/event-words.ts';
+import type { Latest } from '../runtime/latest.ts';
+import { same } from '../runtime/manifests.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
   type ReconcileResult,
   watch,
-} from '../../runtime/runtime-types.ts';
-import { writeStatus } from '../../runtime/writes.ts';
+} from '../runtime/runtime-types.ts';
+import { writeStatus } from '../runtime/writes.ts';
 import { explainSilence } from './heartbeat-plan.ts';
 import { type HeartbeatResult, notSent, sendHeartbeat } from './send-heartbeat.ts';
 

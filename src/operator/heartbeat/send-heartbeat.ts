@@ -1,12 +1,12 @@
 /** Calls the URL in a Secret. That URL is a credential, so no message has any part of it, nor the text of an error. */
 import http from 'node:http';
 import https from 'node:https';
-import type { Observation } from '../../../api/conditions.ts';
-import { HEARTBEAT_LABEL } from '../../../api/policy.ts';
-import type { Environment } from '../../../archives/stores/store.ts';
-import { proxyFrom } from '../../../archives/stores/store-proxy.ts';
-import { bareText } from '../../../archives/stores/store-secret.ts';
-import type { Secret } from '../../../kube/kinds.ts';
+import type { Observation } from '../../api/conditions.ts';
+import { HEARTBEAT_LABEL } from '../../api/policy.ts';
+import type { Environment } from '../../archives/stores/store.ts';
+import { proxyFrom } from '../../archives/stores/store-proxy.ts';
+import { bareText } from '../../archives/stores/store-secret.ts';
+import type { Secret } from '../../kube/kinds.ts';
 
 export type HeartbeatResult = Pick<Observation, 'status' | 'reason' | 'message'>;
 
