@@ -323,6 +323,7 @@ export const clusterStatus = Type.Object(
         'The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of data.',
       ),
     ),
+    heapBytes: Type.Optional(count('The heap that keys, versions and leases take in an embedded member, in bytes.')),
     versionsPercent: Type.Optional(
       count(
         'How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.',

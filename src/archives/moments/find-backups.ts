@@ -19,14 +19,27 @@ const MAX_OFFERED = 3;
 const MAX_SPANS = 8;
 const MAX_WHY = 1500;
 
-/** Like `findBackups`, but a missing right is an answer, and a store without backups says which other names it has. */
+/** Like `findBackups`, but a missing right to list is an answer, and a store without backups says which other names it has. */
 export async function askForBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
   try {
     const found = await findBackups(store, prefix, options);
     const otherNames = found.kind === 'None' ? await listOtherNames(store, prefix, options) : [];
     return otherNames.length > 0 ? { kind: 'None', otherNames } : found;
   } catch (error) {
-    if (error instanceof StoreError && error.lacksRight) return { kind: 'Denied', why: upTo(MAX_WHY, error.message) };
+    // A store that lists an archive, and does not give it out, must not pass for one without backups.
+    if (!lacksRight(error) || (await mayList(store, prefix, options))) throw error;
+    return { kind: 'Denied', why: upTo(MAX_WHY, error.message) };
+  }
+}
+
+const lacksRight = (error: unknown): error is StoreError => error instanceof StoreError && error.lacksRight === true;
+
+async function mayList(store: Store, prefix: string, { signal }: PastOptions): Promise<boolean> {
+  try {
+    for await (const _ of store.list(prefix, { signal })) break;
+    return true;
+  } catch (error) {
+    if (lacksRight(error)) return false;
     throw error;
   }
 }

@@ -464,6 +464,8 @@ export interface MemberRoom {
   heapShare: number;
   /** Its disk has too little free space for writes. The bytes would change the answer at every poll. */
   isDiskFull: boolean;
+  /** The heap that they take. */
+  heapBytes: number;
 }
 
 /** See src/base/certificate-report.ts. */
@@ -4092,7 +4094,7 @@ export const StatusResponse: MessageFns<StatusResponse> = {
 };
 
 function createBaseMemberRoom(): MemberRoom {
-  return { versions: 0, heapShare: 0, isDiskFull: false };
+  return { versions: 0, heapShare: 0, isDiskFull: false, heapBytes: 0 };
 }
 
 export const MemberRoom: MessageFns<MemberRoom> = {
@@ -4105,6 +4107,9 @@ export const MemberRoom: MessageFns<MemberRoom> = {
     }
     if (message.isDiskFull !== false) {
       writer.uint32(24).bool(message.isDiskFull);
+    }
+    if (message.heapBytes !== 0) {
+      writer.uint32(32).int64(message.heapBytes);
     }
     return writer;
   },
@@ -4144,6 +4149,14 @@ export const MemberRoom: MessageFns<MemberRoom> = {
             }
 
             message.isDiskFull = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.heapBytes = longToNumber(reader.int64());
             continue;
           }
         }

@@ -328,7 +328,7 @@ function explainPressure(
   if (fullest && percentOf(fullest) < keep.percent)
     return heldUp(
       spec.disarm
-        ? 'no member is near its quota. Check whether a client sends a write that does not fit'
+        ? 'no member is near its quota. Check whether a volume is full, or a client sends a write that does not fit'
         : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',
     );
   const where = policyName === undefined ? 'with a RaftCompactionPolicy' : '(spec.nearQuota of the policy)';

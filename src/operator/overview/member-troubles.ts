@@ -118,7 +118,7 @@ const describeAlarmWithRoom = (cluster: AnyCluster): Trouble => ({
   id: 'Full',
   title: 'It refuses writes, although it is below its quota',
   message:
-    'the alarm NoSpace is active, and no member reports a full volume. A compaction that keeps all old revisions ends the alarm',
+    'the alarm NoSpace is active. If it comes back at once, a volume is full: raise spec.storage.size. A compaction that keeps all old revisions ends the alarm',
   command: pluginCommand('compact', namedAs(cluster)),
 });
 

@@ -48,7 +48,7 @@ function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Short
 export const sizeMemory = ({ spec, status }: RaftCluster, limit: string | number, load: Load) =>
   sizeMember(
     { ...spec, podTemplate: { resources: { limits: { memory: limit } } } },
-    { ...load, dataBytes: status?.sizeBytes ?? 0 },
+    { ...load, dataBytes: status?.sizeBytes ?? 0, heapBytes: status?.heapBytes },
   ).memory;
 
 /** Members that have run out of memory or disk tell nothing. */

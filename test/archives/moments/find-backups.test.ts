@@ -40,6 +40,8 @@ test('a store names its last revision and its other clusters, and a missing righ
   const refuse = (lacksRight: boolean) => () => {
     throw new StoreError('STORE_ACCESS_DENIED', 'no', { lacksRight });
   };
+  store.get = refuse(true);
+  await expect(askForBackups(store, 'prod/demo/', { signal: new AbortController().signal })).rejects.toThrow('no');
   store.list = refuse(true);
   expect(await askRenamed()).toEqual({ kind: 'Denied', why: 'no' });
   store.list = refuse(false);

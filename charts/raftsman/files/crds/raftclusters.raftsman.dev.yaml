@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "802"
+    raftsman.dev/extent: "803"
 spec:
   group: raftsman.dev
   names:
@@ -3175,6 +3175,12 @@ spec:
                 versions:
                   description: The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of
                     data.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                heapBytes:
+                  description: The heap that keys, versions and leases take in an embedded member, in bytes.
                   type: integer
                   format: int64
                   minimum: 0

@@ -7,9 +7,9 @@ import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { INTERIM, REPLACEMENT } from '../../resources/labels.ts';
 import { newestFirst, usesOf } from '../../resources/restorable.ts';
+import { isOfOriginal } from '../../resources/stores/archive-ownership.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
 import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
-import { isOfOriginal } from '../store/archive-ownership.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
 
 type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;

@@ -19,11 +19,11 @@ import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED
 import { findDifference } from '../../resources/odd-members.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
 import { findRestorable, judgeArchive, newestFirst, usesWithKey } from '../../resources/restorable.ts';
+import { markExpired } from '../../resources/stores/archive-ownership.ts';
 import { explainReadOnly, isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';
-import { markExpired } from '../store/archive-ownership.ts';
 import { listOfOtherWriters } from '../store/other-writers.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';

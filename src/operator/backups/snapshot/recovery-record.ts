@@ -16,10 +16,10 @@ import { currentJob, remedy, withCure } from '../../resources/jobs/job-state.ts'
 import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { isAsMade, mayHaveRun } from '../../resources/outcome.ts';
+import { keyOfArchive } from '../../resources/stores/archive-ownership.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { runName } from '../../schedule/index.ts';
-import { keyOfArchive } from '../store/archive-ownership.ts';
 import { findJob } from './snapshot-jobs.ts';
 import { storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed } from './snapshot-outcome.ts';

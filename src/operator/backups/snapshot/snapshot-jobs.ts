@@ -20,7 +20,7 @@ import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
 import { pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
-import { isArchiveKept, keyOfArchive } from '../store/archive-ownership.ts';
+import { isArchiveKept, keyOfArchive } from '../../resources/stores/archive-ownership.ts';
 import { describeRecord } from './describe-record.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';

@@ -5,7 +5,7 @@ import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
 import { provenOutcome } from '../../resources/outcome.ts';
-import { idOfArchive, isBroughtBack, keyInRecord } from './archive-ownership.ts';
+import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/stores/archive-ownership.ts';
 
 type Snapshot = Live<RaftSnapshot>;
 

@@ -20,7 +20,7 @@ import {
   SCHEDULED_AT,
   TAKEN_AT,
 } from '../../resources/labels.ts';
-import { keyInRecord, spareName } from './archive-ownership.ts';
+import { keyInRecord, spareName } from '../../resources/stores/archive-ownership.ts';
 import { withOutcomeOf } from './existing-archives.ts';
 
 type Snapshot = Live<RaftSnapshot>;

@@ -9,7 +9,7 @@ import type { Key, Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { losesArchive } from '../../resources/expired-snapshots.ts';
 import { isMarkedMissing } from '../../resources/restorable.ts';
-import { isArchiveKept, keyOfArchive, ownsArchive } from './archive-ownership.ts';
+import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/stores/archive-ownership.ts';
 import type { Sums } from './store-plan.ts';
 
 /** The archive of a RaftSnapshot in this Kubernetes cluster. */

@@ -8,7 +8,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
-import { idOfArchive, isBroughtBack, keyInRecord } from './archive-ownership.ts';
+import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/stores/archive-ownership.ts';
 import { isNewStore } from './earlier-search.ts';
 
 type Snapshot = Live<RaftSnapshot>;

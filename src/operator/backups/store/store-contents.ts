@@ -11,9 +11,9 @@ import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archiv
 import { backoffMs } from '../../../base/backoff.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
+import { keyOfArchive } from '../../resources/stores/archive-ownership.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';
-import { keyOfArchive } from './archive-ownership.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { Counted, HeldByStores, OwnArchives } from './own-archives.ts';
 import type { StoreSecrets } from './store-credentials.ts';

@@ -129,6 +129,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     sizeBytes: reported.sizeBytes ?? old?.sizeBytes,
     versions: (observed.load?.versions ?? old?.versions) || undefined,
     versionsPercent: reported.term === undefined ? old?.versionsPercent : reported.versionsPercent,
+    heapBytes: reported.term === undefined ? old?.heapBytes : reported.heapBytes,
     fullTime: observed.forecast?.fullTime,
     version: reported.version ?? old?.version,
     image: listImages(members) ?? old?.image,

@@ -93,6 +93,7 @@ export interface Leadership {
   readonly revision?: number;
   readonly sizeBytes?: number;
   readonly versionsPercent?: number | undefined;
+  readonly heapBytes?: number | undefined;
   readonly version?: string;
 }
 
@@ -116,6 +117,7 @@ export function leadership(
     revision: Math.max(...answers.map(({ revision }) => revision)),
     sizeBytes: Math.max(...answers.map(({ sizeBytes }) => sizeBytes)),
     versionsPercent: answers.some(({ room }) => room) ? Math.ceil(Math.max(...answers.map(heapPercentOf))) : undefined,
+    heapBytes: Math.max(...answers.map(({ room }) => room?.heapBytes ?? 0)) || undefined,
     version: versions.join(', '),
   };
 }
@@ -134,8 +136,8 @@ export function worthWriting(
 ): { toWrite?: RaftClusterStatus; waitMs?: number } {
   const old = cluster.status;
   if (same(old, status)) return {};
-  const { revision, index, sizeBytes, versions, versionsPercent, term } = old ?? {};
-  const figures = { revision, index, sizeBytes, versions, versionsPercent, term };
+  const { revision, index, sizeBytes, versions, versionsPercent, heapBytes, term } = old ?? {};
+  const figures = { revision, index, sizeBytes, versions, versionsPercent, heapBytes, term };
   if ((old?.revision ?? old?.index) === undefined || !same(old, { ...status, ...figures })) return { toWrite: status };
   const waitMs = (revisionWrittenAt ?? 0) + REVISION_EVERY_MS - now.getTime();
   return waitMs <= 0 ? { toWrite: status } : { waitMs };

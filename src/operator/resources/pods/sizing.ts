@@ -9,6 +9,8 @@ export interface Load {
   readonly dataBytes?: number | undefined;
   /** Keys and their older versions. Default: as many values as make up the data. */
   readonly versions?: number | undefined;
+  /** The heap that they take in an embedded member, as it reports. */
+  readonly heapBytes?: number | undefined;
   /** The average size of a put. Default: 4 KiB. */
   readonly valueBytes?: number | undefined;
 }
@@ -37,12 +39,19 @@ const MAX_BUFFERED_BYTES = 128 * MIB;
 /** etcd keeps five files of 64 MB and allocates the next. The embedded engine keeps less. */
 const LOG_FILES_BYTES = 400 * MIB;
 
+/** Up to this limit, Node's heap gets half of the memory by itself. */
+const MAX_PLAIN_LIMIT_BYTES = 4096 * MIB;
+/** The heap gets half of the limit. The state may take 45 % of that, and is compacted from 80 % of its share on. */
+const LIMIT_PER_HEAP_BYTE = 1 / (0.5 * 0.45 * 0.8);
+
 /** Without `load`, it answers whether the members can hold a full quota. */
 export function sizeMember(spec: NewClusterSpec, load: Load = {}): Sizing {
   const { dataBytes = quotaOf({ spec }), valueBytes = USUAL_VALUE_BYTES, versions = dataBytes / valueBytes } = load;
   const { bytesPerVersion, copiesOnDisk, endsOnFullDisk, sizeLog } = profileOf(spec.engine.type).needs;
   const log = sizeLog?.(spec, valueBytes) ?? { memoryBytes: 0, diskBytes: 0 };
-  const memory = EMPTY_BYTES + Math.min(dataBytes, MAX_BUFFERED_BYTES) + versions * bytesPerVersion + log.memoryBytes;
+  // Live keys with long names cost more than versions do. A member refuses writes before they fill its heap.
+  const ofState = Math.max(versions * bytesPerVersion, (load.heapBytes ?? 0) * LIMIT_PER_HEAP_BYTE);
+  const memory = EMPTY_BYTES + Math.min(dataBytes, MAX_BUFFERED_BYTES) + ofState + log.memoryBytes;
   const logOnDisk = LOG_FILES_BYTES + log.diskBytes;
   const disk = copiesOnDisk * dataBytes + logOnDisk;
   return {
@@ -68,9 +77,6 @@ const HEAP_OPTION = 'put NODE_OPTIONS=--max-old-space-size-percentage=50 into sp
 /** What follows "raise" where an embedded member is short of memory. */
 export const MORE_HEAP = `spec.podTemplate.resources.limits.memory if it is set, and ${HEAP_OPTION}`;
 
-/** Up to this limit, Node's heap gets half of the memory by itself. */
-const MAX_PLAIN_LIMIT_BYTES = 4096 * MIB;
-
 /** The suggested memory limit, and what else a member needs to use it. */
 export function describeLimit({ engine, podTemplate }: NewClusterSpec, suggested: string): string {
   const isCapped = engine.type === 'Embedded' && !isWithin(quantity(suggested) ?? 0, MAX_PLAIN_LIMIT_BYTES);
@@ -79,8 +85,9 @@ export function describeLimit({ engine, podTemplate }: NewClusterSpec, suggested
 }
 
 /** A full quota, with the versions that exist if those are more than usual for it. */
-export const loadAtQuota = (dataBytes: number, versions = 0): Load => ({
+export const loadAtQuota = (dataBytes: number, { versions = 0, heapBytes }: Load = {}): Load => ({
   dataBytes,
+  heapBytes,
   versions: Math.max(versions, dataBytes / USUAL_VALUE_BYTES),
 });
 

@@ -46,10 +46,10 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
   });
   const { memory, disk } = sizeMember(
     { ...limitTo(limit), storage: { ...spec.storage, size } },
-    loadAtQuota(dataBytes, status?.versions),
+    loadAtQuota(dataBytes, status),
   );
   // The operator may add a limit of its own, which only the pods show.
-  const asked = sizeMember(limitTo(askedLimit ?? limit), loadAtQuota(quotaOf(cluster), status?.versions));
+  const asked = sizeMember(limitTo(askedLimit ?? limit), loadAtQuota(quotaOf(cluster), status));
   const quota = `the quota of ${inUnits(dataBytes)}`;
   const setMemory = `spec.podTemplate.resources.limits.memory to ${describeLimit(spec, asked.memory.suggested)}`;
   const short = [...(memory.fits ? [] : [`${limit} of memory`]), ...(disk.fits ? [] : [`a volume of ${size}`])];

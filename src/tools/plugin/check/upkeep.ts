@@ -12,13 +12,14 @@ import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { findSpaceTrouble } from '../../../operator/overview/findings/space-findings.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
 import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
-import { CHECK, KEEP_ARCHIVE } from '../../../operator/resources/labels.ts';
+import { CHECK } from '../../../operator/resources/labels.ts';
 import {
   compactsByFlag,
   findQuotaGuard,
@@ -26,6 +27,7 @@ import {
   RETENTION_FLAG,
 } from '../../../operator/resources/quota-guard.ts';
 import { isSound, judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
+import { isArchiveKept, ownsArchive } from '../../../operator/resources/stores/archive-ownership.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
@@ -166,12 +168,14 @@ const MISSING_STORE: CheckFinding = {
 
 /** A lower retention frees nothing at once, since archived changes build on the snapshots. `own`: the newest first. */
 function adviseOnRoom(
-  { status }: RaftSnapshotStore,
+  store: RaftSnapshotStore,
   own: readonly RaftSnapshot[],
 ): Pick<CheckFinding, 'advice' | 'command'> {
+  const { status } = store;
   if (status?.trial?.keepsVersions) return { advice: ROOM_WITH_VERSIONS };
   const orChanges = status?.archives?.changesBytes ? ", or lower the policy's spec.changes.keepDays" : '';
-  const oldest = own.filter(isSound).slice(1).findLast(isSpare);
+  const older = own.filter(isSound).slice(1) as Live<RaftSnapshot>[];
+  const oldest = older.findLast((one) => isSpare(one) && ownsArchive(one, store as Live<RaftSnapshotStore>));
   if (!oldest) return { advice: `enlarge it${orChanges}` };
   const { namespace, name } = oldest.metadata;
   return {
@@ -181,10 +185,10 @@ function adviseOnRoom(
 }
 
 /** Whether only the counts of its policy keep a snapshot, or the moments that build on it. */
-const isSpare = ({ metadata, spec, status }: RaftSnapshot): boolean =>
-  spec.deletionPolicy === 'Delete' &&
-  metadata.annotations?.[KEEP_ARCHIVE] === undefined &&
-  !/held|proven|earlier|in-use|locked/.test(status?.keptFor ?? '');
+const isSpare = (snapshot: RaftSnapshot): boolean =>
+  snapshot.spec.deletionPolicy === 'Delete' &&
+  !isArchiveKept(snapshot) &&
+  !/held|proven|earlier|in-use|locked/.test(snapshot.status?.keptFor ?? '');
 
 /** A store that passes its own small test may still refuse an archive, or have lost some. */
 function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore): CheckFinding[] {

@@ -13,6 +13,8 @@ test('a refusal is reported once, and the objects are requested less and less of
   world.refuses.set('StatefulSet c', quota);
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 1 });
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 15_000 });
+  const countWrites = () => world.writes.filter((write) => write === 'status').length;
+  const writesUntilReported = countWrites();
   expect(progressing()).toMatchObject({ status: 'False', reason: 'Refused' });
   expect(progressing()?.message).toContain('exceeded quota: members');
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 15_000 });

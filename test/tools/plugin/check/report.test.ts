@@ -5,6 +5,7 @@ import { apiVersion } from '../../../../src/api/meta.ts';
 import { extraFlags } from '../../../../src/engines/member-containers.ts';
 import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
 import { clusterMarks, FLEET } from '../../../../src/operator/resources/labels.ts';
+import { keyOfArchive } from '../../../../src/operator/resources/stores/archive-ownership.ts';
 import { asTheyAre, describeRoot, foundOn } from '../../../../src/operator/users/users-messages.ts';
 import type { CheckFacts } from '../../../../src/tools/plugin/check/finding.ts';
 import { type CheckReport, checkCluster, formatReport } from '../../../../src/tools/plugin/check/report.ts';
@@ -430,6 +431,12 @@ const rows: Row[] = [
   ],
   ['no limit', { spec: { podTemplate: {} } }, 'size', /^Note.*no memory limit/],
   [
+    'no limit, and live keys that take more heap than as many versions',
+    { spec: { podTemplate: {} }, status: { versions: 2.55e6, heapBytes: 2.55e6 * 388 } },
+    'size',
+    /^Note.*limits.memory to 8Gi .*NODE_OPTIONS/,
+  ],
+  [
     'no limit, and five million versions',
     { spec: { podTemplate: {} }, status: { versions: 5e6 } },
     'size',
@@ -793,12 +800,15 @@ test.each([
 });
 
 test('for a full bucket with versions, the advice is not to delete archives', () => {
-  const [oldest, older] = ['held', 'last'].map((keptFor, at) =>
-    snapshot(keptFor, { deletionPolicy: 'Delete' }, { keptFor, completionTime: ago(900_000 - at) }),
-  );
+  const [found, oldest, older] = ['found', 'held', 'last'].map((keptFor, at) => {
+    const own = snapshot(keptFor, { deletionPolicy: 'Delete' }, { keptFor, completionTime: ago(900_000 - at) });
+    // An earlier cluster has written the first, so marking it would free nothing.
+    return { ...own, status: { ...own.status, key: at === 0 ? 'default/c/found-0badcafe.snap' : keyOfArchive(own) } };
+  });
   const adviseOn = (trial: object) =>
     JSON.stringify(
-      linesOf({ runs: [oldest!, older!, near, far, noRoom], stores: [store('s', {}, trial), store('far')] }).store,
+      linesOf({ runs: [found!, oldest!, older!, near, far, noRoom], stores: [store('s', {}, trial), store('far')] })
+        .store,
     );
   expect(adviseOn(works)).toContain('kubectl annotate raftsnapshot last -n default raftsman.dev/expired=true');
   expect(adviseOn({ ...works, keepsVersions: true })).not.toContain('expired=true');

@@ -5,12 +5,12 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { isSingleToDelete } from '../../resources/expired-snapshots.ts';
-import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../../resources/labels.ts';
-import { archiveKey } from '../../resources/names.ts';
-import { provenOutcome } from '../../resources/outcome.ts';
-import type { PodSettings } from '../../resources/pods/restricted.ts';
+import type { Dependencies } from '../dependencies.ts';
+import { isSingleToDelete } from '../expired-snapshots.ts';
+import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../labels.ts';
+import { archiveKey } from '../names.ts';
+import { provenOutcome } from '../outcome.ts';
+import type { PodSettings } from '../pods/restricted.ts';
 
 /** The key under which a snapshot writes its archive. */
 export function keyOfArchive({ metadata, spec }: Live<RaftSnapshot>): string {
