@@ -245,6 +245,8 @@ export const families: Vocabulary['families'] = [
         'The member has committed other entries than its leader, and does not serve. [See what to do](../run/equal-data.md#volumes-from-different-times).',
       NODE_DATA_FOREIGN:
         'The data directory belongs to another member or cluster than the flags name. Check the disk and the flags.',
+      NODE_DATA_EXIST:
+        'The member has other data than those of `--restore-archive`. To restore, give all members a new `--data-dir`. Otherwise remove that flag.',
       NODE_DATA_OF_ETCD:
         'The data directory is that of an etcd, and stays as it is. The message says how to convert it.',
       NODE_DATA_ASIDE: 'The member has set its old data aside after a restore or recovery. It joins at its next start.',

@@ -21,9 +21,9 @@ const groups = {
     ProofFailed RecordsRewound RecoveryReturned RemovingMember RenewingDisk RenewingStatefulSet ReplacingMember RestoreCompleted Restored RestoreFailed
     RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordNotRecorded RootPasswordSet SnapshotCompleted
     SeedNotUsed SnapshotFound SnapshotRejected SnapshotReturned SnapshotScheduled SnapshotStarted StoreReady StoreUnavailable TakesWrites
-    TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled
+    TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled UsersWereDisabled UserWasDeleted
     ArchiveBack ChangesGap ChangesStopped InvalidAnnotation KeysBack PrefixLikePattern SecretEmptied CertificateAuthorityLost SnapshotsSpared`,
-  'actions of events': `AddMember CheckStore Compact CompareData CompareMembers CreateMembers Defragment DeleteArchive Disarm Downgrade FormCluster KeepCA KeepOff
+  'actions of events': `AddMember CheckStore Compact CompareData CompareMembers CreateMembers DeclareUser Defragment DeleteArchive Disarm Downgrade FormCluster KeepCA KeepOff
     LetIn MoveLeader NoteArchive Open PromoteMember Prove ReadSpec Recover RemoveMember RenewCertificates RenewDisk ReturnRecords RotateCA
     Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
     ArchiveChanges`,

@@ -1,6 +1,6 @@
 /**
  * A program on each node: the node's half of a CSI driver for the class `attached`. It binds a volume's folder into a pod. The kubelet
- * calls it only after Kubernetes has attached the volume to this node, so it decides nothing itself.
+ * calls it only after Kubernetes has attached the volume to this node, so it only refuses to mix modes.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
@@ -45,20 +45,28 @@ function encode(texts: readonly string[]): Buffer {
 /** A bound folder has the device of its parent, so only the list of mounts shows it. */
 const isMounted = (path: string): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${path} `);
 
+/** The mounts on this node, by their targets. */
+const published = new Map<string, { readonly volume: string; readonly isReadOnly: boolean }>();
+
 /** The kubelet repeats calls, so both succeed if their work is already done. */
 function publish(request: Request): readonly string[] {
   const volume = request.get(1) as string;
   const target = request.get(4) as string;
   const isReadOnly = request.get(6) === true;
   if (isMounted(target)) return [];
+  // Drivers that mount the device anew for each pod, such as those of Hetzner, TopoLVM and LINSTOR, cannot mix modes.
+  if ([...published.values()].some((other) => other.volume === volume && other.isReadOnly !== isReadOnly))
+    throw new Error(`${volume} is already mounted ${isReadOnly ? 'writable' : 'read-only'}`);
   mkdirSync(target, { recursive: true });
   execFileSync('mount', ['-o', isReadOnly ? 'bind,ro' : 'bind', join(settings.folder, volume), target]);
+  published.set(target, { volume, isReadOnly });
   return [];
 }
 
 function unpublish(request: Request): readonly string[] {
   const target = request.get(2) as string;
   if (isMounted(target)) execFileSync('umount', [target]);
+  published.delete(target);
   if (existsSync(target)) rmdirSync(target);
   return [];
 }

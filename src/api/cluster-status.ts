@@ -214,9 +214,14 @@ const pastRestore = Type.Object(
     lineage: lineageNumber('The lineage that it began.'),
     revision: Type.Optional(count('The revision that it restored, in the history that it came from.')),
     from: Type.Object(
-      { lineage: lineageNumber('The lineage of the data.'), revision: count('The last revision of the data.') },
+      {
+        lineage: lineageNumber('The lineage of the data.'),
+        revision: count('The last revision of the data.'),
+        usersOn: Type.Optional(flag('Whether they had authentication on.')),
+      },
       { description: 'The data that it replaced.' },
     ),
+    keptUsers: Type.Optional(flag('Whether it kept the users and roles that the cluster had.')),
   },
   { description: 'A RaftRestore that replaced the data of this cluster.' },
 );
@@ -252,6 +257,7 @@ const autoRestore = Type.Object(
           changes: Type.Optional(archiveKey('The folder with the archived changes that follow the archive.')),
           until: Type.Optional(count('The last revision that members take. Default: the newest one in the archive.')),
           revision: Type.Optional(count('The revision of the data.')),
+          firstRevision: Type.Optional(count('The revision at which the cluster begins. Default: a billion above.')),
         },
         { description: 'The data that the members start with. Until it is set, no member starts.' },
       ),

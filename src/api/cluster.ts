@@ -125,6 +125,12 @@ const bootstrap = Type.Object(
           ...count('The revision of the data that the members start with. Default: the newest one in the archive.'),
           minimum: 1,
         }),
+        firstRevision: Type.Optional({
+          ...count(
+            'The revision at which the cluster begins. It must be above all that clients have seen. Default: a billion above that of the data.',
+          ),
+          minimum: 2,
+        }),
         changes: Type.Optional(
           archiveKey(
             'The folder in the store with the archived changes that lead from the archive to the revision in until. Default: none are read.',
@@ -205,7 +211,7 @@ const members = {
   maintenanceWindow: Type.Optional(maintenanceWindow),
   endLeasesOnRestore: Type.Optional(
     flag(
-      'Whether each restore or undo into this cluster, also an automatic one, ends all leases and deletes their keys. Then no former leader finds its lock again, as Patroni would. Default: false.',
+      'Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their keys are deleted. true: all. false: only those that lose or gain a key. Default: also all of up to ten minutes, except in a move or a clone.',
     ),
   ),
   paused: flag('Whether the operator stops changing anything in this cluster. Members keep running.', false),

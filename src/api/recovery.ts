@@ -117,6 +117,7 @@ export const recoveryStatus = Type.Object(
       ),
     ),
     best: Type.Optional(text('The member whose data the cluster goes on with.', 253)),
+    endedKeys: Type.Optional(count('The number of keys that were deleted, because the recovery ended their leases.')),
     mayLose: Type.Optional(text('How much may be lost at most: the writes of the last seconds before the loss.', 63)),
     acknowledge: Type.Optional(
       text('The value for spec.acknowledge. It changes whenever the facts do that it stands for.', 63),

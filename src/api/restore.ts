@@ -163,6 +163,11 @@ const existingCluster = Type.Object(
         { maxLength: 63 },
       ),
     ),
+    restoreUsers: Type.Optional(
+      flag(
+        'Whether the users, roles and passwords of the backup replace the present ones, as after they were deleted by mistake. Withdrawn logins then work again. Default: false.',
+      ),
+    ),
     undoHours: Type.Optional(
       integer(
         'For how many hours the members keep the data that the cluster had before, on their volumes. Until then a RaftRestore with source.undoOf brings them back. Default: 24.',
@@ -234,12 +239,20 @@ export const restoreSpec = Type.Object(
   },
   {
     description: 'What to restore, and where. Immutable, except acknowledge.',
-    ...rules({
-      rule: 'has(self.target.cluster) || has(self.target.keys) || has(self.target.objects) || !has(self.source.moment) || has(self.source.moment.storeName)',
-      message:
-        'spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives',
-      reason: 'FieldValueRequired',
-    }),
+    ...rules(
+      {
+        rule: '!has(self.target.cluster) || !has(self.target.cluster.restoreUsers) || !self.target.cluster.restoreUsers || !has(self.source.moment) || has(self.source.moment.storeName)',
+        message:
+          "spec.source.moment.storeName is required with restoreUsers: the members' old revisions have no earlier users",
+        reason: 'FieldValueRequired',
+      },
+      {
+        rule: 'has(self.target.cluster) || has(self.target.keys) || has(self.target.objects) || !has(self.source.moment) || has(self.source.moment.storeName)',
+        message:
+          'spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives',
+        reason: 'FieldValueRequired',
+      },
+    ),
   },
 );
 
@@ -252,6 +265,9 @@ export const lineage = Type.Object(
     revision: revision('The revision at which the new data begin.'),
     index: revision('The index at which the log of a new etcd begins.'),
     endsLeases: Type.Optional(flag('Whether all leases in the new data end (spec.endLeasesOnRestore).')),
+    endsLeasesUpTo: Type.Optional(count('The leases of at most so many seconds end in the new data.')),
+    marksEndedLeases: Type.Optional(flag('Whether longer leases that had ended since the backup end again.')),
+    keepsUsers: Type.Optional(flag('Whether the new data get the users and roles of the data that they replace.')),
     salt: Type.Optional(text('A text that gives the new data other IDs than any earlier lineage of this number.', 8)),
     members: Type.Optional(
       listOf(text('The name of a member.', 253), {
@@ -300,6 +316,12 @@ export const lineage = Type.Object(
   { description: 'The data that the members of the cluster are to hold from now on.' },
 );
 
+const backupUsers = choice(
+  ['Asked', 'NoData', 'CreatedAgain', 'OnlyThenOn', 'Undo', 'OldMembers'],
+  'Why the users and roles of the restored data replace the present ones. Asked: by restoreUsers. NoData: no member had its data. CreatedAgain: the cluster was created again since the backup. OnlyThenOn: only the backup has authentication on. Undo: the restore that is undone had replaced them. OldMembers: the members run 0.10.0. Absent if the present ones stay.',
+);
+export type BackupUsersCause = Type.Static<typeof backupUsers>;
+
 const replacement = Type.Object(
   {
     step: choice(
@@ -317,6 +339,7 @@ const replacement = Type.Object(
         {
           lineage: integer('The number of the lineage.', { minimum: 1, maximum: 1_000_000 }),
           revision: count('The last revision of these data.'),
+          usersOn: Type.Optional(flag('Whether they had authentication on.')),
           members: Type.Optional(
             listOf(text('The name of a member.', 253), {
               description: 'The members that had all of these data when clients were kept out.',
@@ -371,9 +394,7 @@ const sending = Type.Object(
 const archivedChanges = Type.Object(
   {
     storeName: nameOf('The RaftSnapshotStore with the archive and the changes.'),
-    baseKey: archiveKey(
-      'The key of the archive that the changes are added to. Users and roles are those of this archive.',
-    ),
+    baseKey: archiveKey('The key of the archive that the changes are added to. Changes have no users and roles.'),
     folder: archiveKey('The folder of the changes in the store.'),
     count: count('The number of changes that are added.'),
   },
@@ -403,6 +424,14 @@ export const restoreStatus = Type.Object(
           recordsHash: Type.Optional(count('A checksum of the data, which members of etcd compute faster than hash.')),
           sum: Type.Optional(
             text('A hash of the same data, which embedded members compute without sorting them.', 128),
+          ),
+          usersOn: Type.Optional(flag('Whether the archive has authentication on.')),
+          ofEarlierCluster: Type.Optional(flag('Whether the target was created again since the archive was taken.')),
+          highestRevision: revision(
+            "The highest revision that the store or an earlier restore knows of the target's name.",
+          ),
+          firstRevision: revision(
+            'The revision at which a new cluster begins. Default: a billion above that of the data.',
           ),
           ...archiveFacts,
         },
@@ -475,6 +504,8 @@ export const restoreStatus = Type.Object(
     ),
     acknowledge: Type.Optional(text('The value for spec.acknowledge, while the restore asks for it.', 63)),
     replacement: Type.Optional(replacement),
+    backupUsers: Type.Optional(backupUsers),
+    endedKeys: Type.Optional(count('The number of keys that were deleted, because the restore ended their leases.')),
     sending: Type.Optional(sending),
     scope: Type.Optional(text('What is restored, such as "all data" or "3 keys".', 64)),
     putBack: Type.Optional(putBack),

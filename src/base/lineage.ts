@@ -23,9 +23,33 @@ export interface Lineage {
    * It goes into the ids: see `beginnersTokenOf`.
    */
   readonly endsLeases?: boolean;
+  /** The same for the leases of at most so many seconds, in one revision. It does not go into the ids. */
+  readonly endsLeasesUpTo?: number;
+  /** Each member also marks the leases that had ended in the data that these replace (changed-leases.ts). */
+  readonly marksEndedLeases?: boolean;
+  /** The new data get the users and roles of the lineage before. A member that cannot read those does not begin. */
+  readonly keepsUsers?: boolean;
   /** It goes into the ids, where the operator may have forgotten that the number was used before. */
   readonly salt?: string;
 }
+
+/** What the operator decides once for a restore. */
+export type RestoreRules = Pick<Lineage, 'endsLeases' | 'endsLeasesUpTo' | 'marksEndedLeases' | 'keepsUsers'>;
+
+/** Only the rules, of a record that may come from anywhere. Their order is part of the stored hash of what members run. */
+export function pickRules(record: { readonly [Rule in keyof RestoreRules]?: unknown }): RestoreRules {
+  const { endsLeases, endsLeasesUpTo, marksEndedLeases, keepsUsers } = record;
+  return {
+    ...(endsLeases === true && { endsLeases }),
+    ...(isCount(endsLeasesUpTo, 1) && { endsLeasesUpTo }),
+    ...(marksEndedLeases === true && { marksEndedLeases }),
+    ...(keepsUsers === true && { keepsUsers }),
+  };
+}
+
+/** Leases of at most so many seconds end. Undefined: none does. */
+export const leaseLimitOf = ({ endsLeases, endsLeasesUpTo }: RestoreRules = {}): number | undefined =>
+  endsLeases ? Number.POSITIVE_INFINITY : endsLeasesUpTo;
 
 export type LineageOrigin =
   /** The member's own data of lineage `aside`, as they were at revision `until`. */
@@ -54,6 +78,10 @@ export const lineageVariable = 'RAFTSMAN_LINEAGE';
 export const emptyBeginVariable = 'RAFTSMAN_EMPTY_BEGIN';
 /** The variable that makes the members of a new cluster end all leases of its archive. */
 export const endLeasesVariable = 'RAFTSMAN_RESTORE_END_LEASES';
+/** The same for `Lineage.endsLeasesUpTo`. */
+export const endLeasesUpToVariable = 'RAFTSMAN_RESTORE_END_LEASES_UP_TO';
+/** The variable with the revision at which the members of a new cluster begin. */
+export const firstRevisionVariable = 'RAFTSMAN_RESTORE_REVISION';
 /** No program reads this variable. It is part of the stored hash of what members run, so without it they would be replaced. */
 export const keepAsideVariable = 'RAFTSMAN_KEEP_ASIDE_UNTIL';
 /** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. */
@@ -96,7 +124,7 @@ export function lineageFrom(text: string): Lineage | undefined {
       index,
       members,
       origin: from,
-      ...(record['endsLeases'] === true && { endsLeases: true }),
+      ...pickRules(record),
       ...(isText(record['salt']) && { salt: record['salt'] }),
     }
   );
@@ -170,8 +198,10 @@ export interface VolumeReport {
   readonly presentBytes: number;
   /** The data of earlier lineages, one entry for each. */
   readonly aside: readonly { readonly lineage: number; readonly bytes: number }[];
-  /** Present if the member has made its present data out of its own earlier ones. */
+  /** Present if the users of the present data come from the member's own earlier data. */
   readonly begunWith?: BegunWith;
+  /** How many keys the member deleted with their leases when it made the present data. Absent: none. */
+  readonly endedKeys?: number;
   /** How many keys and older versions the present data have. Only a member that runs tells it. */
   readonly versions?: number;
   /** While the member hashes its keys: how far it is, from 0 to 1. */
@@ -212,7 +242,7 @@ export function volumeReportIn(message: string | undefined): VolumeReport | unde
 
 /** Reads a report as JSON. Fields that this version does not know do not matter. */
 export function volumeReportFrom(text: string): VolumeReport | undefined {
-  const { freeBytes, presentBytes, aside: listed, begunWith: begun, versions, hashedShare } = objectIn(text);
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun, endedKeys, versions, hashedShare } = objectIn(text);
   if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
   const aside = listed
     .map(fieldsOf)
@@ -222,6 +252,7 @@ export function volumeReportFrom(text: string): VolumeReport | undefined {
     freeBytes,
     presentBytes,
     aside,
+    ...(isCount(endedKeys, 1) && { endedKeys }),
     ...(isCount(versions, 0) && { versions }),
     ...(typeof hashedShare === 'number' && { hashedShare }),
   };

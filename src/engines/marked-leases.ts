@@ -6,6 +6,7 @@ import { methods } from '../etcd/methods.ts';
 
 /** Members commit requests together that arrive together. */
 const atOnce = 128;
+const REVOKE_MS = 5_000;
 
 /** By the member's own state. */
 export async function listMarked(client: EtcdClient, limits: EtcdCallOptions): Promise<string[]> {
@@ -13,22 +14,28 @@ export async function listMarked(client: EtcdClient, limits: EtcdCallOptions): P
   return findMarked(new Set(leases.map(({ ID }) => ID)));
 }
 
-/** A mark goes after its lease, so a call that is interrupted leaves the rest for the next one. */
+/**
+ * A mark goes after its lease, so a call that is interrupted leaves the rest for the next one. It ends only between two
+ * pairs: no later call would find a mark without its lease.
+ */
 export async function revokeMarked(
   client: EtcdClient,
   ids: ReadonlySet<string>,
-  limits: EtcdCallOptions,
+  { signal }: EtcdCallOptions,
 ): Promise<void> {
   const revoke = (ID: string) =>
-    client.call(methods.leaseRevoke, { ID }, limits).catch((error: unknown) => {
+    client.call(methods.leaseRevoke, { ID }, { deadlineMs: REVOKE_MS }).catch((error: unknown) => {
       if (!(error instanceof EtcdError && error.code === 'ETCD_LEASE_NOT_FOUND')) throw error;
     });
   const left = [...ids];
   const work = async () => {
     for (let id = left.pop(); id !== undefined; id = left.pop()) {
+      signal?.throwIfAborted();
       await revoke(id);
       await revoke(markOf(id));
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, work));
+  // The caller may close the client once this has ended.
+  const ends = await Promise.allSettled(Array.from({ length: atOnce }, work));
+  for (const end of ends) if (end.status === 'rejected') throw end.reason;
 }

@@ -23,8 +23,10 @@ export interface MemberArchive {
   readonly changes?: string;
   /** The index at which the log of a new etcd begins (`indexAt`). All members must get the same. */
   readonly index?: number | undefined;
-  /** A new cluster begins without the archive's leases and their keys. All members must get the same. */
-  readonly endsLeases?: boolean | undefined;
+  /** A new cluster begins without the archive's leases of at most so many seconds. All members must get the same. */
+  readonly leaseLimit?: number | undefined;
+  /** The revision at which a new cluster begins. Absent: `restoredRevision`. */
+  readonly firstRevision?: number | undefined;
   /** The Secret whose password root gets in the restored data. Absent: root keeps its own. */
   readonly rootSecret?: string | undefined;
   /** It is restored after the loss of all disks. */

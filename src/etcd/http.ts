@@ -18,11 +18,18 @@ export function plainText(response: ServerResponse, code: number, text: string):
 
 export const notFound = (response: ServerResponse): void => plainText(response, 404, '404 page not found\n');
 
-/** Allows requests from web pages of any origin, as etcd does by default. */
-function allowBrowsers(response: ServerResponse): void {
+/** Only browsers name an origin. They send a form to any address without asking first, so a missing header would stop no write. */
+function admitBrowser({ headers: { origin } }: IncomingMessage, response: ServerResponse, cors: readonly string[]) {
+  if (origin === undefined) return true;
+  if (!cors.includes('*') && !cors.includes(origin)) {
+    plainText(response, 403, 'web pages of this origin have no access. To allow them, list it in --cors\n');
+    return false;
+  }
   response.setHeader('access-control-allow-methods', 'POST, GET, OPTIONS, PUT, DELETE');
-  response.setHeader('access-control-allow-origin', '*');
+  response.setHeader('access-control-allow-origin', cors.includes('*') ? '*' : origin);
   response.setHeader('access-control-allow-headers', 'accept, content-type, authorization');
+  response.setHeader('vary', 'origin');
+  return true;
 }
 
 export interface HttpOptions {
@@ -33,9 +40,12 @@ export interface HttpOptions {
   readonly pages: RequestListener | undefined;
   /** Whether the JSON gateway serves `/v3/…`. */
   readonly speaksJson: boolean;
+  /** The origins of the web pages that may send requests. `*`: all. */
+  readonly cors: readonly string[];
 }
 
-export function httpListener({ routes, calls, maxMessageBytes, pages, speaksJson }: HttpOptions): RequestListener {
+export function httpListener(options: HttpOptions): RequestListener {
+  const { routes, calls, maxMessageBytes, pages, speaksJson, cors } = options;
   let gateway: Promise<JsonGateway> | undefined;
   /** Loaded with the first JSON request: it takes memory, and most members never need it. */
   const loaded = (): Promise<JsonGateway> => {
@@ -45,7 +55,7 @@ export function httpListener({ routes, calls, maxMessageBytes, pages, speaksJson
   return (request: IncomingMessage, response: ServerResponse) => {
     request.on('error', () => {});
     response.on('error', () => {});
-    allowBrowsers(response);
+    if (!admitBrowser(request, response, cors)) return;
     if (request.method === 'OPTIONS') {
       response.writeHead(200, { 'content-length': 0 }).end();
       return;

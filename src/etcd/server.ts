@@ -34,6 +34,8 @@ export interface EtcdServerOptions {
   readonly keepalive?: Keepalive;
   /** Whether the JSON gateway serves `/v3/…`. Default: true. */
   readonly speaksJson?: boolean;
+  /** See `HttpOptions`. Default: none. */
+  readonly cors?: readonly string[];
 }
 
 export interface EtcdServer {
@@ -145,9 +147,9 @@ class Connections {
 export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer> {
   const addresses = options.listen.map(parseEndpoint);
   const { routes, pages, calls = new Calls(), limits = defaultLimits, keepalive = defaultKeepalive } = options;
-  const { maxStreams = anyStreams, speaksJson = true } = options;
+  const { maxStreams = anyStreams, speaksJson = true, cors = [] } = options;
   const maxMessageBytes = maxMessageBytesOf(limits);
-  const listener = httpListener({ routes, calls, maxMessageBytes, pages, speaksJson });
+  const listener = httpListener({ routes, calls, maxMessageBytes, pages, speaksJson, cors });
   const http = handedOver(listener);
   const http2 = new Http2Server({
     routes,

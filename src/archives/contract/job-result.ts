@@ -79,6 +79,8 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly seal?: Seal;
   /** For `compare` and `try`. */
   readonly comparison?: ProductComparison;
+  /** For `--highest-of`. Absent if the credentials may not list. */
+  readonly highestRevision?: number;
   /** For `verify --rebuild`. */
   readonly rebuilt?: Rebuilt;
   /** For `moment` and `fetch`, if the moment lies behind this archive. */
@@ -322,7 +324,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
     sizeBytes,
     checksum: inHex(checksum),
     ...momentIn(value),
-    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision', 'leasedKeys']),
+    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision', 'leasedKeys', 'highestRevision']),
     ...pickStrings(value, [
       'engine',
       'engineVersion',

@@ -56,13 +56,13 @@ export interface Earlier {
   readonly givenUp?: HeldKeys | undefined;
 }
 
-/** A snapshot and an undo give back leases that have ended since, with their keys: those may be all that a user wants back. But see `findLockTakers`. */
-const isMoment = ({ origin }: Lineage): boolean =>
-  origin !== undefined && 'archive' in origin && origin.until !== undefined;
+/** Otherwise leases that have ended since come back with their keys, as in an undo. But see `findLockTakers`. */
+const marksEnded = ({ origin, marksEndedLeases }: Lineage): boolean =>
+  marksEndedLeases === true || (origin !== undefined && 'archive' in origin && origin.until !== undefined);
 
 /** If not, the new data need not be read. */
 export const mayEndLeases = ({ source, givenUp }: Earlier, lineage: Lineage): boolean =>
-  source !== undefined || (givenUp !== undefined && (givenUp.size > 0 || isMoment(lineage)));
+  source !== undefined || (givenUp !== undefined && (givenUp.size > 0 || marksEnded(lineage)));
 
 /**
  * `restored`: the data with which `lineage` begins.
@@ -101,7 +101,7 @@ function findLockTakers(givenUp: HeldKeys = new Map()): (id: string, keys: strin
 /** Whether the lease's holder knows other keys than these. */
 function differsFrom(givenUp: HeldKeys, id: string, keys: string, lineage: Lineage): boolean {
   const before = givenUp.get(id);
-  if (before === undefined) return keys !== noKeys && isMoment(lineage);
+  if (before === undefined) return keys !== noKeys && marksEnded(lineage);
   // A mark that is still there means that clients were never let in. The same keys are a second attempt, and other keys are the way back.
   return givenUp.has(markOf(id)) ? keys === before : keys !== before;
 }

@@ -43,6 +43,6 @@ export function chooseRaisedRevision(known: readonly RevisionTime[], nowMs: numb
     'ARCHIVE_REVISION_TOO_HIGH',
     highest + revisionStep < MAX_REVISION
       ? `the new revision follows from the clock of this machine, which says ${new Date(nowMs).toISOString()}. Set the clock`
-      : `the cluster has reached revision ${highest}, which is too high to raise. Export without --raise-revision, and restart all its clients after the restore`,
+      : `the cluster has reached revision ${highest}, which is too high to raise. Export with --raise-revision=false, and restart all its clients after the restore`,
   );
 }

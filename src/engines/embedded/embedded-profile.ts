@@ -5,9 +5,9 @@ import { version } from '../../base/version.ts';
 import { lastLine } from '../last-log-line.ts';
 import {
   dataFolder,
-  endLeasesEnv,
   extraFlags,
   fetching,
+  firstRulesEnv,
   fromConfig,
   hashedLineageEnv,
   keepAsideEnv,
@@ -149,7 +149,7 @@ function member(input: MemberInput): MemberParts {
         { name: 'RAFTSMAN_RESTORE_ARCHIVE_ONCE', value: 'true' },
         { name: 'RAFTSMAN_RESTORE_ARCHIVE_VERIFIED', value: 'true' },
         ...rootPasswordEnv(input.archive),
-        ...endLeasesEnv(input.archive),
+        ...firstRulesEnv(input.archive),
       ],
       // A pod that starts again with its data needs no archive, and must not wait for a store that cannot be reached.
       initContainers: fetching(input, [

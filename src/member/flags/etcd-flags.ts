@@ -67,7 +67,6 @@ const groups: readonly (readonly [string, Foreign])[] = [
   ['warning-unary-request-duration', taken('how long calls take is in the metrics')],
   ['downgrade-check-time', taken('there are no periodic checks for a downgrade')],
   ['peer-skip-client-san-verification', taken('addresses of members that connect are not compared', 'true', 'false')],
-  ['cors', taken('browsers get no access from other origins', '', '*')],
   ['log-rotation-config-json', taken('the log is not rotated')],
   ['v2-deprecation', taken('there are no data of the v2 API')],
   [

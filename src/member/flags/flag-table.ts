@@ -116,6 +116,11 @@ export const flags = {
     help: 'time to wait for the answer to that ping before the connection is closed',
   },
   'enable-grpc-gateway': { value: 'true|false', default: 'true', help: 'also serve the API as JSON, below /v3/' },
+  cors: {
+    value: 'ORIGINS',
+    default: '',
+    help: 'the origins of the web pages that may send requests, such as https://ui.example, or *. Empty: none',
+  },
   'watch-progress-notify-interval': {
     value: 'DURATION',
     default: '10m',
@@ -170,7 +175,7 @@ export const flags = {
   'restore-archive': {
     value: 'FILE',
     default: '',
-    help: 'archive with the data for a new cluster, or a file of etcdctl snapshot save. Ignored if the member already has data',
+    help: 'archive with the data for a new cluster, or a file of etcdctl snapshot save. A member whose cluster began with other data does not start',
   },
   'restore-until': {
     value: 'REVISION',
@@ -191,6 +196,16 @@ export const flags = {
     value: 'true|false',
     default: 'false',
     help: 'end all leases of that archive, which deletes their keys. It must be the same for all members',
+  },
+  'restore-end-leases-up-to': {
+    value: 'SECONDS',
+    default: '0',
+    help: 'end only the leases of at most so many seconds, which are mostly locks. It must be the same for all members',
+  },
+  'restore-revision': {
+    value: 'REVISION',
+    default: '0',
+    help: 'begin at this revision, which must be above all that clients have seen. It must be the same for all members. 0: a billion above that of the archive',
   },
   'restore-root-password': {
     value: 'PASSWORD',

@@ -14,6 +14,14 @@ export const listOf = (text: string): string[] =>
     .map((part) => part.trim())
     .filter((part) => part !== '');
 
+/** As browsers name them: a user may have copied an address with its path. */
+export const parseOrigins = (text: string): string[] =>
+  listOf(text).map((part) => {
+    if (part === '*') return part;
+    if (/^https?:/i.test(part) && URL.canParse(part)) return new URL(part).origin;
+    throw wrong('cors', `${JSON.stringify(part)} is no origin: write it like https://ui.example, or *`);
+  });
+
 export function whole(flag: string, text: string, min: number, max = Number.MAX_SAFE_INTEGER): number {
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (!(value >= min && value <= max)) {

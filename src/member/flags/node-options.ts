@@ -6,7 +6,7 @@ import { type KeepAside, keepAsideIn, type Lineage, lineageFrom } from '../../ba
 import { features } from './etcd-flags.ts';
 import { parseWords, sourcesOf, type Values } from './flag-sources.ts';
 import { type FlagName, flags } from './flag-table.ts';
-import { duration, listOf, oneOf, switchOf, timer, whole } from './flag-values.ts';
+import { duration, listOf, oneOf, parseOrigins, switchOf, timer, whole } from './flag-values.ts';
 import { wrongFlag as wrong } from './node-error.ts';
 import { type TlsFiles, tlsFilesOf } from './tls-flags.ts';
 import { parseTokenOptions, type TokenOptions } from './token-options.ts';
@@ -56,6 +56,10 @@ export interface NodeOptions {
   /** Root's password in the archive's data from now on. Empty: root keeps its own. */
   readonly restoreRootPassword: string;
   readonly restoreEndLeases: boolean;
+  /** In seconds. 0: no lease ends. */
+  readonly restoreEndLeasesUpTo: number;
+  /** 0: `restoredRevision` of the archive's. */
+  readonly restoreRevision: number;
   /** Which history the cluster's data are of; undefined: its first. */
   readonly lineage: Lineage | undefined;
   /** Which data of earlier lineages are kept. */
@@ -72,6 +76,7 @@ export interface NodeOptions {
   readonly keepalive: Keepalive;
   /** Whether /v3/… is served as JSON. */
   readonly jsonGateway: boolean;
+  readonly cors: readonly string[];
   readonly watchProgressMs: number;
   readonly leaseCheckpoints: boolean;
   readonly authToken: TokenOptions;
@@ -194,6 +199,8 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
     restoreArchiveVerified: isOn('restore-archive-verified'),
     restoreArchiveOnce: isOn('restore-archive-once'),
     restoreEndLeases: isOn('restore-end-leases'),
+    restoreEndLeasesUpTo: whole('restore-end-leases-up-to', text('restore-end-leases-up-to'), 0),
+    restoreRevision: whole('restore-revision', text('restore-revision'), 0),
     restoreRootPassword: text('restore-root-password'),
     lineage: text('lineage') === '' ? undefined : lineageOf(text('lineage')),
     keepAside: keepAsideIn(text('keep-aside')),
@@ -213,6 +220,7 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
       timeoutMs: timer('grpc-keepalive-timeout', text('grpc-keepalive-timeout')),
     },
     jsonGateway: isOn('enable-grpc-gateway'),
+    cors: parseOrigins(text('cors')),
     watchProgressMs: timer('watch-progress-notify-interval', text('watch-progress-notify-interval')),
     leaseCheckpoints:
       featuresOn(text('feature-gates')).has('LeaseCheckpoint') || isOn('experimental-enable-lease-checkpoint'),

@@ -35,7 +35,7 @@ export interface ServeClientsOptions {
   readonly health: HealthSource;
   /** Undefined: the port has no /metrics. */
   readonly metrics: Registry | undefined;
-  readonly options: Pick<NodeOptions, 'limits' | 'keepalive' | 'jsonGateway'>;
+  readonly options: Pick<NodeOptions, 'limits' | 'keepalive' | 'jsonGateway' | 'cors'>;
 }
 
 /** Of the files that this process may have open, how many are kept for its disk, other members and requests for metrics. */
@@ -51,7 +51,7 @@ async function maxConnections(): Promise<number> {
 /** Rejects with NODE_LISTEN_FAILED. */
 export async function serveClients(options: ServeClientsOptions): Promise<EtcdServer> {
   const { routes, listenUrls, certificates, counters, troubles, log, calls, health, metrics } = options;
-  const { limits, keepalive, jsonGateway } = options.options;
+  const { limits, keepalive, jsonGateway, cors } = options.options;
   const complaints = new OnceLog(log);
   const onRefused = (address: string, reason: string, hasCertificate: boolean): void => {
     counters.refusedConnections++;
@@ -79,6 +79,7 @@ export async function serveClients(options: ServeClientsOptions): Promise<EtcdSe
       maxStreams: limits.streams,
       keepalive,
       speaksJson: jsonGateway,
+      cors,
       maxConnections: await maxConnections(),
       secureServer:
         certificates &&

@@ -2,8 +2,9 @@
  * Opens a member's data: its log, its snapshots, its state. A new data directory is made under another name and then renamed, so that it
  * exists whole or not at all.
  */
+
 import { basename, dirname, join } from 'node:path';
-import { firstTokenOf, type Lineage } from '../../base/lineage.ts';
+import { firstTokenOf, type Lineage, leaseLimitOf } from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
 import { hashRootPassword } from '../../etcd/root-password.ts';
 import { NodeError } from '../flags/node-error.ts';
@@ -22,6 +23,7 @@ import { configurationOf, initialState } from '../raft/configuration.ts';
 import type { Entry, HardState, MemberId, RestoredState, SnapshotMeta } from '../raft/types.ts';
 import { KeyValues } from '../state/kv.ts';
 import { Addresses } from '../state/member-directory.ts';
+import type { FirstState } from '../state/restored-state.ts';
 import { type Seed, seedFromArchive } from '../state/seed-from-archive.ts';
 import { piecesOfStored } from '../state/state-pieces.ts';
 import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
@@ -33,6 +35,7 @@ import { type FolderSnapshotStore, openSnapshotFolder, retainedSnapshots } from 
 import type { LogIdentity, SnapshotMark, UncheckedSnapshot, WalContents } from '../storage/storage-types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
 import { Wal, type WalInternals } from '../storage/wal.ts';
+import { nameFirstData } from './first-data.ts';
 import { markName, putAside } from './force-new-cluster.ts';
 import { removedMember } from './join.ts';
 
@@ -67,6 +70,8 @@ interface GenesisFile {
   readonly name: string;
   readonly token: string;
   readonly genesis: Genesis;
+  /** What `nameFirstData` gave. */
+  readonly beganWith?: string | undefined;
 }
 
 /** Writes the state of a new data directory that replaces the existing one. */
@@ -105,27 +110,28 @@ export async function placeDataDir<T>(
 }
 
 /** Writes the first data of a member into an empty folder: none, or those of the archive that its cluster begins with. */
-export function fillFirst(folder: string, identity: MemberIdentity, open: MakeOptions): Promise<Restored | undefined> {
-  const { restoreArchive: archive, restoreUntil, initialClusterState } = open.options;
+export async function fillFirst(
+  folder: string,
+  identity: MemberIdentity,
+  open: MakeOptions,
+): Promise<FirstState | undefined> {
+  const { options, log, values } = open;
+  const { restoreArchive: archive, restoreArchiveOnce: isCopy, restoreArchiveVerified: isVerified } = options;
   const { genesis } = identity;
   const configuration = configurationOf(genesis.members.map(({ id }) => id));
-  return fillDataDir(folder, identity, open, async (snapshots) => {
-    if (archive === undefined || initialClusterState === 'existing') return initialState(configuration);
-    const until = restoreUntil === 0 ? undefined : restoreUntil;
-    const { log, values } = open;
-    const rootHash = await hashRootPassword(open.options.restoreRootPassword, genesis.token);
-    const {
-      restoreEndLeases: revokesAll,
-      restoreArchiveOnce: isCopy,
-      restoreArchiveVerified: isVerified,
-    } = open.options;
+  const seeding = async (snapshots: string) => {
+    if (archive === undefined || options.initialClusterState === 'existing') return initialState(configuration);
     return seedFromArchive({
       archive,
       isCopy,
       isVerified,
-      until,
-      rootHash,
-      revokesAll,
+      until: options.restoreUntil || undefined,
+      revision: options.restoreRevision || undefined,
+      rootHash: await hashRootPassword(options.restoreRootPassword, genesis.token),
+      leaseLimit: leaseLimitOf({
+        endsLeases: options.restoreEndLeases,
+        ...(options.restoreEndLeasesUpTo > 0 && { endsLeasesUpTo: options.restoreEndLeasesUpTo }),
+      }),
       aside: folder,
       snapshots,
       configuration,
@@ -133,7 +139,8 @@ export function fillFirst(folder: string, identity: MemberIdentity, open: MakeOp
       log,
       values,
     });
-  });
+  };
+  return fillDataDir(folder, identity, open, seeding, await nameFirstData(options));
 }
 
 type MakeOptions = Pick<DataOptions, 'options' | 'log' | 'ground' | 'values'>;
@@ -144,7 +151,8 @@ export async function fillDataDir(
   identity: MemberIdentity,
   { options, log, ground = {} }: MakeOptions,
   seeding: (snapshots: string) => Promise<RestoredState & Partial<Seed>>,
-): Promise<Restored | undefined> {
+  beganWith?: string,
+): Promise<FirstState | undefined> {
   const { disk = realDisk } = ground;
   const paths = dataPaths(dirname(folder), folder);
   await disk.makeFolder(paths.snapshots);
@@ -154,7 +162,7 @@ export async function fillDataDir(
   await wal.append({ hardState: seed.hardState, snapshot: { ...seed.snapshot, replacesLog: true } });
   await wal.close();
   const { name, initialClusterToken: token, dataDir } = options;
-  const file: GenesisFile = { version: 1, name, token, genesis: identity.genesis };
+  const file: GenesisFile = { version: 1, name, token, genesis: identity.genesis, beganWith };
   await disk.writeNew(paths.genesis, Buffer.from(`${JSON.stringify(file, undefined, 2)}\n`));
   if (options.forceNewCluster) await disk.writeNew(join(folder, markName), new Uint8Array(0));
   await disk.syncFolder(folder);
@@ -219,6 +227,12 @@ async function readOwner(
   if (!genesis || !isWhole || clusterIdOf(genesis.members.map(({ id }) => id)) !== clusterId)
     throw new NodeError('NODE_DATA_UNUSABLE', `${paths.genesis} does not say how cluster ${clusterId} began`);
   return { identity: { clusterId, memberId: memberId as MemberId, genesis }, startedAs };
+}
+
+/** Undefined if the data do not record what their cluster began with. */
+export async function readBeganWith(paths: DataPaths): Promise<string | undefined> {
+  if (!(await existsOnDisk(realDisk, paths.genesis))) return undefined;
+  return parsed((await realDisk.read(paths.genesis)).toString()).beganWith;
 }
 
 function parsed(text: string): Partial<GenesisFile> {

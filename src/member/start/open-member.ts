@@ -1,4 +1,5 @@
 /** Locks a member's data directory, and opens the data that it starts with. */
+
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,9 +9,17 @@ import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import { moveBack, undoPathOf } from '../state/move-state.ts';
 import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
-import { type DataOptions, existsOnDisk, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
+import {
+  type DataOptions,
+  existsOnDisk,
+  makeDataDir,
+  type OpenedData,
+  readBeganWith,
+  readDataDir,
+} from './bootstrap.ts';
 import { chooseData } from './choose-data.ts';
 import { refuseIfDiverged } from './diverged-member.ts';
+import { checkUnusedArchive } from './first-data.ts';
 import { applyAll, identityAlone, markName, reasonToStay, seedAlone, settleReplaced } from './force-new-cluster.ts';
 import { realPeers } from './join.ts';
 import { realFiles } from './renew-data.ts';
@@ -38,6 +47,7 @@ export async function openMember(open: OpenOptions): Promise<OpenedMember> {
     const files = realFiles(paths, open);
     const { isNew } = await chooseData(options, { disk: realDisk, log, files, peers: realPeers(certificates) });
     await refuseIfDiverged(paths, options);
+    if (!isNew) await checkUnusedArchive(options, await readBeganWith(paths), log);
     const opened = await readDataDir(paths, open, files.begun);
     await discardArchive(open);
     return { ...(isNew ? opened : await aloneWhenAsked(opened, paths, open)), paths, lock, isNew };

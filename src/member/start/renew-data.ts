@@ -1,17 +1,19 @@
 /** Gives a member the data of the lineage that its cluster wants: made of its own older ones, or of an archive. */
 
 import type { HeldKeys } from '../../archives/format/changed-leases.ts';
-import { notShutWords, survivorRevision } from '../../base/lineage.ts';
+import { type Lineage, leaseLimitOf, notShutWords, survivorRevision } from '../../base/lineage.ts';
 import { hashRootPassword } from '../../etcd/root-password.ts';
 import type { Restored } from '../mvcc/restore.ts';
+import type { MemberIdentity } from '../peers/member-ids.ts';
 import { configurationOf } from '../raft/configuration.ts';
 import { prepareLeaseEnds, readHeldKeys } from '../state/end-leases.ts';
-import { writeFirstState } from '../state/restored-state.ts';
+import { type FirstState, writeFirstState } from '../state/restored-state.ts';
 import { type Beginning, type Seed, seed, seedFromArchive } from '../state/seed-from-archive.ts';
+import type { UsersView } from '../state/users/users.ts';
 import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
-import { findGivenUp } from '../storage/given-up-data.ts';
-import { embeddedFolders } from '../storage/lineage-folders.ts';
+import { findGivenUp, findPresentUsers, lacksPresentUsers } from '../storage/given-up-data.ts';
+import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
 import type { MemberFiles } from './choose-data.ts';
 import { applyAll } from './force-new-cluster.ts';
@@ -25,6 +27,7 @@ export function realFiles(
   { root }: DataPaths,
   open: DataOptions,
 ): MemberFiles & { readonly begun: Restored | undefined } {
+  const [folders, disk] = [embeddedFolders(root), open.ground?.disk ?? realDisk];
   let begun: Restored | undefined;
   return {
     get begun() {
@@ -34,48 +37,79 @@ export function realFiles(
     readLastRevision: (folder) => readLastRevision(dataPaths(root, folder)),
     isDisarmed: (folder) => isDisarmed(dataPaths(root, folder)),
     async create(into, identity) {
-      begun = await fillFirst(into, identity, open);
+      const state = await fillFirst(into, identity, open);
+      begun = state;
+      if (state?.endedKeys) await markLineage(into, folders.mark, 1, disk, { endedKeys: state.endedKeys });
     },
     async renew(into, from, identity) {
-      const {
-        lineage,
-        restoreArchive: archive,
-        restoreArchiveOnce: isCopy,
-        restoreArchiveVerified: isVerified,
-      } = open.options;
-      const { number, revision, origin, endsLeases: revokesAll } = lineage!;
+      const lineage = open.options.lineage!;
       const { genesis } = identity;
-      const configuration = configurationOf(genesis.members.map(({ id }) => id));
-      const until = origin && 'until' in origin ? origin.until : undefined;
-      const beginning = { configuration, genesis, revision, until, revokesAll, isShut: true, values: open.values };
-      const isSurvivor = origin !== undefined && 'survivor' in origin;
+      const { origin, revision } = lineage;
       // Before the other data are read, so that only one state is in use at a time.
-      const givenUp = revokesAll ? undefined : await readGivenUp(root, from, open);
-      if (from === undefined) {
-        if (archive === undefined) return `lineage ${number} begins with an archive, and this member was given none`;
-        const endLeases = prepareLeaseEnds({ givenUp }, lineage!);
-        const rootHash = await hashRootPassword(open.options.restoreRootPassword, genesis.token);
-        const taking = { ...beginning, endLeases, rootHash, archive, isCopy, isVerified, aside: into, log: open.log };
-        begun = await fillDataDir(into, identity, open, (snapshots) => seedFromArchive({ ...taking, snapshots }));
-        return undefined;
-      }
-      await using values = open.values?.openScratch();
-      const old = await (isSurvivor ? readSurvivor : readOld)(dataPaths(root, from), { ...open, values });
-      const why = isSurvivor ? undefined : unfit(old, until!);
-      if (why !== undefined) return why;
-      const { users, revision: own } = old.keyValues;
-      const firstUsers = { authRevision: users.revision, usersOn: users.isEnabled };
-      const endLeases = isSurvivor
-        ? undefined
-        : prepareLeaseEnds({ source: readHeldKeys(old.keyValues.store), givenUp }, lineage!);
-      const raised = {
-        ...beginning,
-        endLeases,
-        revision: isSurvivor && revision ? survivorRevision(revision, own) : revision,
+      const { givenUp, present } = await readReplaced(root, from, open);
+      const beginning: Beginning = {
+        configuration: configurationOf(genesis.members.map(({ id }) => id)),
+        genesis,
+        revision,
+        until: origin && 'until' in origin ? origin.until : undefined,
+        leaseLimit: leaseLimitOf(lineage),
+        users: present && { section: present.encode() },
+        isShut: true,
+        values: open.values,
       };
-      begun = await fillDataDir(into, identity, open, (snapshots) => seedFromAside(old, snapshots, raised));
-      return firstUsers;
+      const renewal = { into, identity, open, lineage, beginning, givenUp };
+      const made = await (from === undefined
+        ? renewFromArchive(renewal)
+        : renewFromOwn(renewal, dataPaths(root, from)));
+      if (typeof made === 'string') return made;
+      begun = made.state;
+      const users = present ?? made.users;
+      return {
+        users: users && { authRevision: users.revision, usersOn: users.isEnabled },
+        endedKeys: made.state?.endedKeys,
+      };
     },
+  };
+}
+
+interface Renewal {
+  readonly into: string;
+  readonly identity: MemberIdentity;
+  readonly open: DataOptions;
+  readonly lineage: Lineage;
+  readonly beginning: Beginning;
+  readonly givenUp: HeldKeys | undefined;
+}
+
+/** A text: why the data cannot be made. `users`: those of the member's own data that they were made of. */
+type Renewed = string | { readonly state: FirstState | undefined; readonly users?: UsersView };
+
+async function renewFromArchive({ into, identity, open, lineage, beginning, givenUp }: Renewal): Promise<Renewed> {
+  const { restoreArchive: archive, restoreArchiveOnce: isCopy, restoreArchiveVerified: isVerified } = open.options;
+  if (archive === undefined) return `lineage ${lineage.number} begins with an archive, and this member was given none`;
+  const endLeases = prepareLeaseEnds({ givenUp }, lineage);
+  const rootHash = await hashRootPassword(open.options.restoreRootPassword, identity.genesis.token);
+  const taking = { ...beginning, endLeases, rootHash, archive, isCopy, isVerified, aside: into, log: open.log };
+  return { state: await fillDataDir(into, identity, open, (snapshots) => seedFromArchive({ ...taking, snapshots })) };
+}
+
+async function renewFromOwn(
+  { into, identity, open, lineage, beginning, givenUp }: Renewal,
+  from: DataPaths,
+): Promise<Renewed> {
+  const { origin, revision } = lineage;
+  const isSurvivor = origin !== undefined && 'survivor' in origin;
+  await using values = open.values?.openScratch();
+  const old = await (isSurvivor ? readSurvivor : readOld)(from, { ...open, values });
+  const why = isSurvivor ? undefined : unfit(old, beginning.until!);
+  if (why !== undefined) return why;
+  const { users, revision: own, store } = old.keyValues;
+  const raised = isSurvivor
+    ? { ...beginning, revision: revision && survivorRevision(revision, own) }
+    : { ...beginning, endLeases: prepareLeaseEnds({ source: readHeldKeys(store), givenUp }, lineage) };
+  return {
+    state: await fillDataDir(into, identity, open, (snapshots) => seedFromAside(old, snapshots, raised)),
+    users,
   };
 }
 
@@ -99,17 +133,26 @@ async function readOld(paths: DataPaths, open: DataOptions): Promise<OpenedData>
   return old;
 }
 
-/** The leases of the data that the new ones replace, unless those are `from`. */
-async function readGivenUp(root: string, from: string | undefined, open: DataOptions): Promise<HeldKeys | undefined> {
-  const folder = await findGivenUp(embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk);
-  if (folder === undefined) return undefined;
+/** The leases and the users of the data that the new ones replace, where these count and are not `from`. */
+async function readReplaced(
+  root: string,
+  from: string | undefined,
+  open: DataOptions,
+): Promise<{ readonly givenUp?: HeldKeys; readonly present?: UsersView | undefined }> {
+  const place = [embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk] as const;
+  const withUsers = await findPresentUsers(...place);
+  const folder = withUsers ?? (open.options.lineage!.endsLeases ? undefined : await findGivenUp(...place));
+  if (folder === undefined) return {};
   await using values = open.values?.openScratch();
   try {
-    return readHeldKeys((await readOld(dataPaths(root, folder), { ...open, values })).keyValues.store);
+    const { store, users, alarms } = (await readOld(dataPaths(root, folder), { ...open, values })).keyValues;
+    if (withUsers && !alarms.isShut) throw new Error(notShutWords);
+    return { givenUp: readHeldKeys(store), present: withUsers ? users : undefined };
   } catch (error) {
+    if (withUsers) throw lacksPresentUsers(error);
     // Damage may be the reason for the restore. The other members mark the leases.
     open.log.warn('cannot read the leases of the data that are given up', { folder, error });
-    return undefined;
+    return {};
   }
 }
 

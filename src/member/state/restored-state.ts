@@ -46,8 +46,10 @@ export interface Taking {
   readonly revision?: number | undefined;
   /** Absent: all leases stay. */
   readonly endLeases?: EndLeases | undefined;
-  /** All leases end after the first revision, at which the data are still the archive's. */
-  readonly revokesAll?: boolean | undefined;
+  /** Leases of at most so many seconds end after the first revision, at which the data are still the archive's. */
+  readonly leaseLimit?: number | undefined;
+  /** The section `users` of another state, which replaces the archive's. It is absent in a state without users. */
+  readonly users?: { readonly section: Uint8Array | undefined } | undefined;
   /** The hash of root's new password. Absent: root keeps its own. */
   readonly rootHash?: string | undefined;
   /**
@@ -58,8 +60,11 @@ export interface Taking {
   readonly count: (piece: Uint8Array, crc64?: bigint) => void;
 }
 
+/** `endedKeys`: how many keys were deleted with their leases. */
+export type FirstState = Restored & { readonly endedKeys?: number };
+
 /** `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is checked against it. */
-export async function takeState(meta: SaidMeta, taking: Taking): Promise<Restored> {
+export async function takeState(meta: SaidMeta, taking: Taking): Promise<FirstState> {
   const facts = expectEngine(meta, 'Embedded');
   return facts.engine === 'Etcd' ? takeEtcd(meta, facts, taking) : takeOurs(meta, facts, taking);
 }
@@ -84,7 +89,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   const { archive, attachment, until, revision, values, path, isVerified } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form, isVerified });
-  const isChanged = taking.revokesAll || (taking.endLeases ?? taking.rootHash) !== undefined;
+  const isChanged = (taking.leaseLimit ?? taking.endLeases ?? taking.users ?? taking.rootHash) !== undefined;
   if ((until !== undefined && until !== facts.revision) || isChanged) {
     await using scratch = values?.openScratch(meta.size);
     // Values that are not packed stay in their file until the snapshot is written.
@@ -97,7 +102,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   let archived: SnapshotHeader | undefined;
   const renew = (header: SnapshotHeader) => {
     archived = header;
-    return { revision: revision ?? restoredRevision(header.revision), attachment, keepsLength: isMoved };
+    return { revision: raise(header.revision, revision), attachment, keepsLength: isMoved };
   };
   const stored = { path, size: meta.size, from: isMoved ? archive : undefined };
   const writeRenewed = async (write: Taking['write']) => {
@@ -113,6 +118,11 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
       take(piece, crc64 !== undefined);
     }),
   );
+}
+
+function raise(archived: number, wanted = restoredRevision(archived)): number {
+  if (wanted <= archived) throw new Error(`it has revision ${archived}, so its data cannot begin at ${wanted}`);
+  return wanted;
 }
 
 function expectSaid({ index, term, revision, keys }: SnapshotHeader, meta: SaidMeta, facts: TakenFacts): void {
@@ -174,24 +184,27 @@ export async function writeFirstState(
     until,
     revision: raised,
     endLeases,
-    revokesAll,
+    leaseLimit = 0,
+    users,
     rootHash,
     values,
     path,
     write,
   }: Omit<Taking, 'archive' | 'aside' | 'count'>,
-): Promise<Restored> {
+): Promise<FirstState> {
   if (until !== undefined) {
     const oldest = Math.max(1, store.compactRevision);
     expectRevision(until, { oldest, newest: Math.max(oldest, store.revision) });
     if (until < store.revision) store.rewind(until, unknownLeaseSeconds);
   }
-  endLeases?.(store);
-  const sections = rootHash === undefined ? archived : withRootPassword(archived, rootHash);
-  const revision = raised ?? restoredRevision(store.revision);
+  const sections = users ? withUsers(archived, users.section) : withRootPassword(archived, rootHash);
+  const revision = raise(store.revision, raised);
   store.restoreRevisions(revision, revision);
   while (store.sweep());
-  if (revokesAll) for (const id of Array.from(store.leases.values(), (lease) => lease.id).sort()) store.revokeLease(id);
+  const ending = [...store.leases.values()].filter(({ ttl }) => ttl <= leaseLimit);
+  const endedKeys = store.revokeLeases(ending.map(({ id }) => id));
+  // Afterwards, so that no lease that has ended gets a mark.
+  endLeases?.(store);
   for (const { id } of store.leases.values()) store.checkpointLease(id, 0);
   const snapshot = store.snapshot({ ...last, attachment, sections: Object.fromEntries(sections) });
   store.leaveValuesTo(undefined);
@@ -211,14 +224,21 @@ export async function writeFirstState(
   for (const _ of adoption?.moveValues('all') ?? []);
   // The member goes on with this store, which would never free what an open snapshot may still show.
   snapshot.release();
-  return { store, header: snapshot.header, sections };
+  return { store, header: snapshot.header, sections, endedKeys };
 }
 
-function withRootPassword(sections: Restored['sections'], hash: string): Restored['sections'] {
+function withRootPassword(sections: Restored['sections'], hash: string | undefined): Restored['sections'] {
+  if (hash === undefined) return sections;
   const users = Users.decode(sections.get('users'));
   users.resetRootPassword(hash);
-  const encoded = users.encode();
-  return encoded === undefined ? sections : new Map(sections).set('users', encoded);
+  return withUsers(sections, users.encode());
+}
+
+function withUsers(sections: Restored['sections'], users: Uint8Array | undefined): Restored['sections'] {
+  const changed = new Map(sections);
+  if (users === undefined) changed.delete('users');
+  else changed.set('users', users);
+  return changed;
 }
 
 /**

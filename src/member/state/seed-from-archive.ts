@@ -4,17 +4,16 @@ import { expectEngine } from '../../archives/format/check.ts';
 import { verifyArchiveFile } from '../../archives/format/file.ts';
 import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
-import type { Restored } from '../mvcc/restore.ts';
 import type { Genesis } from '../peers/member-ids.ts';
 import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft/types.ts';
 import { openSnapshotFolder } from '../storage/snapshots.ts';
 import type { EndLeases } from './end-leases.ts';
 import { KeyValues } from './kv.ts';
-import { lastOf, readArchiveMeta, type Taking, takeState } from './restored-state.ts';
+import { type FirstState, lastOf, readArchiveMeta, type Taking, takeState } from './restored-state.ts';
 import { isSavedState } from './saved-state.ts';
 
 /** How a cluster begins. Apart from `values`, it is the same for every member. */
-export interface Beginning extends Pick<Taking, 'values' | 'revokesAll'> {
+export interface Beginning extends Pick<Taking, 'values' | 'leaseLimit' | 'users'> {
   readonly configuration: Configuration;
   readonly genesis: Genesis;
   /** The revision that its state is taken back to. */
@@ -40,7 +39,7 @@ export interface SeedOptions extends Beginning, Pick<Taking, 'rootHash' | 'isVer
 
 /** `state`: what the snapshot holds. */
 export interface Seed extends RestoredState {
-  readonly state: Restored;
+  readonly state: FirstState;
 }
 
 /** Has `fill` write the first snapshot of a new data directory. `last`: the entry after which its log goes on. */
@@ -48,7 +47,7 @@ export async function seed(
   snapshots: string,
   { configuration, genesis, isShut }: Beginning,
   last: Readonly<Record<'index' | 'term', number>>,
-  fill: (writing: Pick<Taking, 'attachment' | 'path' | 'write' | 'count'>) => Promise<Restored>,
+  fill: (writing: Pick<Taking, 'attachment' | 'path' | 'write' | 'count'>) => Promise<FirstState>,
 ): Promise<Seed> {
   // The new cluster does not need the old members. They could make it look like one that lost its data.
   const { members, level } = genesis;

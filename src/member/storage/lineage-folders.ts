@@ -22,8 +22,13 @@ export const embeddedFolders = (root: string): MemberFolders => ({ root, data: '
 /** Makes the new data in the folder `into`, which exists, from those in `from`. */
 export type Make = (into: string, from: string | undefined) => Promise<Made>;
 
-/** A text: why that cannot be done. Otherwise the users of the new data, if these come from the member's own. */
-export type Made = string | FirstUsers | undefined;
+/** A text: why that cannot be done. */
+export type Made = string | Begun | undefined;
+/** What a member remembers of how it made its data. See `VolumeReport`. */
+export interface Begun {
+  readonly users?: FirstUsers | undefined;
+  readonly endedKeys?: number | undefined;
+}
 export type FirstUsers = Omit<BegunWith, 'lineage'>;
 
 /**
@@ -248,11 +253,11 @@ export async function markLineage(
   mark: string,
   number: number,
   disk: Disk,
-  users?: FirstUsers,
+  { users, endedKeys }: Begun = {},
 ): Promise<void> {
   const path = join(folder, mark);
   const aside = `${path}.tmp`;
-  const record: Mark = { number, begunWith: users && { lineage: number, ...users } };
+  const record: Mark = { number, begunWith: users && { lineage: number, ...users }, endedKeys: endedKeys || undefined };
   await disk.makeFolder(dirname(path));
   await disk.remove(aside);
   await disk.writeNew(aside, Buffer.from(`${JSON.stringify(record)}\n`));
@@ -269,6 +274,7 @@ const freeName = (name: string, names: readonly string[]): string => {
 interface Mark {
   readonly number: number;
   readonly begunWith?: BegunWith | undefined;
+  readonly endedKeys?: number | undefined;
 }
 
 /** The mark of the present data. Undefined if their folder holds nothing. Data without a mark are of the first lineage. */
@@ -277,8 +283,8 @@ export async function readMark({ root, data, mark }: MemberFolders, disk: Disk):
   const names = await listIfThere(dirname(path), disk);
   if (names.length === 0) return undefined;
   if (!names.includes(basename(path))) return { number: 1 };
-  const { number, begunWith } = JSON.parse((await disk.read(path)).toString()) as Mark;
-  return { number, begunWith: begunWithFrom(begunWith) };
+  const { number, begunWith, endedKeys } = JSON.parse((await disk.read(path)).toString()) as Mark;
+  return { number, begunWith: begunWithFrom(begunWith), endedKeys };
 }
 
 export const listIfThere = (folder: string, disk: Disk): Promise<string[]> =>

@@ -40,11 +40,12 @@ export async function measureVolume(folders: MemberFolders, disk: Disk, meter: M
     if (lineage !== undefined)
       sizes.set(lineage, (sizes.get(lineage) ?? 0) + (await meter.usedBytes(join(root, name))));
   }
-  const begunWith = (await readMark(folders, disk))?.begunWith;
+  const { begunWith, endedKeys } = (await readMark(folders, disk)) ?? {};
   return {
     freeBytes: await meter.freeBytes(root),
     presentBytes: await meter.usedBytes(join(root, folders.data)),
     aside: Array.from(sizes, ([lineage, bytes]) => ({ lineage, bytes })).sort((a, b) => a.lineage - b.lineage),
     ...(begunWith && { begunWith }),
+    ...(endedKeys && { endedKeys }),
   };
 }

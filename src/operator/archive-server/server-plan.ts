@@ -4,7 +4,7 @@ import { isOwnedBy, type Live } from '../../kube/objects.ts';
 import type { JobManifest } from '../../kube/shapes.ts';
 import { withMarksCure } from '../resources/inheritance.ts';
 import { currentJob, type JobAction, type JobState, type JobsObserved, remedy } from '../resources/jobs/job-state.ts';
-import { describeSilentNode } from '../resources/pods/dead-node.ts';
+import { describeSilentNode, isOnSilentNode } from '../resources/pods/dead-node.ts';
 import { podReady } from '../resources/pods/pods.ts';
 import type { ArchiveServer } from './archive-server.ts';
 import { makeServerJob } from './server-objects.ts';
@@ -31,6 +31,8 @@ export interface ServerWait {
   readonly isHopeless?: true;
   /** Kubernetes refuses one of the server's objects. */
   readonly isRefused?: true;
+  /** Its node, if that does not answer. */
+  readonly silentNode?: string | undefined;
   /** Nothing is known to be in its way. */
   readonly isStarting?: true;
 }
@@ -63,7 +65,8 @@ export function planServer(observed: ServersObserved, server: ArchiveServer, now
   const pods = observed.pods.filter((pod) => isOwnedBy(pod, job));
   if (pods.some(podReady)) return { actions: [create] };
   const silence = describeSilentNode(pods);
-  if (silence) return { actions: [create], wait: { message: `${subject} does not serve: ${silence}` } };
+  const silentNode = pods.find(isOnSilentNode)?.spec.nodeName;
+  if (silence) return { actions: [create], wait: { message: `${subject} does not serve: ${silence}`, silentNode } };
   const obstacle = state.kind === 'starting' ? state.obstacle : undefined;
   return {
     actions: [create, ...remedies],

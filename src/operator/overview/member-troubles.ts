@@ -57,17 +57,9 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
   );
   if (hibernates(cluster)) return undefined;
   const obstacle = findObstacle(cluster);
-  const { command = chooseWhereToLook(cluster), title: cause } = obstacle ?? {};
+  const { command = chooseWhereToLook(cluster) } = obstacle ?? {};
   const message = (!isExternal(cluster) && describeAbsent(status?.members)) || (ready?.message ?? '');
-  if (available?.reason === 'Restoring') {
-    const about = status?.operation?.holder;
-    if (cause && hasLasted(cluster, patience))
-      return { id: 'RestoreStuck', title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
-    const limitMs = limitsMs.clientsOut + allowTimeFor(status?.sizeBytes);
-    if (!patience.hasRunOut(limitMs, available.lastTransitionTime, status?.operation?.since)) return undefined;
-    const title = 'The restore is stuck, and keeps clients out';
-    return { id: 'RestoreStuck', title, message: describeAbsent(status?.members) || available.message, command, about };
-  }
+  if (available?.reason === 'Restoring') return judgeRestore(cluster, { message, command }, obstacle, patience);
   // A restore has just let clients in, and the probes have not noticed yet.
   if (degraded?.reason === 'Restoring') return undefined;
   if (status?.quorumLoss) {
@@ -77,6 +69,28 @@ function judgeMembers(cluster: AnyCluster, patience: Patience): Trouble | undefi
     return judgeQuorumLoss(cluster, status.quorumLoss, { message, command });
   }
   return judgeWithMajority(cluster, { message, command }, obstacle, patience);
+}
+
+/** No client can write, which is usual for some seconds. */
+function judgeRestore(
+  cluster: AnyCluster,
+  { message, command }: Absence,
+  obstacle: ReturnType<typeof findObstacle>,
+  patience: Patience,
+): Trouble | undefined {
+  const { operation, conditions, members = [], sizeBytes } = cluster.status ?? {};
+  const stuck = { id: 'RestoreStuck', message, command, about: operation?.holder } as const;
+  const silent = members.find(({ nodeSilent }) => nodeSilent);
+  // Members often swap their nodes in a restore. Only the wait for a volume on a dead node does not end by itself.
+  const isMoving = !silent && isAttachedElsewhere(members.find((member) => member.obstacle)?.message);
+  const cause = silent ? `Node ${silent.node} does not answer` : obstacle?.title;
+  if (cause && !isMoving && hasLasted(cluster, patience))
+    return { ...stuck, title: `The restore is stuck: ${cause.toLowerCase()}` };
+  const available = findCondition(conditions, 'Available');
+  const limitMs = (isMoving ? limitsMs.volumeMoves : limitsMs.clientsOut) + allowTimeFor(sizeBytes);
+  if (!patience.hasRunOut(limitMs, available?.lastTransitionTime, operation?.since)) return undefined;
+  const title = `The restore is stuck${cause ? `: ${cause.toLowerCase()}` : ', and keeps clients out'}`;
+  return { ...stuck, title, message: describeAbsent(members) || (available?.message ?? message) };
 }
 
 const hasLasted = ({ status }: AnyCluster, patience: Patience): boolean =>

@@ -7,7 +7,9 @@ export const limitsMs = {
   /** An operator writes a first status within seconds. */
   firstStatus: MINUTE_MS,
   /** A restore keeps clients out for some seconds. */
-  clientsOut: 5 * MINUTE_MS,
+  clientsOut: MINUTE_MS,
+  /** A cloud may take minutes to attach a volume to another node. */
+  volumeMoves: 5 * MINUTE_MS,
   /** An etcd that hangs for so long while the others serve does not come back, unless it is being defragmented. */
   hung: 5 * MINUTE_MS,
   step: 10 * MINUTE_MS,

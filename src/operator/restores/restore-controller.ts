@@ -217,6 +217,9 @@ async function observe(
       source.moment &&
       deps.changes.inStores(keyBeside(restore, source.moment.clusterName)).find((one) => one.storeName === storeName)
         ?.report,
+    earlierRestores: views.restores
+      .byIndex('target', targetKey)
+      .filter(({ metadata }) => metadata.uid !== restore.metadata.uid),
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
     progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : listReading(jobs, now)),

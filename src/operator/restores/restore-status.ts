@@ -34,6 +34,8 @@ export interface RestoreFacts {
   readonly notInMembers?: string;
   readonly restored?: RaftRestoreStatus['restored'];
   readonly replacement?: Replacement;
+  readonly backupUsers?: RaftRestoreStatus['backupUsers'] | undefined;
+  readonly endedKeys?: number | undefined;
   readonly sending?: Sending;
   readonly putBack?: PutBack;
   readonly orderedFor?: RaftRestoreStatus['orderedFor'];
@@ -82,6 +84,8 @@ export function restoreStatus(
     ...(facts.notInMembers === undefined ? {} : { notInMembers: facts.notInMembers }),
     ...(facts.restored ? { restored: facts.restored } : {}),
     ...(facts.replacement ? { replacement: facts.replacement } : {}),
+    ...(facts.backupUsers && { backupUsers: facts.backupUsers }),
+    ...(facts.endedKeys && { endedKeys: facts.endedKeys }),
     ...(facts.sending ? { sending: facts.sending } : {}),
     ...(facts.putBack ? { putBack: facts.putBack } : {}),
     ...(facts.orderedFor ? { orderedFor: facts.orderedFor } : {}),
@@ -194,9 +198,7 @@ export function describeOutcome(
 /** A sentence for the result of a restore of a whole cluster. Empty without changes. */
 export function describeAppliedChanges({ changes }: Archive = {}): string[] {
   if (!changes) return [];
-  return [
-    `The data come from archive "${changes.baseKey}" and ${counted(changes.count, 'archived change')} after it. Users and roles are those of the archive`,
-  ];
+  return [`The data come from archive "${changes.baseKey}" and ${counted(changes.count, 'archived change')} after it`];
 }
 
 /** The end of the message of a restore that has found its moment in neither place. Empty if it has not asked the members. */

@@ -29,6 +29,8 @@ export interface RestoreObserved extends ServersObserved {
   readonly store?: Live<RaftSnapshotStore>;
   /** The RaftCluster with the target's name. */
   readonly target?: Live<RaftCluster>;
+  /** The other RaftRestores with that target's name, also those of deleted clusters. */
+  readonly earlierRestores?: readonly RaftRestore[];
   /** Disks with the names that the target's disks would have. */
   readonly disks: readonly Live<PersistentVolumeClaim>[];
   readonly progress?: JobProgress;

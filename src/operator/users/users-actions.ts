@@ -1,6 +1,8 @@
 /** Turns the users of a cluster of etcd on and off, and makes the operator one of them. */
+
 import { randomBytes } from 'node:crypto';
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { textOf } from '../../engines/connection-credentials.ts';
 import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../engines/engine.ts';
@@ -11,7 +13,7 @@ import { rootSecretName, secretNames, secretsOf } from '../resources/certificate
 import type { Dependencies } from '../resources/dependencies.ts';
 import { isMember, KEPT, ownerlessLabels, SET_PASSWORD } from '../resources/labels.ts';
 import { endpointOf } from '../resources/tls-state.ts';
-import { needsRootSecret, type UsersReport } from '../resources/users-state.ts';
+import { ENABLED, needsRootSecret, type UsersReport } from '../resources/users-state.ts';
 import { messageOf, note, warning } from '../runtime/event-words.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';
@@ -81,6 +83,13 @@ export async function chooseRootPassword(deps: Dependencies, asked: Asked): Prom
   return passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
 }
 
+const TURNED_ON = note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on');
+const WERE_OFF = warning(
+  'UsersWereDisabled',
+  'TurnUsersOn',
+  'users were disabled by hand, so every client could read and write all keys. They are enabled again. To disable them, set users.enabled to false',
+);
+
 /** `name`: the operator's user, which gets its rights first. Without one, the operator signs in as root. */
 export async function turnOn(
   deps: Dependencies,
@@ -90,10 +99,8 @@ export async function turnOn(
 ): Promise<void> {
   const { cluster, users, endpoints, options } = asked;
   await users.turnOn(endpoints, { name, rootPassword }, options);
-  deps.events.record(
-    cluster,
-    note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on'),
-  );
+  const wereOn = !asked.isRenewed && findCondition(cluster.status?.conditions, 'UsersReady')?.reason === ENABLED;
+  deps.events.record(cluster, wereOn ? WERE_OFF : TURNED_ON);
 }
 
 /** Users must be on. Changes nothing. */

@@ -3,7 +3,7 @@
 import { clusterKeyOf } from '../../api/client.ts';
 import type { RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { raftClient, raftCluster, raftRecovery, raftRestore } from '../../api/kinds.ts';
+import { raftClient, raftCluster, raftRecovery, raftRestore, raftSnapshotPolicy } from '../../api/kinds.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
@@ -16,7 +16,7 @@ import {
   type ReconcileResult,
   watch,
 } from '../runtime/runtime-types.ts';
-import type { DeclaredUsers } from './clients/declared-users.ts';
+import { type DeclaredUsers, hasSeenUsersChange } from './clients/declared-users.ts';
 import { loadRootPassword, useRootPassword } from './users-actions.ts';
 import { type Memory, observeUsers, recall, remember } from './users-observe.ts';
 import { type Pace, planUsers, type Verdict } from './users-plan.ts';
@@ -105,6 +105,12 @@ export function usersController(
         keys: (one) => keysOf(one, one.spec.clusterName),
         changed: hasNewStep,
       }),
+      watch({
+        kind: raftSnapshotPolicy,
+        selector: selections(deps.namespace).own,
+        keys: (one) => (hasSeenUsersChange(one) ? keysOf(one, one.spec.clusterName) : []),
+        changed: (before, after) => hasSeenUsersChange(before) !== hasSeenUsersChange(after),
+      }),
       // A change of its status counts too: a client whose Secret was deleted waits for a user with a new password.
       watch({ kind: raftClient, selector: selections(deps.namespace).own, keys: (one) => [clusterKeyOf(one)] }),
     ],
@@ -115,7 +121,7 @@ export function usersController(
 
 type Holder = Live<RaftRestore> | Live<RaftRecovery>;
 
-const keysOf = ({ metadata: { namespace = '' } }: Holder, name: string | undefined): Key[] =>
+const keysOf = ({ metadata: { namespace = '' } }: Live, name: string | undefined): Key[] =>
   name === undefined ? [] : [keyOf({ namespace, name })];
 
 const hasNewStep = (before: Holder, after: Holder): boolean =>

@@ -96,6 +96,7 @@ export function observeUsers(
     identity: () => (identity ??= identityOf(cluster, tls)),
     isRenewed: memory.inherited !== undefined,
     secretBefore: secretBefore(memory),
+    hasKeptUsers: hasKeptUsers(cluster, views),
     before: { report: users.of(cluster), admission: users.admission(cluster) },
     found: memory.sure?.found ?? {},
   };
@@ -108,6 +109,11 @@ function isOfEarlierCluster(cluster: Live<RaftCluster>, pod: Live<Pod>, views: V
   if (cluster.status?.formed || owner === undefined) return false;
   const statefulSet = views.statefulSets.get(keyBeside(cluster, owner.name));
   return statefulSet?.metadata.uid !== owner.uid || controllerOf(statefulSet)?.uid !== cluster.metadata.uid;
+}
+
+function hasKeptUsers(cluster: Live<RaftCluster>, views: Views): boolean {
+  const past = cluster.status?.pastRestores?.find(({ lineage }) => lineage === lineageOfStatus(cluster));
+  return (replacementOf(cluster, views)?.lineage?.keepsUsers ?? past?.keptUsers) === true;
 }
 
 /** Only a restore checks the Secret as it begins, when it also reads the roster. An earlier check may have missed a new password. */

@@ -80,6 +80,8 @@ export interface UsersObserved {
   readonly isRenewed: boolean;
   /** Whether root's Secret had root's password when that restore began. */
   readonly secretBefore: 'holds' | 'wrong' | 'unknown';
+  /** That restore has kept the users, so root has the password that it had. */
+  readonly hasKeptUsers?: boolean;
   /** The result of the reconcile before. */
   readonly before: Verdict;
   readonly found: Found;
@@ -218,8 +220,8 @@ function planRoot(observed: UsersObserved): Work | undefined {
  * Whether root keeps the password of its Secret through a restore. If the Secret was out of date before, root's clients do not use that
  * password. In doubt an annotated Secret counts as out of date, since it promises to set each password once.
  */
-function keepsPassword({ cluster, isRenewed, secretBefore, found }: UsersObserved): boolean {
-  if (!isRenewed || wantsUsers(cluster) !== true) return false;
+function keepsPassword({ cluster, isRenewed, secretBefore, hasKeptUsers, found }: UsersObserved): boolean {
+  if (!isRenewed || hasKeptUsers || wantsUsers(cluster) !== true) return false;
   return found.written?.isAnnotated ? secretBefore === 'holds' : secretBefore !== 'wrong';
 }
 

@@ -36,7 +36,7 @@ export function adviseControlPlane(
 ${name} is the etcd of a Kubernetes. With kubeadm, rehearse its restore on a control plane node. To restore, add --yes:
   raftsman archive restore-kubeadm ${formatCommand(flags)}
 Another distribution restores this file with its own command:
-  raftsman archive export ${formatCommand(flags)} --raise-revision --to snapshot.db
+  raftsman archive export ${formatCommand(flags)} --to snapshot.db
 If an operator in another Kubernetes runs this etcd as a RaftCluster, let that operator restore it instead.
 `;
 }

@@ -19,7 +19,7 @@ const flags = {
   user: { type: 'string' },
   force: { type: 'boolean' },
   'with-history': { type: 'boolean' },
-  'raise-revision': { type: 'boolean' },
+  'raise-revision': { type: 'string' },
   stale: { type: 'boolean' },
   compression: { type: 'string' },
   from: { type: 'string' },
@@ -87,8 +87,10 @@ export type Verb = keyof typeof own;
 export type FlagValues = ReturnType<typeof parseFlags>['values'];
 
 export function parseFlags(argv: readonly string[]) {
+  // The only switch that can be turned off. Node.js lets no switch have a value.
+  const args = argv.map((word) => (word === '--raise-revision' ? `${word}=true` : word));
   try {
-    return parseArgs({ args: [...argv], options: flags, allowPositionals: true, strict: true });
+    return parseArgs({ args, options: flags, allowPositionals: true, strict: true });
   } catch (error) {
     throw new UsageError(flagFault(error, (name) => nearest(name, Object.keys(flags))));
   }

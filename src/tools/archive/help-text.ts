@@ -13,7 +13,7 @@ export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...
        raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
        raftsman archive usage   FILE [--prefix KEY] [--at WHEN] [-o json]
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
-       raftsman archive export  FILE [--at WHEN] [--raise-revision] --to FILE
+       raftsman archive export  FILE [--at WHEN] --to FILE
        raftsman archive restore-kubeadm FILE [--at WHEN] [--yes]
        raftsman archive delete-changes --store store.yaml --cluster NAMESPACE/NAME [--force] [--yes]
 
@@ -83,8 +83,8 @@ inspect and verify also accept an object of archived changes.
   --key-id ID                save, convert: the key in --keys to encrypt the new archive with
   --force                    save, export: replace an existing archive or file. delete-changes: delete all changes
   --to FILE                  export: the file to write. It is not encrypted
-  --with-history             export: also the values that archived changes have replaced. The file may then exceed etcd's quota
-  --raise-revision           export: an etcd begins with the file above every revision that its clients have seen. Use it to restore
+  --with-history             export: keep the revision, and all old ones. The file may then exceed etcd's quota
+  --raise-revision=false     export: keep the revision. Default: an etcd begins above every revision that its clients have seen
                              a Kubernetes, whose nodes otherwise miss all changes
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
   --store FILE               the manifest of a RaftSnapshotStore, or the file of kubectl raftsman save-secrets.

@@ -94,7 +94,14 @@ export function parseUsage(values: FlagValues, words: readonly string[], now: nu
 }
 
 export function parseExport(values: FlagValues, words: readonly string[], now: number): ExportCommand {
-  const { to, force = false, 'with-history': withHistory = false, 'raise-revision': raisesRevision = false } = values;
+  const {
+    to,
+    force = false,
+    'with-history': withHistory = false,
+    'raise-revision': raising = `${!withHistory}`,
+  } = values;
+  if (!['true', 'false'].includes(raising)) throw new UsageError(`--raise-revision is "${raising}": use true or false`);
+  const raisesRevision = raising === 'true';
   if (!to || to === '-') throw new UsageError('export needs --to, the file to write, such as --to snapshot.db');
   if (withHistory && raisesRevision)
     throw new UsageError('--raise-revision removes the earlier revisions that --with-history keeps: use one of them');

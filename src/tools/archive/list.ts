@@ -222,7 +222,7 @@ function adviseLost(name: string, histories: readonly ClusterHistory[]): string 
   const [namespace, cluster] = name.split('/');
   const { id, kubernetes } = lost;
   const withoutKubernetes = kubernetes
-    ? `If that Kubernetes is down:\n  raftsman archive export --store FILE --cluster ${name} --cluster-id ${id} --raise-revision --to snapshot.db\n`
+    ? `If that Kubernetes is down:\n  raftsman archive export --store FILE --cluster ${name} --cluster-id ${id} --to snapshot.db\n`
     : '';
   return `${describeLost(name, histories)}To restore the lost history, with the NAME of the RaftSnapshotStore:
   kubectl raftsman restore ${cluster} -n ${namespace} last moment --store NAME --cluster-id ${id}

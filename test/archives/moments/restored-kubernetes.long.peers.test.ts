@@ -5,10 +5,10 @@ import { fixedBump, PODS, startKubernetes } from './restored-etcd.ts';
 useStore();
 
 test.each([
-  ['a raised export', ['--raise-revision'], []],
-  ["etcdutl's fixed bump", [], fixedBump],
-  ['no bump', [], []],
-  ['a fixed bump and another cluster ID', [], [...fixedBump, '--initial-cluster-token=other']],
+  ['a raised export', [], []],
+  ["etcdutl's fixed bump", ['--raise-revision=false'], fixedBump],
+  ['no bump', ['--raise-revision=false'], []],
+  ['a fixed bump and another cluster ID', ['--raise-revision=false'], [...fixedBump, '--initial-cluster-token=other']],
 ])('a deleted folder and two rollbacks need no --cluster-id, with %s', async (_, raise, bump) => {
   const { place, follower, begin, write, replaceData, restore, list } = await startKubernetes();
   let count = 0;

@@ -131,7 +131,7 @@ describe('a Kubernetes that began empty', () => {
     });
     const listed = await list(bucket);
     expect(listed).toContain(passedOver('c1-2'));
-    expect(listed).toContain('--cluster prod/demo --cluster-id c1 --raise-revision');
+    expect(listed).toContain('--cluster prod/demo --cluster-id c1 --to');
     expect(listed).not.toContain('To restore one');
     // `autoRestore` could tell no user what it passes over.
     const { signal } = new AbortController();

@@ -46,7 +46,7 @@ function start(disk: MemoryDisk, lineage: Lineage, keepAside?: KeepAside, isDisa
   const files: DataFiles = {
     make: async (into, from) => {
       await fill(disk, into, `${await disk.read(`${from}/wal`)}, again`);
-      return users;
+      return { users };
     },
     readLogEnd: async () => ({ term: 1, index: 1 }),
     readLastRevision: async () => 9,

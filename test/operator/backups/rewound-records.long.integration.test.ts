@@ -143,7 +143,8 @@ test.concurrent('after a rollback, newer archives get their records back, gone o
     const restored = await restore(ground, 'r', { snapshotName: 'scheduled' }, newCluster('r', {}));
     expect([restored.reason, await everythingOf(ground, 'r-0')]).toEqual(['Succeeded', data]);
 
-    await Promise.all([remove(ground, 'scheduled'), remove(ground, 'by-hand')]);
+    await remove(ground, 'scheduled');
+    await ground.client.delete(kinds.snapshot, { namespace: ground.namespace, name: 'by-hand' });
     await until(async () => !(await exists(scheduled)));
     await snapshot(ground, 'newest');
     await deleteArchive(older);

@@ -30,7 +30,7 @@ test('export does not choose between two histories', async () => {
 test.each(['c1', 'c2'])('each verb reads the history %s, and so does the command that log advises', async (id) => {
   const named = [...source, '--cluster-id', id];
   const file = join(newFolder(), 'db');
-  await archive('export', ...named, '--to', file);
+  await archive('export', ...named, '--raise-revision=false', '--to', file);
   for (const from of [named, [...named, '--at=last'], [file], [file, '--at=last']])
     expect((await archive('get', ...from, 'a', '-o', 'value')).out).toBe(`${id}\n`);
   expect((await archive('diff', ...named, '--since=3', '-o', 'yaml')).out).toContain(`early-${id}`);

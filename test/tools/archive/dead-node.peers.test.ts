@@ -108,7 +108,7 @@ test.each(['plain', 'emptied'])('list first advises a rehearsal that can be past
   const { out } = await type(`raftsman archive list --store '${file}' --cluster etcd-backup/${cluster}`);
   const [first, ...others] = out.split('\n').filter((line) => line.startsWith('  '));
   expect(first).toBe(`  raftsman archive restore-kubeadm --store '${file}' --cluster etcd-backup/${cluster}`);
-  expect(others).toEqual([expect.stringMatching(/archive export --store '.*--raise-revision/)]);
+  expect(others).toEqual([expect.stringMatching(/archive export --store '.*--to snapshot.db/)]);
   expect(out).toContain('--yes');
   expect(out).not.toMatch(needsKubernetes);
   const pasted = await type(`${first} --kubernetes-dir ${node.folder}`);

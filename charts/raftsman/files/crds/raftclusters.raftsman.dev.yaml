@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "803"
+    raftsman.dev/extent: "807"
 spec:
   group: raftsman.dev
   names:
@@ -2585,8 +2585,9 @@ spec:
                       maximum: 10080
                       default: 60
                 endLeasesOnRestore:
-                  description: "Whether each restore or undo into this cluster, also an automatic one, ends all leases and deletes their
-                    keys. Then no former leader finds its lock again, as Patroni would. Default: false."
+                  description: "Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their
+                    keys are deleted. true: all. false: only those that lose or gain a key. Default: also all of up to
+                    ten minutes, except in a move or a clone."
                   type: boolean
                 paused:
                   description: "Whether the operator stops changing anything in this cluster. Members keep running. Default: false."
@@ -2640,6 +2641,13 @@ spec:
                           type: integer
                           format: int64
                           minimum: 1
+                          maximum: 9007199254740991
+                        firstRevision:
+                          description: "The revision at which the cluster begins. It must be above all that clients have seen. Default: a billion
+                            above that of the data."
+                          type: integer
+                          format: int64
+                          minimum: 2
                           maximum: 9007199254740991
                         changes:
                           description: "The folder in the store with the archived changes that lead from the archive to the revision in until.
@@ -3148,6 +3156,12 @@ spec:
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                          usersOn:
+                            description: Whether they had authentication on.
+                            type: boolean
+                      keptUsers:
+                        description: Whether it kept the users and roles that the cluster had.
+                        type: boolean
                 term:
                   description: The current Raft term.
                   type: integer
@@ -3833,6 +3847,12 @@ spec:
                           maximum: 9007199254740991
                         revision:
                           description: The revision of the data.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        firstRevision:
+                          description: "The revision at which the cluster begins. Default: a billion above."
                           type: integer
                           format: int64
                           minimum: 0

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "91"
+    raftsman.dev/extent: "95"
 spec:
   group: raftsman.dev
   names:
@@ -189,6 +189,12 @@ spec:
                   description: The member whose data the cluster goes on with.
                   type: string
                   maxLength: 253
+                endedKeys:
+                  description: The number of keys that were deleted, because the recovery ended their leases.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 mayLose:
                   description: "How much may be lost at most: the writes of the last seconds before the loss."
                   type: string
@@ -393,6 +399,18 @@ spec:
                           maximum: 9007199254740991
                         endsLeases:
                           description: Whether all leases in the new data end (spec.endLeasesOnRestore).
+                          type: boolean
+                        endsLeasesUpTo:
+                          description: The leases of at most so many seconds end in the new data.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        marksEndedLeases:
+                          description: Whether longer leases that had ended since the backup end again.
+                          type: boolean
+                        keepsUsers:
+                          description: Whether the new data get the users and roles of the data that they replace.
                           type: boolean
                         salt:
                           description: A text that gives the new data other IDs than any earlier lineage of this number.

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "732"
+    raftsman.dev/extent: "749"
 spec:
   group: raftsman.dev
   names:
@@ -100,6 +100,10 @@ spec:
               description: What to restore, and where. Immutable, except acknowledge.
               type: object
               x-kubernetes-validations:
+                - rule: "!has(self.target.cluster) || !has(self.target.cluster.restoreUsers) || !self.target.cluster.restoreUsers ||
+                    !has(self.source.moment) || has(self.source.moment.storeName)"
+                  message: "spec.source.moment.storeName is required with restoreUsers: the members' old revisions have no earlier users"
+                  reason: FieldValueRequired
                 - rule: has(self.target.cluster) || has(self.target.keys) || has(self.target.objects) || !has(self.source.moment) ||
                     has(self.source.moment.storeName)
                   message: "spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives"
@@ -2750,8 +2754,9 @@ spec:
                                   maximum: 10080
                                   default: 60
                             endLeasesOnRestore:
-                              description: "Whether each restore or undo into this cluster, also an automatic one, ends all leases and deletes their
-                                keys. Then no former leader finds its lock again, as Patroni would. Default: false."
+                              description: "Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their
+                                keys are deleted. true: all. false: only those that lose or gain a key. Default: also
+                                all of up to ten minutes, except in a move or a clone."
                               type: boolean
                             paused:
                               description: "Whether the operator stops changing anything in this cluster. Members keep running. Default: false."
@@ -2783,6 +2788,10 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.target.cluster.safetyStoreName must be the name of an object, as kubectl prints it: lower-case letters,
                                 digits, "-" and "."'
+                        restoreUsers:
+                          description: "Whether the users, roles and passwords of the backup replace the present ones, as after they were deleted
+                            by mistake. Withdrawn logins then work again. Default: false."
+                          type: boolean
                         undoHours:
                           description: "For how many hours the members keep the data that the cluster had before, on their volumes. Until then a
                             RaftRestore with source.undoOf brings them back. Default: 24."
@@ -3048,7 +3057,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         baseKey:
-                          description: The key of the archive that the changes are added to. Users and roles are those of this archive.
+                          description: The key of the archive that the changes are added to. Changes have no users and roles.
                           type: string
                           minLength: 1
                           maxLength: 1024
@@ -3085,6 +3094,24 @@ spec:
                       description: A hash of the same data, which embedded members compute without sorting them.
                       type: string
                       maxLength: 128
+                    usersOn:
+                      description: Whether the archive has authentication on.
+                      type: boolean
+                    ofEarlierCluster:
+                      description: Whether the target was created again since the archive was taken.
+                      type: boolean
+                    highestRevision:
+                      description: The highest revision that the store or an earlier restore knows of the target's name.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    firstRevision:
+                      description: "The revision at which a new cluster begins. Default: a billion above that of the data."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     index:
                       description: The Raft index of the last log entry in the archive.
                       type: integer
@@ -3326,6 +3353,18 @@ spec:
                         endsLeases:
                           description: Whether all leases in the new data end (spec.endLeasesOnRestore).
                           type: boolean
+                        endsLeasesUpTo:
+                          description: The leases of at most so many seconds end in the new data.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        marksEndedLeases:
+                          description: Whether longer leases that had ended since the backup end again.
+                          type: boolean
+                        keepsUsers:
+                          description: Whether the new data get the users and roles of the data that they replace.
+                          type: boolean
                         salt:
                           description: A text that gives the new data other IDs than any earlier lineage of this number.
                           type: string
@@ -3415,6 +3454,9 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+                        usersOn:
+                          description: Whether they had authentication on.
+                          type: boolean
                         members:
                           description: The members that had all of these data when clients were kept out.
                           type: array
@@ -3460,6 +3502,25 @@ spec:
                       description: Until this time, the members keep the data that the cluster held before.
                       type: string
                       format: date-time
+                backupUsers:
+                  description: "Why the users and roles of the restored data replace the present ones. Asked: by restoreUsers. NoData: no
+                    member had its data. CreatedAgain: the cluster was created again since the backup. OnlyThenOn: only
+                    the backup has authentication on. Undo: the restore that is undone had replaced them. OldMembers:
+                    the members run 0.10.0. Absent if the present ones stay."
+                  type: string
+                  enum:
+                    - Asked
+                    - NoData
+                    - CreatedAgain
+                    - OnlyThenOn
+                    - Undo
+                    - OldMembers
+                endedKeys:
+                  description: The number of keys that were deleted, because the restore ended their leases.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 sending:
                   description: The progress of a restore into Vault, Nomad or Consul.
                   type: object

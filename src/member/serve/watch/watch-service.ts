@@ -15,7 +15,7 @@ import { type EventCounters, WatchStream } from './watch-stream.ts';
 const MIN_PROGRESS_MS = 100;
 
 export interface WatchesOptions {
-  readonly keyValues: Pick<KeyValues, 'store'>;
+  readonly keyValues: Pick<KeyValues, 'store' | 'users'>;
   readonly driver: Pick<MemberDriver, 'clusterId' | 'memberId' | 'term'>;
   readonly access: Access;
   /** How often a watch is told how far it is, if its client asks for that. */
@@ -29,7 +29,9 @@ export class Watches {
   readonly hub: WatchHub;
   readonly #headers: (revision: number) => ResponseHeader;
   readonly #events: EventCounters = { sent: 0, pending: 0 };
-  readonly #open = new Set<StreamingCall<WatchRequest, WatchAnswer>>();
+  readonly #open = new Map<StreamingCall<WatchRequest, WatchAnswer>, WatchStream>();
+  /** The users by which the open watches were last checked. Turning authentication on raises no revision. */
+  #checked = { revision: 0, isEnabled: false };
 
   constructor(options: WatchesOptions) {
     const { keyValues, driver } = options;
@@ -61,17 +63,23 @@ export class Watches {
 
   /** Entries were applied, or a snapshot was installed. */
   onApplied(): void {
+    const { revision, isEnabled } = this.#options.keyValues.users;
+    // First, so that no watch is told of a change after the one that took its right.
+    if (revision !== this.#checked.revision || isEnabled !== this.#checked.isEnabled) {
+      this.#checked = { revision, isEnabled };
+      for (const watches of this.#open.values()) watches.recheck();
+    }
     this.hub.onApplied();
   }
 
   /** Ends all streams. Clients go on at another member, from where they were. */
   stop(): void {
     this.hub.stop();
-    for (const call of this.#open) call.end(etcdError('ETCD_STOPPED'));
+    for (const call of this.#open.keys()) call.end(etcdError('ETCD_STOPPED'));
   }
 
   #serve(call: StreamingCall<WatchRequest, WatchAnswer>): void {
-    const { access, limits, watchProgressMs } = this.#options;
+    const { access, keyValues, limits, watchProgressMs } = this.#options;
     const watches = new WatchStream({
       hub: this.hub,
       call,
@@ -79,9 +87,15 @@ export class Watches {
       progressMs: Math.max(MIN_PROGRESS_MS, watchProgressMs),
       counters: this.#events,
       maxBytes: maxMessageBytesOf(limits),
-      expectRead: (range) => access.expectRead(access.identify(call.caller), range),
+      expectRead(range, user) {
+        // A watch outlives its token, which expires, or ends with any change of the users.
+        const identity =
+          user === undefined ? access.identify(call.caller) : { user, revision: keyValues.users.revision };
+        access.expectRead(identity, range);
+        return identity?.user;
+      },
     });
-    this.#open.add(call);
+    this.#open.set(call, watches);
     call.listen({
       onRequest: (request) => watches.onRequest(request),
       onHalfClose: () => watches.onHalfClose(),

@@ -32,8 +32,11 @@ export interface WatchStreamOptions {
   readonly hub: WatchHub;
   readonly call: StreamingCall<WatchRequest, WatchAnswer>;
   readonly header: (revision: number) => ResponseHeader;
-  /** Throws the `EtcdError` that says why the client may not read these keys. */
-  readonly expectRead: (range: KeyRange) => void;
+  /**
+   * Returns the user who reads, or throws the `EtcdError` that says why that one may not read these keys.
+   * Without `user`, it is the one whom the call names. Undefined while authentication is off.
+   */
+  readonly expectRead: (range: KeyRange, user?: string) => string | undefined;
   /** How often a watch is told how far it is while nothing happens, if its client asked for that. */
   readonly progressMs: number;
   readonly counters: EventCounters;
@@ -102,6 +105,15 @@ export class WatchStream implements Reader, CallListener<WatchRequest> {
     for (const watcher of this.#watchers.values()) this.#hub.remove(watcher);
     this.#watchers.clear();
     this.#held.clear();
+  }
+
+  /** Ends the watches whose users may no longer read their keys. */
+  recheck(): void {
+    for (const watcher of this.#watchers.values()) {
+      const { user = watcher.user, refusal } = this.#authorize(watcher.range, watcher.user);
+      watcher.user = user;
+      if (refusal !== undefined && watcher.state !== 'over') this.#cancel(watcher.id, refusal);
+    }
   }
 
   hold(watcher: Watcher): void {
@@ -208,7 +220,8 @@ export class WatchStream implements Reader, CallListener<WatchRequest> {
   #create(request: WatchCreateRequest): void {
     const { revision } = this.#hub;
     const range = watchedRange(request);
-    const refusal = this.#refusal(request, range);
+    const { user, refusal: denial } = this.#authorize(range);
+    const refusal = this.#refusal(request, range, denial);
     if (refusal !== undefined) {
       this.#send(revision, { watchId: noWatch, created: true, canceled: true, cancelReason: refusal });
       return;
@@ -216,22 +229,27 @@ export class WatchStream implements Reader, CallListener<WatchRequest> {
     const { startRevision, progressNotify } = request;
     const id = request.watchId === '0' ? this.#freeId() : request.watchId;
     const watcher = new Watcher(this, id, range, startRevision || revision + 1, request);
+    watcher.user = user;
     this.#watchers.set(id, watcher);
     if (progressNotify) this.#progressTimer ??= this.#notifyProgress();
     this.#send(revision, { watchId: id, created: true });
     this.#hub.add(watcher);
   }
 
-  /** Why there can be no such watch, in etcd's words; undefined if there can. */
-  #refusal({ startRevision, watchId }: WatchCreateRequest, range: KeyRange): string | undefined {
-    if (startRevision < 0) return etcdError('ETCD_COMPACTED').message;
+  #authorize(range: KeyRange, user?: string): { readonly user?: string | undefined; readonly refusal?: string } {
     try {
-      this.#options.expectRead(range);
+      return { user: this.#options.expectRead(range, user) };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       // Here etcd gives the error in the form in which Go's gRPC prints it.
-      return `rpc error: code = ${goCodes[error.status] ?? 'Unknown'} desc = ${error.message}`;
+      return { refusal: `rpc error: code = ${goCodes[error.status] ?? 'Unknown'} desc = ${error.message}` };
     }
+  }
+
+  /** Why there can be no such watch, in etcd's words; undefined if there can. */
+  #refusal({ startRevision, watchId }: WatchCreateRequest, range: KeyRange, denial?: string): string | undefined {
+    if (startRevision < 0) return etcdError('ETCD_COMPACTED').message;
+    if (denial !== undefined) return denial;
     if (range.kind === 'span' && range.from >= range.to) return 'mvcc: watcher range is empty';
     if (watchId !== '0' && this.#watchers.has(watchId)) return 'mvcc: duplicate watch ID provided on the WatchStream';
     return undefined;
@@ -243,13 +261,13 @@ export class WatchStream implements Reader, CallListener<WatchRequest> {
   }
 
   /** etcd sends no answer for a watch that it does not know. */
-  #cancel(id: string): void {
+  #cancel(id: string, cancelReason = ''): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
     this.#watchers.delete(id);
     this.#held.delete(watcher);
     this.#hub.remove(watcher);
-    this.#send(this.#hub.revision, { watchId: id, canceled: true });
+    this.#send(this.#hub.revision, { watchId: id, canceled: true, cancelReason });
   }
 
   /** Tells watches how far they are, unless they were told of changes since the last time. */

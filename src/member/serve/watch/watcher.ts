@@ -25,6 +25,8 @@ export class Watcher {
   readonly progressNotify: boolean;
   /** It has been told nothing since the stream last looked. */
   isQuiet = true;
+  /** Who has opened it. Undefined while authentication is off. */
+  user: string | undefined;
   state: WatcherState = 'over';
   /**
    * The first revision of which it has not been told. Not kept up to date while it is `current`: it then has all that the hub has told

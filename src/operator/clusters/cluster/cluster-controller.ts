@@ -269,7 +269,7 @@ function protectionBy(policy: RaftSnapshotPolicy): unknown {
   ];
 }
 
-/** The label only keeps an alert quiet. So a refusal, as by an admission rule, is no trouble of the cluster. */
+/** The cluster serves without these labels. So a refusal, as by an admission rule, is no trouble of the cluster. */
 async function labelPod(
   client: Dependencies['client'],
   memory: Pick<ClusterMemory, 'labelRefusedAt'>,

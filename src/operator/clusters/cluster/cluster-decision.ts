@@ -122,7 +122,7 @@ function planPassingUpdate(observed: ClusterObserved, facts: ClusterFacts, membe
 function lossOf(
   { cluster, pods, disks, replacement, snapshots, policies, lastHeard = () => new Map() }: ClusterObserved,
   { members, formed, ownership }: ClusterFacts,
-  { voters }: MembershipPlan,
+  { voters, strangers: listed = [] }: MembershipPlan,
   now: Date,
 ): QuorumLoss | undefined {
   if (cluster.spec.replicas === 0 || ownership.blocked?.reason === NAMESPACE_COPY) return undefined;
@@ -132,7 +132,8 @@ function lossOf(
   const [newest] = snapshots.filter(isSound).sort(newestFirst);
   const storeName = newest && (chooseChanges(policies, now.getTime())?.store ?? newest.spec.storeName);
   const onUsedClaims = members.map(({ name }) => name).filter((name) => hasUsedClaim(disks, name));
-  return quorumLoss({ cluster, members, formed, voters, storeName, onUsedClaims, heard: lastHeard, now });
+  const strangers = listed.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  return quorumLoss({ cluster, members, formed, voters, strangers, storeName, onUsedClaims, heard: lastHeard, now });
 }
 
 function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: boolean, now: Date): UpdatePlan {

@@ -2,7 +2,13 @@
 
 import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { endLeasesVariable, type Lineage } from '../../../base/lineage.ts';
+import {
+  endLeasesUpToVariable,
+  endLeasesVariable,
+  type Lineage,
+  leaseLimitOf,
+  type RestoreRules,
+} from '../../../base/lineage.ts';
 import { type Member, type MemberStatus, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
@@ -11,11 +17,13 @@ import { type ArchiveServer, nameServer, needsServer, storeBehind } from '../../
 import { RESTORE_TEMPLATE } from '../../resources/labels.ts';
 import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods/pods.ts';
+import { chooseFirstLeaseEnds } from '../../resources/replacement/restore-rules.ts';
 import { isReadable, whyNotReady } from '../../resources/stores/store-readiness.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { lineageOf, superseded, variableIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
+import { selectAgreeing } from './members/agreeing-members.ts';
 import { type MemberObserved, type MemberViews, observeMembers } from './members/cluster-members.ts';
 import { holdsDeletedClaim, mayHold } from './members/listed-members.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
@@ -111,7 +119,7 @@ function isComplete(members: readonly MemberObserved[], replicas: number, leads:
   return members.every(({ ready }) => ready) || (leads && wanted.length >= quorumOf(members.length));
 }
 
-function startOf({ cluster, children, store, replacement }: ClusterObserved, formed: boolean): Start {
+function startOf({ cluster, children, store, replacement, settings }: ClusterObserved, formed: boolean): Start {
   const { archive: replaces, until: last } = replacement?.lineage?.origin ?? {};
   // Members read `until` from their lineage. Only the container that fetches changes needs it as a flag.
   if (replaces && store)
@@ -135,21 +143,23 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
         advice: { about: `${store.kind}/${restore.storeName}` },
       },
     };
-  const { key, checksum, until, changes } = restore;
-  const endsLeases = endsLeasesIn(children.statefulSet) ?? cluster.spec.endLeasesOnRestore;
+  const { key, checksum, until, changes, firstRevision } = restore;
+  const leaseLimit = leaseLimitOf(findFirstRules(children.statefulSet) ?? chooseFirstLeaseEnds(cluster, key, settings));
   const served = { owner: cluster, cluster, store, archive: restore };
   const server = needsServer(store) ? { ...served, name: nameServer(served) } : undefined;
   const archive = { store: reachStore(store, server?.name), key, checksum, until, changes };
-  return { archive: { ...archive, ...(endsLeases && { endsLeases }) }, ...(server && { server }) };
+  return { archive: { ...archive, leaseLimit, firstRevision }, ...(server && { server }) };
 }
 
 const reachStore = (store: RaftSnapshotStore, server: string | undefined) =>
   server === undefined ? store.spec : storeBehind(server, store);
 
 /** What the first members were told. A later change of spec must not give a late member other data than the others have. */
-function endsLeasesIn(statefulSet: Live<StatefulSet> | undefined): boolean | undefined {
+function findFirstRules(statefulSet: Live<StatefulSet> | undefined): RestoreRules | undefined {
   if (statefulSet?.spec.template?.metadata?.annotations?.[RESTORE_TEMPLATE] === undefined) return undefined;
-  return variableIn(statefulSet, endLeasesVariable) !== undefined;
+  const upTo = variableIn(statefulSet, endLeasesUpToVariable);
+  if (upTo !== undefined) return { endsLeasesUpTo: Number(upTo) };
+  return { endsLeases: variableIn(statefulSet, endLeasesVariable) !== undefined };
 }
 
 /** The input for the cluster's objects, except for what the plan decides. */
@@ -168,6 +178,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     shrinks: running > size || pods.some(({ metadata }) => isAbove(metadata.name)),
     list,
     hungButReady: facts.members.filter(({ state, pod }) => state === 'Hung' && pod && podReady(pod)).length,
+    agreeing: selectAgreeing(cluster, pods),
     hasDeletedClaim: facts.members.some(({ isClaimDeleted }) => isClaimDeleted),
     born: bornWith(children.statefulSet),
     trust: tls?.trust,

@@ -69,6 +69,7 @@ export interface ClusterObserved {
   readonly cluster: Live<RaftCluster>;
   readonly children: { readonly [P in Part]?: Live<KubeObject> } & {
     readonly config?: Live<ConfigMap>;
+    readonly client?: Live<KubeObject> & { readonly spec?: { readonly selector?: Readonly<Record<string, string>> } };
     readonly statefulSet?: Live<StatefulSet>;
   };
   readonly pods: readonly Live<Pod>[];

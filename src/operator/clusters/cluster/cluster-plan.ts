@@ -38,6 +38,7 @@ import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
 import type { ClusterStep, ClusterWork } from './cluster-step.ts';
+import { planAgreeingLabels } from './members/agreeing-members.ts';
 import { heldOn, mayGo } from './members/listed-members.ts';
 import { newcomersOf } from './members/membership.ts';
 import { timeUntilStuck, WAKES_MS } from './members/quorum.ts';
@@ -151,6 +152,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       }),
       ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
       ...decision.serving.actions,
+      ...(acts ? planAgreeingLabels(cluster, observed.pods, observed.children.client?.spec?.selector) : []),
       ...(isUpToDate(facts, decision) && status.operation === undefined
         ? planRevisionLabels(observed.pods, observed.children.statefulSet)
         : []),

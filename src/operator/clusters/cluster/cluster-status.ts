@@ -40,7 +40,7 @@ import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import { strangerWords } from './members/listed-members.ts';
-import { isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
+import { awaitsKubelet, isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
 import { largestDisk } from './objects/disks.ts';
 import { alarmsOf, defined, evenness, leadership, roleOf, SEE_READY, type StatusReport } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
@@ -220,12 +220,6 @@ function findHungSince({ name, state, mayHang }: MemberObserved, input: StatusIn
   return hungSince ?? (begins ? timestamp(input.now) : undefined);
 }
 
-/** A finalizer or a slow volume also keeps a deleted pod. But then the kubelet has reported that its container has ended. */
-const awaitsKubelet = (pod: Live<Pod>, now: Date): boolean =>
-  isStuck(pod, now) &&
-  pod.metadata.deletionGracePeriodSeconds !== 0 &&
-  findOwn(pod.status?.containerStatuses)?.state?.terminated === undefined;
-
 function findObstacle(pod: Live<Pod>, refusedPods: RefusedPods = {}): MemberStatus['obstacle'] {
   if (refusedPods[pod.metadata.uid] !== undefined) return 'CannotStart';
   if (pod.metadata.deletionTimestamp !== undefined || !isHopeless(pod)) return undefined;
@@ -275,7 +269,8 @@ function statusFacts(input: StatusInput, ready: number, leader: string | undefin
   const serve = `${ready} of ${replicas + strangers.length} members serve`;
   const down = [
     ...members.filter((member) => !member.ready).map(({ name, message }) => `${name}: ${message ?? 'not ready'}`),
-    ...strangers.map(strangerWords),
+    // Their removal needs a majority.
+    ...(input.loss ? [] : strangers.map(strangerWords)),
   ];
   const quorum = quorumOf(input.formed ? (input.voters?.length ?? input.size) + strangers.length : replicas);
   const proof = proofOfQuorum(members);
@@ -284,7 +279,7 @@ function statusFacts(input: StatusInput, ready: number, leader: string | undefin
   const agree = members.filter((member) => member.ready || hasJustJoined(member, input)).length;
   const writable =
     agree >= quorum || (up >= quorum && proof === 'serves') ? 'yes' : proof === 'unknown' ? 'unknown' : 'no';
-  const why = down.length === 0 ? '' : `; ${[...(input.loss ? [input.loss.message] : []), ...down].join('; ')}`;
+  const why = [...(input.loss ? [input.loss.message] : []), ...down].map((cause) => `; ${cause}`).join('');
   return {
     input,
     ready,

@@ -214,9 +214,7 @@ export function jobManifest(input: JobInput): JobManifest {
       ...(hasFolder ? [] : [{ name: 'job-tmp', emptyDir: {} } satisfies Volume]),
       ...(credentials?.volume ? [credentials.volume] : []),
       ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
-      ...(aside
-        ? [{ name: ASIDE_VOLUME, persistentVolumeClaim: { claimName: aside.claim, readOnly: true } } satisfies Volume]
-        : []),
+      ...(aside ? [{ name: ASIDE_VOLUME, persistentVolumeClaim: { claimName: aside.claim } } satisfies Volume] : []),
       ...access.volumes,
       ...volumes,
     ],
@@ -264,7 +262,7 @@ function describeAccess({ verb, args, store }: JobInput, several: Stores | undef
   return {
     env: storeEnvironment(store),
     mounts: storeMounts(store, isReadOnly),
-    volumes: storeVolumes(store, isReadOnly),
+    volumes: storeVolumes(store),
   };
 }
 

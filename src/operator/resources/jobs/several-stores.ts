@@ -58,7 +58,7 @@ export function listStoreMounts(stores: Stores): VolumeMount[] {
 
 export function listStoreVolumes(stores: Stores): Volume[] {
   return stores.flatMap(([part, store]) =>
-    storeVolumes(store, part === 'source').map(({ name, ...rest }) => ({ name: `${part}-${name}`, ...rest })),
+    storeVolumes(store).map(({ name, ...rest }) => ({ name: `${part}-${name}`, ...rest })),
   );
 }
 

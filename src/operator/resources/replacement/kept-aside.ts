@@ -194,12 +194,12 @@ export function pastRestores({
     const { replacement, completionTime: time, archive } = restore.status ?? {};
     if (time === undefined || replacement?.undoUntil === undefined || !hasReplaced(cluster, restore)) return [];
     const { name, uid } = restore.metadata;
-    const { lineage, revision } = replacement.before!;
+    const { lineage, revision, usersOn } = replacement.before!;
     const source = hashOf(restore.spec.source);
     const restored = archive?.revision === undefined ? {} : { revision: archive.revision };
-    return [
-      { name, uid, time, source, lineage: replacement.lineage!.number, ...restored, from: { lineage, revision } },
-    ];
+    const { number, keepsUsers } = replacement.lineage!;
+    const from = { lineage, revision, ...(usersOn && { usersOn }) };
+    return [{ name, uid, time, source, lineage: number, ...restored, from, ...(keepsUsers && { keptUsers: true }) }];
   });
   const all = [...known, ...added.filter(({ lineage }) => lineage > newest).sort((a, b) => a.lineage - b.lineage)];
   return all.length === 0 ? undefined : all.slice(-MAX_PAST_RESTORES);

@@ -94,8 +94,12 @@ export function storeMounts(spec: RaftSnapshotStoreSpec, readOnly: boolean): Vol
   return [{ name: VOLUME, mountPath: STORE_MOUNT, ...(readOnly ? { readOnly } : {}) }, ...keysMounts(spec)];
 }
 
-/** With `readOnly`, the kubelet does not change the group of the files in a claim that is only read. */
-export function storeVolumes(spec: RaftSnapshotStoreSpec, readOnly = false): Volume[] {
+/**
+ * All pods ask for a claim in the same mode: some drivers cannot mount one device as writable and as read-only.
+ * With `readOnly`, the kubelet does not change the group of its files.
+ */
+export function storeVolumes(spec: RaftSnapshotStoreSpec): Volume[] {
+  const { readOnly } = spec;
   const { claim } = describeStoreAccess(spec);
   if (claim === undefined) return [...trustVolumes(spec), ...keysVolumes(spec)];
   return [

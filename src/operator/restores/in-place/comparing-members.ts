@@ -1,26 +1,33 @@
 /** Whether the members that have started with new data all have the same, right ones. Pure. */
 
-import { compareBeginnings, isSameBeginning, raisedAbove } from '../../../base/lineage.ts';
+import { compareBeginnings, isSameBeginning, leaseLimitOf, pickRules, raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { describeSilence, hasToldData, listHopeless } from './absent-members.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import { ABSENT_MS, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
+
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
-  const members = listBeginners(underway);
-  const compared = members.filter(({ data }) => data?.hash !== undefined);
+  const compared = listBeginners(underway).filter(hasToldData);
   const size = replacement.lineage?.members?.length ?? 1;
-  const expected = ageMs < ABSENT_MS ? size - members.filter(({ hasCrashed }) => hasCrashed).length : 0;
-  const failure = 'the members did not tell what data they have';
+  const possible = size - listHopeless(underway).length;
+  const silence = describeSilence(underway);
+  const waiting = {
+    message: 'the data of the members are compared',
+    failure: `the members did not tell what data they have${silence ?? ''}`,
+  };
   // An operator that has just begun knows no hash yet.
-  if (compared.length < Math.max(expected, quorumOf(size)))
-    return { message: 'the data of the members are compared', failure };
+  if (compared.length < Math.max(ageMs < ABSENT_MS ? possible : 0, quorumOf(size)))
+    return { ...waiting, isHopeless: silence !== undefined && possible < quorumOf(size) };
   const unsure = compareKeys(underway, compared) ?? compareUsers(underway, compared);
   if (unsure) return unsure;
+  const { endedKeys } = compared.find((member) => member.endedKeys !== undefined) ?? {};
+  if (endedKeys === undefined && leaseLimitOf(replacement.lineage) !== undefined && ageMs < ABSENT_MS) return waiting;
   const next = { ...replacement, step: 'Opening', compared: compared.length } as const;
-  return recordStep(underway, next, 'the data of the members are equal. Clients are let in');
+  return recordStep(underway, next, 'the data of the members are equal. Clients are let in', { endedKeys });
 }
 
 function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): Pending | undefined {
@@ -53,8 +60,8 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
  */
 function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
   const { volumes, replacement, state, ageMs } = underway;
-  const { number, revision = 0, members = [], origin, endsLeases } = replacement.lineage!;
-  if (origin?.aside === undefined || members.length === 1) return undefined;
+  const { number, revision = 0, members = [] } = replacement.lineage!;
+  if (members.length === 1) return undefined;
   const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
   const reporting = compared.filter((member) => begunWith(member)?.lineage === number);
   if (compared.some(({ name }) => volumes?.silent.includes(name)) && ageMs < ABSENT_MS)
@@ -79,8 +86,8 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
     ...beginningAt(raisedAbove(revision, revision), [replacement.lineage], underway.now),
     members: best,
     origin: { aside: number, until: revision },
-    // At that revision the keys of the leases still exist.
-    ...(endsLeases && { endsLeases }),
+    // At that revision the keys of the leases still exist, so they end once more.
+    ...pickRules(replacement.lineage!),
   };
   return recordStep(
     underway,

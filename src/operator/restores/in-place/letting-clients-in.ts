@@ -5,11 +5,17 @@
 
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
 import { targetName } from '../../../api/restore.ts';
+import { leaseLimitOf } from '../../../base/lineage.ts';
 import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
 import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
+import {
+  describeEndedKeys,
+  describeUsersRule,
+  OLD_MEMBERS_KEEP_LEASES,
+} from '../../resources/replacement/restore-rules.ts';
 import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { describeUndo } from '../../resources/replacement/undo-words.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
@@ -144,6 +150,18 @@ function recordOrigin(underway: Underway): RestorePlan {
   };
 }
 
+/** What the restore has done to leases, and to users unless they have stayed. */
+function describeRules({ restore, target, replacement }: Underway): string[] {
+  const { backupUsers, endedKeys } = restore.status ?? {};
+  const rules = replacement.lineage ?? {};
+  const isOld = target.spec.endLeasesOnRestore === undefined && leaseLimitOf(rules) === undefined;
+  return [
+    ...describeEndedKeys(endedKeys, rules),
+    ...(isOld ? [OLD_MEMBERS_KEEP_LEASES] : []),
+    ...(backupUsers ? [`Users, roles and passwords ${describeUsersRule(backupUsers)}`] : []),
+  ];
+}
+
 /** `uninformed`: the stores that have no record of this restore. */
 function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan {
   const { restore, target, replacement, jobs, userChanges = [], now } = underway;
@@ -167,6 +185,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
     `Revisions continue from ${revision}`,
     ...(compared === size ? [] : ['The others join them']),
     ...describeAppliedChanges(restore.status?.archive),
+    ...describeRules(underway),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
     ...doubts,
     adviseRestart(nameClients(target.status?.clients)),

@@ -130,8 +130,9 @@ function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obsta
   // Clients can change roles whatever spec says. Then only an earlier restore that took two lineages tells of it.
   const mayRepeat =
     wantsUsers(target) || target.status?.pastRestores?.some(({ lineage, from }) => lineage > from.lineage + 1);
-  const copies = origin.aside !== undefined && size > 1 && mayRepeat ? 2 : 1;
-  const needed = copies * profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
+  const { roomToRenew } = profileOf(target.spec.engine.type);
+  const twice = size > 1 && mayRepeat ? 2 * roomToRenew(sizeBytes, false) : 0;
+  const needed = Math.max(roomToRenew(sizeBytes, origin.archive !== undefined), twice);
   const [least] = memberNames(name, size)
     .flatMap((member) => {
       const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));

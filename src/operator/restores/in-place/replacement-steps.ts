@@ -6,15 +6,16 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
+import type { ServerWait } from '../../archive-server/server-plan.ts';
 import { hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
-import type { ReplacedMember } from '../replacement/replaced-members.ts';
-import { beginningAt } from '../replacement/replaced-members.ts';
+import { beginningAt, countOwnRevisions, type ReplacedMember } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { chooseRules } from './choose-rules.ts';
 import type { Goal } from './goal.ts';
 /** A restore that has begun. */
 export interface Underway extends WithCluster {
@@ -24,7 +25,7 @@ export interface Underway extends WithCluster {
   readonly ageMs: number;
   readonly now: Date;
   /** Why the archive server does not serve. */
-  readonly serverWait?: string | undefined;
+  readonly serverWait?: ServerWait | undefined;
 }
 
 /** A step is not done yet. */
@@ -65,14 +66,15 @@ export function beginReplacing(
   server?: string,
 ): RestorePlan {
   const { status } = observed.restore;
-  const raised = raisedAbove(goal.revision, before.revision);
+  const raised = raisedAbove(goal.revision, Math.max(before.revision, status?.archive?.highestRevision ?? 0));
+  const { rules, backupUsers } = chooseRules(observed, goal);
   const logs = (observed.replaced?.members ?? []).map((member) => member.status);
   const lineage = {
     number: before.lineage + 1,
     ...beginningAt(raised, logs, observed.now),
     members,
     origin: goal.origin,
-    ...(observed.target.spec.endLeasesOnRestore && { endsLeases: true }),
+    ...rules,
   };
   const { recordsHash } = status?.moment ?? status?.archive ?? {};
   const profile = profileOf(observed.target.spec.engine.type);
@@ -81,7 +83,7 @@ export function beginReplacing(
     observed,
     { ...status?.replacement, ...(server && { server }), step: 'Replacing', lineage, before, ...expected },
     `${members.join(', ')} ${members.length === 1 ? 'starts' : 'start'} with the data of revision ${goal.revision}`,
-    status?.archive ? {} : { archive: { revision: goal.revision } },
+    { backupUsers, ...(!status?.archive && { archive: { revision: goal.revision } }) },
   );
 }
 
@@ -99,7 +101,8 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
   if (hadNoData(underway.replacement)) return revive(underway, failure);
   const { lineage, before } = underway.replacement;
   const { number = 1, revision = 0 } = lineage ?? {};
-  const { lineage: aside, revision: until, members = lineage?.members } = before!;
+  const { lineage: aside, revision: until, members: all = lineage?.members } = before!;
+  const members = all && withoutSilent(underway, all);
   const beginning = beginningAt(raisedAbove(until, revision), [lineage], underway.now);
   const next = { number: number + 1, ...beginning, members, origin: { aside, until } };
   const message = `${failure}. The members get their old data back`;
@@ -108,6 +111,15 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
     { step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
     message,
   );
+}
+
+/**
+ * The way back waits for no member on a dead node. A write of a client that has ended the alarm is on a majority of
+ * all, so the others must be enough that each majority of them has one of those members.
+ */
+function withoutSilent({ replaced }: Underway, all: readonly string[]): string[] {
+  const others = all.filter((name) => !replaced?.members.some((member) => member.name === name && member.isSilent));
+  return others.length > 0 && quorumOf(others.length) + quorumOf(all.length) > all.length ? others : [...all];
 }
 
 /** The last way back. The members start with their old folders as they left them, which needs no room, no store and no alarm. */
@@ -182,13 +194,16 @@ export function listBeginners({ replaced, replacement: { lineage } }: Underway):
 
 /** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
 export function hasTakenWrites(underway: Underway): boolean {
-  const { revision = Number.POSITIVE_INFINITY, endsLeases } = underway.replacement.lineage ?? {};
-  // Members that end all leases make later revisions themselves. They still refuse to leave data whose alarm was ended (`reviveRefused`).
-  const isWritten = (present: number) => !endsLeases && present > revision;
+  const { lineage } = underway.replacement;
+  const { revision = Number.POSITIVE_INFINITY, endsLeases } = lineage ?? {};
+  // Members of 0.10.0 end each lease in a revision of its own. They still refuse to leave data whose alarm was ended (`reviveRefused`).
+  const isWritten = (present: number, member: ReplacedMember) =>
+    !endsLeases && present - countOwnRevisions(member, lineage) > revision;
   // Clients may reach a member that the operator cannot ask.
-  return listBeginners(underway).some(({ status, isReady }) =>
-    status ? status.hasLeader && (!status.isShut || isWritten(status.revision)) : isReady,
-  );
+  return listBeginners(underway).some((member) => {
+    const { status, isReady } = member;
+    return status ? status.hasLeader && (!status.isShut || isWritten(status.revision, member)) : isReady;
+  });
 }
 
 /** Sorted: members come in any order, and each other message would be written to the status. */

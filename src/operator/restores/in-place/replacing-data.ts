@@ -8,6 +8,7 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { type RaftRestore, storeNameOf, targetName } from '../../../api/restore.ts';
+import { leaseLimitOf } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { extendDeadline, restoreDeadlines } from '../../resources/replacement/deadlines.ts';
@@ -16,9 +17,10 @@ import { decodeRestoreState, hadNoData, type RestoreStep } from '../../resources
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { isObstacle, suspensionOf } from '../existing-cluster/existing-cluster.ts';
-import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
+import type { Questions, ReplacedMember, ReplacedMembers } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { describeSilence, hasToldData, listHopeless } from './absent-members.ts';
 import { compareMembers } from './comparing-members.ts';
 import { goalOf } from './goal.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
@@ -60,7 +62,8 @@ export function planReplacement(
   now: Date,
   { server, serverWait }: Pick<Underway, 'serverWait'> & { readonly server?: string | undefined },
 ): RestorePlan {
-  const { restore, replaced } = observed;
+  const { restore } = observed;
+  const replaced = observed.replaced && withSilentNode(observed.replaced, serverWait?.silentNode);
   const { replacement, conditions } = restore.status ?? {};
   const locking = acquireLock(observed, now);
   if (locking) return locking;
@@ -70,7 +73,7 @@ export function planReplacement(
   const { askedMs = 0 } = replaced ?? {};
   const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);
   const state = decodeRestoreState(replacement);
-  const underway = { ...observed, replacement, state, ageMs, now, serverWait };
+  const underway = { ...observed, replaced, replacement, state, ageMs, now, serverWait };
   const { step } = state;
   const standstill = step === 'Shutting' ? undefined : standstillOf(underway);
   // The time in which the members could do nothing does not count.
@@ -87,6 +90,13 @@ export function planReplacement(
   if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs + moreMs))
     return takeExit(underway, outcome.failure, yieldsLock);
   return { ...planProgress(observed, replacement.step, outcome.message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
+}
+
+/** The archive server was ready, so Kubernetes has marked its pod. That tells of the members on its node too. */
+function withSilentNode(replaced: ReplacedMembers, node: string | undefined): ReplacedMembers {
+  if (node === undefined) return replaced;
+  const members = replaced.members.map((one) => (one.node === node && !one.status ? { ...one, isSilent: true } : one));
+  return { ...replaced, members };
 }
 
 function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePlan {
@@ -193,8 +203,11 @@ function shutClientsOut(underway: Underway): RestorePlan | Pending {
   const begin = namesOf(shut).filter((name) => goal.members?.includes(name) ?? true);
   if (begin.length === 0)
     return abandon(underway, `only ${goal.members?.join(', ')} can give the data, and did not answer`);
+  if (replaced?.isAskingUsers && ageMs < ABSENT_MS)
+    return { message: 'the members are asked for their users', failure: 'the members did not tell their users' };
   const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
-  return beginReplacing(underway, goal, begin, { lineage: present, revision, members: namesOf(shut) });
+  const before = { lineage: present, revision, members: namesOf(shut), ...(replaced?.usersOn && { usersOn: true }) };
+  return beginReplacing(underway, goal, begin, before);
 }
 
 /** Members compact their history at the request of clients, too, until they keep them out. */
@@ -225,14 +238,17 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   const { target, replacement, ageMs, serverWait } = underway;
   const { members: names = [] } = replacement.lineage ?? {};
   const members = listBeginners(underway);
-  const there = members.filter(({ data }) => data?.hash !== undefined);
+  const there = members.filter(hasToldData);
   const crashed = members.filter((member) => member.hasCrashed && !there.includes(member));
-  const isAll = there.length + crashed.length === names.length;
+  const hopeless = listHopeless(underway);
+  const isAll = there.length + hopeless.length === names.length;
   if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
     return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
   const missing = names.filter((name) => !namesOf(there).includes(name));
   // A member that cannot fetch its archive knows only that an address does not answer.
-  const why = serverWait ? `: ${serverWait}` : describeObstacle(crashed.length > 0 ? crashed : members);
+  const why = serverWait
+    ? `: ${serverWait.message}`
+    : (describeSilence(underway) ?? describeObstacle(crashed.length > 0 ? crashed : members));
   const message = `${missing.join(', ')} ${missing.length === 1 ? 'starts' : 'start'} with ${describeData(underway)}${why}`;
   if (isUntaken(underway)) {
     const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
@@ -243,7 +259,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   return {
     message,
     failure: `${missing.join(', ')} did not start${why}`,
-    isHopeless: names.length - crashed.length < quorumOf(names.length),
+    isHopeless: names.length - hopeless.length < quorumOf(names.length),
   };
 }
 
@@ -295,6 +311,7 @@ export function questionsOf(
     revision: step === 'Opening' ? undefined : revision,
     lineage: state.kind === 'abandoned' ? undefined : lineage?.number,
     expectedHash,
+    endsLeases: leaseLimitOf(lineage) !== undefined,
     move: moves ? step : undefined,
   };
 }

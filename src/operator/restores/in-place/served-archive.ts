@@ -47,14 +47,18 @@ function planServerWait(observed: WithCluster, { message, isRefused }: ServerWai
  * Keeps the server of a restore that has begun, and tells `goOn` why it does not serve. It ends before clients return, so that the next Job
  * finds the claim free.
  */
-export function keepServer(observed: WithCluster, now: Date, goOn: (serverWait?: string) => RestorePlan): RestorePlan {
+export function keepServer(
+  observed: WithCluster,
+  now: Date,
+  goOn: (serverWait?: ServerWait) => RestorePlan,
+): RestorePlan {
   const { replacement } = observed.restore.status ?? {};
   const served = describeServed(observed);
   if (replacement?.server === undefined || !served) return goOn();
   const { kind, step } = decodeRestoreState(replacement);
   if (kind !== 'restoring' || step === 'Opening') return goOn();
   const { actions, wait } = planServer(observed, { ...served, name: replacement.server }, now);
-  const plan = goOn(wait?.message);
+  const plan = goOn(wait);
   return { ...plan, actions: [...plan.actions, ...actions] };
 }
 

@@ -26,6 +26,12 @@ import {
 } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
+import {
+  chooseLeaseEnds,
+  describeEndedKeys,
+  OLD_MEMBERS_MAY_FALL,
+  willFollowRules,
+} from '../../resources/replacement/restore-rules.ts';
 import { isRunReason } from '../../resources/run-reasons.ts';
 import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
@@ -223,7 +229,8 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
   const archived = archive.revision ?? 0;
   const compared = [...observed.fingerprints.values()].find(({ fingerprint }) => fingerprint)?.fingerprint;
   const revision = restore.status?.restored?.revision ?? compared?.revision ?? archived;
-  const facts = { archive, ...allBytesOf(archive), clusterName: name, restored: { revision, keys, hash } };
+  const { endedKeys } = write ?? {};
+  const facts = { archive, ...allBytesOf(archive), clusterName: name, restored: { revision, keys, hash }, endedKeys };
   const { replicas } = target.spec;
   const hold =
     replicas === 1
@@ -238,6 +245,9 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
       `${capitalize(holds)}, and it takes writes`,
       ...(revision === archived ? [] : [`Revisions continue from ${revision}`]),
       ...describeAppliedChanges(archive),
+      ...(archive.changes ? ['Users and roles are those of the archive'] : []),
+      ...describeEndedKeys(endedKeys, chooseLeaseEnds(target.spec, true)),
+      ...(willFollowRules(target.spec, observed.settings) ? [] : [OLD_MEMBERS_MAY_FALL]),
       ...(names === '' ? [] : [adviseRestart(names)]),
     ].join('. ');
     const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
@@ -313,7 +323,7 @@ function restoredCluster(
   archive: NonNullable<RaftRestoreStatus['archive']>,
 ): ManifestOf<AsWritten<RaftCluster['spec']>> {
   const { name, spec } = newClusterOf(restore);
-  const { revision } = archive;
+  const { revision, firstRevision } = archive;
   const { archive: stored, ...until } = toOrigin(restore, archive) ?? {};
   const proof = restore.metadata.labels?.[PROOF];
   const hasNoClaim = proof !== undefined && restore.metadata.annotations?.[NO_CLAIM] !== undefined;
@@ -335,7 +345,7 @@ function restoredCluster(
     },
     spec: {
       ...withStoreLabels(restoredSpec(spec, archivedVersion(spec, archive)), store?.spec),
-      bootstrap: { restore: { ...stored, ...until } },
+      bootstrap: { restore: { ...stored, ...until, ...(firstRevision && { firstRevision }) } },
     },
   };
 }

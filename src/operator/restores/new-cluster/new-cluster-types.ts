@@ -18,8 +18,8 @@ export interface MemberAnswers {
   readonly fingerprints: ReadonlyMap<string, MemberFingerprint>;
   /** How far all members together are with those, from 0 to 1. */
   readonly hashedShare?: number;
-  /** Whether the cluster accepts writes. Tried once the data have been compared. */
-  readonly write?: CallFailure & { readonly taken: boolean };
+  /** Whether the cluster accepts writes. Tried once the data have been compared. `endedKeys`: see `VolumeReport`. */
+  readonly write?: CallFailure & { readonly taken: boolean; readonly endedKeys?: number | undefined };
 }
 
 /** The cluster that a restore creates. Absent if it replaces the data of an existing one. */

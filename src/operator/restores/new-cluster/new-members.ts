@@ -15,7 +15,7 @@ import { isLasting } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods/pods.ts';
 import { type PollAnswer, Polls, type Question } from '../../runtime/polls.ts';
-import { readCallFailure, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import { readCallFailure, readEndedKeys, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
 import { compare, isServing } from './new-cluster-plan.ts';
 import type { MemberAnswers, MemberFingerprint } from './new-cluster-types.ts';
 
@@ -49,7 +49,7 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
   // A disarmed alarm, an accepted write and the data at one revision never change: one answer is enough.
   const lifted = createPolls<true>(undefined, CALL_TIMEOUT_MS);
   const fingerprintPolls = createPolls<Fingerprint>(undefined, WHOLE_READ_MS);
-  const writes = createPolls<true>(undefined, CALL_TIMEOUT_MS);
+  const writes = createPolls<number>(undefined, CALL_TIMEOUT_MS);
   const all = [statusPolls, lifted, fingerprintPolls, writes];
   /** By restore and member. */
   const hashedShares = new Map<Key, Map<string, number>>();
@@ -131,13 +131,17 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       );
       const names = memberNames(target.metadata.name, target.spec.replicas);
       const compared = restored !== undefined || compare(archive, names, fingerprints).kind === 'equal';
-      const question: Question<true> = {
+      const question: Question<number> = {
         id: 'write',
         // Once alarms are disarmed, the answer may change.
         of: `${endpoints.map(({ url }) => url).join()} ${inherited.length}`,
         ask: async (signal) => {
           await engine.proveWrite(endpoints, { signal, timeoutMs: CALL_TIMEOUT_MS });
-          return true;
+          // A member that has joined the others has ended no lease. The count is no reason to hold up the restore.
+          const counts = reached.map(({ endpoint, pod }) =>
+            readEndedKeys(engine, endpoint, pod, signal).catch(() => 0),
+          );
+          return Math.max(0, ...(await Promise.all(counts)));
         },
       };
       writes.ask(key, ready && compared ? [question] : []);
@@ -149,7 +153,9 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
           (sum, name) => sum + (fingerprints.get(name)?.fingerprint ? 1 : (shares.get(name) ?? 0)) / names.length,
           0,
         ),
-        ...(write && { write: { taken: write.value === true, ...readCallFailure(write) } }),
+        ...(write && {
+          write: { taken: write.value !== undefined, endedKeys: write.value, ...readCallFailure(write) },
+        }),
       };
     },
     forget,

@@ -9,7 +9,7 @@ import { hibernates } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../../api/recovery.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type LastWords, parseLastWords, raisedAbove } from '../../../base/lineage.ts';
+import { type LastWords, leaseLimitOf, parseLastWords, raisedAbove } from '../../../base/lineage.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -20,12 +20,17 @@ import { endsOf, obstacleOf } from '../../resources/pods/pods.ts';
 import { extendDeadline, recoveryDeadlinesMs } from '../../resources/replacement/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
+import {
+  chooseLeaseEnds,
+  describeEndedKeys,
+  followsRules,
+  OLD_MEMBERS_KEEP_LEASES,
+} from '../../resources/replacement/restore-rules.ts';
 import type { RunReason } from '../../resources/run-reasons.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
-import type { Questions } from '../replacement/replaced-members.ts';
-import { beginningAt, findCure, isFull } from '../replacement/replaced-members.ts';
+import { beginningAt, countOwnRevisions, findCure, isFull, type Questions } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { findEarlierData } from './earlier-data.ts';
 import { planStatus } from './recovery-status.ts';
@@ -58,6 +63,7 @@ export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefin
   return {
     step: `${step} ${since}`,
     lineage: lineage?.number,
+    endsLeases: leaseLimitOf(lineage) !== undefined,
     ...(isAsked && { revision: lineage?.revision, isWhole: true }),
     ...(step === 'Opening' && { move: step }),
   };
@@ -135,6 +141,10 @@ function planWait(observed: RecoveryObserved, message: string, now: Date, reason
   };
 }
 
+/** Every recovery may lose writes. One of them may have passed a lock to another client. */
+const chooseRules = ({ settings }: RecoveryObserved, cluster: Live<RaftCluster>) =>
+  followsRules(cluster, settings) ? chooseLeaseEnds(cluster.spec, true) : {};
+
 function nextNumber({ recovery }: RecoveryObserved, { status }: Live<RaftCluster>): number {
   return Math.max(status?.lineage ?? 1, recovery.status?.replacement?.lineage?.number ?? 1) + 1;
 }
@@ -181,7 +191,7 @@ function goOnWith(
   const revision = raisedAbove(before.revision, Math.max(before.revision, cluster.status?.revision ?? 0));
   return recordStep(
     observed,
-    { step: 'Renewing', lineage: { ...lineage, revision }, before },
+    { step: 'Renewing', lineage: { ...lineage, revision, ...chooseRules(observed, cluster) }, before },
     `${member} starts alone, with all that is in its log`,
     now,
     known,
@@ -389,7 +399,13 @@ function offerEarlierData(
   if (!origin) return goOnWith(observed, cluster, member, before, now, left);
   const revision = raisedAbove(origin.until, Math.max(origin.until, before.revision, cluster.status?.revision ?? 0));
   const beginning = beginningAt(revision, listLogEnds(observed, cluster), now);
-  const lineage = { number: nextNumber(observed, cluster), ...beginning, members: [member], origin };
+  const lineage = {
+    number: nextNumber(observed, cluster),
+    ...beginning,
+    members: [member],
+    origin,
+    ...chooseRules(observed, cluster),
+  };
   const message = `${member} starts alone, with the data that it has kept aside`;
   return recordStep(observed, { step: 'Renewing', lineage, before }, message, now, { ...left, best: member });
 }
@@ -450,16 +466,21 @@ function awaitSurvivor(
   }
   if (present === 'Applying') return renewSurvivor(observed, cluster, replacement, status.revision, now);
   const opens = `clients are let in to ${member}`;
-  if (lineage?.origin?.survivor !== undefined && status.revision > least) {
+  const { endedKeys } = there;
+  if (endedKeys === undefined && leaseLimitOf(lineage) !== undefined)
+    return awaitInTime(observed, cluster, `${member} is asked which leases have ended`, now);
+  const facts = endedKeys ? { endedKeys } : {};
+  const first = status.revision - countOwnRevisions(there, lineage);
+  if (lineage?.origin?.survivor !== undefined && first > least) {
     // Its log had writes that it had not applied (`survivorRevision`), so the hash is of other data than it has now.
-    const whole = { lineage: before.lineage, revision: before.revision + status.revision - least };
-    return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
+    const whole = { lineage: before.lineage, revision: before.revision + first - least };
+    return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now, facts);
   }
   if (before.hash !== undefined && data?.content === undefined)
     return awaitInTime(observed, cluster, `the data of ${member} are compared with what they were before`, now);
   if (before.hash !== undefined && data?.content !== before.hash)
     return revive(observed, cluster, 'DataDiffer', `the new data of ${member} differ from what they were before`, now);
-  return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now);
+  return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now, facts);
 }
 
 /** Waits for the chosen member until the step's deadline. Then all members are asked again what they have. */
@@ -503,6 +524,7 @@ function renewSurvivor(
     ...beginningAt(raised, listLogEnds(observed, cluster), now),
     members: [member],
     origin: { aside: number, until: revision },
+    ...chooseRules(observed, cluster),
   };
   const message = `${member} gets new IDs, so that members that come back do not take it for one of theirs`;
   return recordStep(
@@ -533,8 +555,10 @@ function letClientsIn(
     }
     return planWait(observed, `clients are let in to ${member}${why}`, now);
   }
-  const { mayLose } = recovery.status!;
-  const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next. ${adviseRestart(nameClients(cluster.status?.clients))}`;
+  const { mayLose, endedKeys } = recovery.status!;
+  const isOld = cluster.spec.endLeasesOnRestore !== false && leaseLimitOf(lineage) === undefined;
+  const leases = isOld ? [OLD_MEMBERS_KEEP_LEASES] : describeEndedKeys(endedKeys, lineage ?? {});
+  const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next. ${[...leases, adviseRestart(nameClients(cluster.status?.clients))].join('. ')}`;
   const plan = planStatus(observed, { state: 'Growing', message }, now);
   return {
     actions: [

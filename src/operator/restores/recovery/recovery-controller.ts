@@ -104,6 +104,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     const member = status && findChosen(status);
     const asked = member === undefined ? members : members.filter(({ metadata }) => metadata.name === member);
     return {
+      settings: deps.settings,
       recovery,
       cluster,
       others: cluster ? [] : allClusters(views),

@@ -6,6 +6,7 @@
  */
 
 import { hibernates, isExternal, productOf, type RaftCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import { knowsLeader, quorumOf } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -88,6 +89,7 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
     return withRelease(observed, planStatus(observed, { state: 'NotNeeded', message }, now, nothing));
   }
   const left = whatIsLeft(own, observed, now);
+  if (!left && hasLookedLong(observed, own, now)) return giveUpLooking(observed, own, now);
   if (!left || waitsFor(observed, own, left, now)) return keepLooking(observed, own, left, now);
   const problem = seemsMajority(observed, own, left)
     ? `${describeSeeming(left)}, but no leader is elected: ${findDoubt(observed, left)}. If kubectl describe raftcluster ${own.metadata.name} shows another cause, fix that instead. `
@@ -96,6 +98,20 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
     beginIfAcknowledged(observed, own, left, now) ??
     withRelease(observed, planQuestion(observed, own, left, now, { problem }))
   );
+}
+
+/** The cluster's controller records a lost majority within a minute or so, if it can tell at all. */
+function hasLookedLong({ recovery }: RecoveryObserved, { status }: Live<RaftCluster>, now: Date): boolean {
+  const { lastTransitionTime = '' } = findCondition(status?.conditions, 'Available') ?? {};
+  const since = Math.max(Date.parse(recovery.metadata.creationTimestamp), Date.parse(lastTransitionTime) || 0);
+  const wasLooking = findCondition(recovery.status?.conditions, 'Complete')?.reason === 'Looking';
+  return wasLooking && now.getTime() - since >= ELECTS_MS;
+}
+
+function giveUpLooking(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
+  const why = findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'its members do not answer';
+  const message = `after five minutes, it is still not known that RaftCluster "${cluster.metadata.name}" has lost its majority: ${why}. Nothing was changed. Fix that, and create another RaftRecovery if the cluster stays down`;
+  return withRelease(observed, planStatus(observed, { state: 'Rejected', message }, now, nothing));
 }
 
 const describeSeeming = ({ survivors }: Left): string =>

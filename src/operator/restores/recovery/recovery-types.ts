@@ -6,11 +6,13 @@ import type { MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../../kube/objects.ts';
+import type { PodSettings } from '../../resources/pods/restricted.ts';
 import type { LockAction } from '../../resources/replacement/lock.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import type { ReplacedMembers } from '../replacement/replaced-members.ts';
 
 export interface RecoveryObserved {
+  readonly settings?: Pick<PodSettings, 'image'>;
   readonly recovery: Live<RaftRecovery>;
   readonly cluster?: Live<AnyCluster> | undefined;
   /** Other clusters. If there is none of that name, one of them may be meant. */

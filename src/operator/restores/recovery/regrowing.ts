@@ -10,6 +10,7 @@ import { adviseRestart, nameClients } from '../../resources/affected-clients.ts'
 import { lineageOn } from '../../resources/labels.ts';
 import { endsOf } from '../../resources/pods/pods.ts';
 import { releaseLock } from '../../resources/replacement/lock.ts';
+import { describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
 import { counted } from '../../resources/units.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { LOOK_AGAIN_MS } from './asking.ts';
@@ -37,9 +38,10 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
     status?.size === spec.replicas &&
     status.readyReplicas === spec.replicas &&
     isTrue(status.conditions, 'Ready', metadata.generation);
-  const { best, mayLose, archivedChanges } = recovery.status!;
+  const { best, mayLose, archivedChanges, endedKeys, replacement } = recovery.status!;
   const stored = archivedChanges ? ` ${describeLeftInStore(metadata.name, archivedChanges)}` : '';
-  const advice = adviseRestart(nameClients(status?.clients));
+  const ended = describeEndedKeys(endedKeys, replacement?.lineage ?? {});
+  const advice = [...ended, adviseRestart(nameClients(status?.clients))].join('. ');
   const progress = findCondition(status?.conditions, 'Progressing');
   // Only a user can end the wait for a node that stays dead.
   const why = progress?.reason === 'PodEnding' ? progress : findCondition(status?.conditions, 'Ready');

@@ -4,7 +4,13 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { type AlarmVerdict, parseAlarmVerdict, raisedIndex } from '../../../base/lineage.ts';
+import {
+  type AlarmVerdict,
+  leaseLimitOf,
+  parseAlarmVerdict,
+  type RestoreRules,
+  raisedIndex,
+} from '../../../base/lineage.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
 import {
   type Endpoint,
@@ -15,9 +21,12 @@ import {
 } from '../../../engines/engine.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
+import { isPrepared } from '../../clusters/cluster/members/cluster-members.ts';
+import { awaitsKubelet } from '../../clusters/cluster/members/quorum.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { lineageOn } from '../../resources/labels.ts';
-import { obstacleOf, podReady } from '../../resources/pods/pods.ts';
+import { isOnSilentNode } from '../../resources/pods/dead-node.ts';
+import { findOwn, obstacleOf, podReady, volumeReportOf } from '../../resources/pods/pods.ts';
 import { admitClients } from '../../resources/replacement/admit-clients.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type PollAnswer, Polls } from '../../runtime/polls.ts';
@@ -25,6 +34,8 @@ import { type PollAnswer, Polls } from '../../runtime/polls.ts';
 /** Clients wait all the while, so the members are asked often. */
 const LOOK_MS = 200;
 const CALL_TIMEOUT_MS = 5_000;
+/** A kubelet reports the end of a container within seconds. */
+const SILENT_MS = 30_000;
 /** A hash that is cut off starts over, and would never end. Keepalive notices a member that hangs much sooner. */
 export const WHOLE_READ_MS = HOUR_MS;
 
@@ -45,6 +56,13 @@ export interface ReplacedMember {
   readonly alarmVerdict?: AlarmVerdict | undefined;
   /** It has failed at its start, and again at the next. */
   readonly hasCrashed?: boolean;
+  readonly node?: string | undefined;
+  /** It does not answer, and its node seems to be dead. */
+  readonly isSilent?: boolean;
+  /** Its init containers have ended, so it needs the store no more. */
+  readonly isPrepared?: boolean;
+  /** How many keys it deleted with their leases when it began. Absent until it has told that. */
+  readonly endedKeys?: number | undefined;
   /** Kubernetes finds its pod ready, which it does not while clients are kept out. */
   readonly isReady?: boolean;
   /** Absent while it does not answer. */
@@ -75,6 +93,10 @@ export interface ReplacedMembers {
   readonly members: readonly ReplacedMember[];
   /** Why clients could not be kept out, or let in again, so far. */
   readonly shutCall?: CallFailure;
+  /** Whether authentication is on. Asked while clients are being kept out. */
+  readonly usersOn?: boolean | undefined;
+  /** That question has no answer yet. */
+  readonly isAskingUsers?: boolean;
   /** For how long this operator has asked the members in the present step. */
   readonly askedMs: number;
   /** Clients are let in, and a write has gone through. */
@@ -95,6 +117,8 @@ export interface Questions {
   readonly expectedHash?: number | undefined;
   /** Whether their data are read whole in any case. Then they are not asked for a hash. */
   readonly isWhole?: boolean;
+  /** Whether their lineage ends leases. They are then asked how many keys that has deleted. */
+  readonly endsLeases?: boolean;
   /** Whether clients are kept out, or let in again. */
   readonly move?: 'Shutting' | 'Opening' | undefined;
 }
@@ -127,7 +151,9 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
   const hashes = createPolls<number>(undefined, WHOLE_READ_MS);
   const shutCalls = createPolls<true>(undefined, CALL_TIMEOUT_MS);
   const fingerprints = createPolls<string>(undefined, WHOLE_READ_MS);
-  const all = [statusPolls, hashes, fingerprints, shutCalls];
+  const endedKeys = createPolls<number>(undefined, CALL_TIMEOUT_MS);
+  const usersOn = createPolls<boolean>(undefined, CALL_TIMEOUT_MS);
+  const all = [statusPolls, hashes, fingerprints, shutCalls, endedKeys, usersOn];
   /** Since when the members are asked in the present step. */
   const steps = new Map<Key, { readonly step: string; readonly at: number }>();
   const askedMs = (key: Key, questions: Questions | undefined) => {
@@ -151,11 +177,23 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
       const reached = pods.flatMap((pod) => {
         const endpoint = deps.certificates.endpoint(target, pod);
         const { name, uid } = pod.metadata;
-        return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, lineage: lineageOn(pod.metadata) }] : [];
+        const lineage = lineageOn(pod.metadata);
+        return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, pod, lineage }] : [];
       });
       // Members of an earlier lineage may still run, and be a majority of theirs. They must stay shut.
       const present = reached.filter(({ lineage }) => lineage === (questions.lineage ?? lineage));
       const endpoints = present.map(({ endpoint }) => endpoint);
+      const askUsers = (signal: AbortSignal) => engine.users!.areOn(endpoints, { signal, timeoutMs: CALL_TIMEOUT_MS });
+      const asksUsers = move === 'Shutting' && engine.users !== undefined;
+      usersOn.ask(key, asksUsers ? [{ id: move, of: step, ask: askUsers }] : []);
+      endedKeys.ask(
+        key,
+        (questions.endsLeases ? present : []).map(({ id, of, endpoint, pod }) => ({
+          id,
+          of,
+          ask: (signal) => readEndedKeys(engine, endpoint, pod, signal),
+        })),
+      );
       shutCalls.ask(
         key,
         move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(deps, target, endpoints, move, signal) }] : [],
@@ -188,34 +226,24 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             (await engine.fingerprint(endpoint, revision, await awaitAnswer(engine, endpoint, signal))).hash,
         })),
       );
-      const statuses = statusPolls.answers(key);
-      const data = hashes.answers(key);
+      const [now, monotonic] = [new Date(deps.clock.now()), deps.clock.monotonic()];
+      const areOn = usersOn.answer(key, 'Shutting')?.value;
       return {
-        members: pods.map((pod): ReplacedMember => {
+        members: pods.map((pod) => {
           const { name } = pod.metadata;
-          const answer = statuses.get(name);
-          const hash = data.get(name);
-          const content = fingerprints.answer(key, name)?.value;
-          const obstacle = obstacleOf(pod);
+          const answer = statusPolls.answer(key, name);
+          const isAnswering = answer?.value !== undefined && answer.failures === 0;
+          const silentMs = answer?.value && answer.failingSince !== undefined ? monotonic - answer.failingSince : 0;
           return {
-            name,
-            lineage: lineageOn(pod.metadata),
-            obstacle,
-            alarmVerdict: parseAlarmVerdict(obstacle),
-            hasCrashed: hasCrashed(pod),
-            isReady: podReady(pod),
-            ...(answer?.value && answer.failures === 0 ? { status: answer.value } : {}),
-            ...(hash || content
-              ? {
-                  data: {
-                    ...readCallFailure(hash),
-                    ...(hash?.value === undefined ? {} : { hash: hash.value }),
-                    ...(content && { content }),
-                  },
-                }
-              : {}),
+            ...describePod(pod),
+            isSilent: !isAnswering && isOnDeadNode(pod, silentMs, now),
+            endedKeys: endedKeys.answer(key, name)?.value,
+            ...(isAnswering && { status: answer.value }),
+            ...describeData(hashes.answer(key, name), fingerprints.answer(key, name)?.value),
           };
         }),
+        usersOn: areOn,
+        isAskingUsers: asksUsers && areOn === undefined,
         ...(shutCall && { shutCall: readCallFailure(shutCall) }),
         askedMs: askedMs(key, questions),
         takesWrites: move === 'Opening' && shutCall?.value === true,
@@ -228,6 +256,54 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
     },
   };
 }
+
+function describePod(pod: Live<Pod>): ReplacedMember {
+  const obstacle = obstacleOf(pod);
+  return {
+    name: pod.metadata.name,
+    lineage: lineageOn(pod.metadata),
+    node: pod.spec.nodeName,
+    obstacle,
+    alarmVerdict: parseAlarmVerdict(obstacle),
+    hasCrashed: hasCrashed(pod),
+    isPrepared: isPrepared(pod),
+    isReady: podReady(pod),
+  };
+}
+
+function describeData(hash: PollAnswer<number> | undefined, content: string | undefined): Pick<ReplacedMember, 'data'> {
+  if (!hash && !content) return {};
+  const value = hash?.value === undefined ? {} : { hash: hash.value };
+  return { data: { ...readCallFailure(hash), ...value, ...(content && { content }) } };
+}
+
+/**
+ * Kubernetes marks only pods that were ready, and members are not while clients are kept out. So a kubelet that does not
+ * remove a pod tells too, and so does one that still reports a member as running long after its last answer.
+ */
+function isOnDeadNode(pod: Live<Pod>, silentMs: number, now: Date): boolean {
+  const { restartCount = 0, state } = findOwn(pod.status?.containerStatuses) ?? {};
+  const seemsToRun = restartCount === 0 && state?.running !== undefined;
+  return isOnSilentNode(pod) || awaitsKubelet(pod, now) || (seemsToRun && silentMs >= SILENT_MS);
+}
+
+/** An etcd's init container has left the number in its last message. */
+export async function readEndedKeys(
+  engine: Engine,
+  endpoint: Endpoint,
+  pod: Live<Pod>,
+  signal: AbortSignal,
+): Promise<number> {
+  const report = engine.volume
+    ? await engine.volume(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS })
+    : volumeReportOf(pod);
+  if (!engine.volume && !isPrepared(pod)) throw new Error(`${pod.metadata.name} has not made its data yet`);
+  return report?.endedKeys ?? 0;
+}
+
+/** Deleting the keys of the leases that end takes one revision, which is no write of a client. In doubt there is one. */
+export const countOwnRevisions = ({ endedKeys }: ReplacedMember, lineage: RestoreRules | undefined): number =>
+  leaseLimitOf(lineage) === undefined || endedKeys === 0 ? 0 : 1;
 
 function hasCrashed({ status }: Live<Pod>): boolean {
   const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};

@@ -99,12 +99,17 @@ function diskMisfit(target: RestoreTarget, { stateBytes = 0 }: ArchiveHoldings):
 }
 
 /** What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster. */
-export function listDoubts(target: RestoreTarget, held: ArchiveHoldings, isRestoreTest = false): string[] {
+export function listDoubts(
+  target: RestoreTarget,
+  held: ArchiveHoldings,
+  isRestoreTest = false,
+  takesUsers = true,
+): string[] {
   return [
     isRestoreTest ? undefined : quotaDoubt(target, held),
     diskDoubt(target, held, isRestoreTest),
-    usersDoubt(target, held),
-    isRestoreTest ? undefined : authenticationDoubt(target, held),
+    takesUsers ? usersDoubt(target, held) : undefined,
+    isRestoreTest || !takesUsers ? undefined : authenticationDoubt(target, held),
   ].filter((doubt) => doubt !== undefined);
 }
 

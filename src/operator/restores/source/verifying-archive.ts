@@ -48,6 +48,7 @@ import type {
 import { describeReach, isOfEarlierCluster, listDoubts, misfit } from './archive-fits.ts';
 import { lookUpSource, planWithoutArchive, withSource } from './named-archive.ts';
 import { chooseCpu, verifyJob } from './source-jobs.ts';
+import { describeForTarget, takesUsers } from './target-facts.ts';
 
 const RECHECK_MS = 1_000;
 /** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */
@@ -325,7 +326,9 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     ...(result.recordsHash !== undefined && { recordsHash: result.recordsHash }),
     ...(result.sum !== undefined && { sum: result.sum }),
     ...archiveFacts(result),
+    ...describeForTarget(observed, receiver, result),
   };
+  const hasItsUsers = takesUsers(observed, receiver, facts);
   const { newest, moment } = restore.spec.source;
   const { reachedAt, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
@@ -334,7 +337,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     : `archive "${key}" is whole: revision ${revision}, ${counted(keys, 'key')}`;
   const chosen = newest && archive.key === undefined ? `; it is ${describeArchive(restore, archive)}` : '';
   const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
-  const users = moment ? '; users and roles are those of the archive' : '';
+  const users = moment && hasItsUsers ? '; users and roles are those of the archive' : '';
   const summary = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
   const wrong = misfit(receiver, result);
   if (wrong !== undefined)
@@ -344,7 +347,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     });
   const mind = [
     ...(result.warnings ?? (observed.snapshot && isOutvoted(observed.snapshot) ? [`it ${OUTVOTED_WORDS}`] : [])),
-    ...listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined),
+    ...listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined, hasItsUsers),
     ...(newest && result.changesReach ? [describeReach(restore, result.changesReach)] : []),
   ];
   const status = restoreStatus(

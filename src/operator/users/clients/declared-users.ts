@@ -1,8 +1,10 @@
 /** Keeps the users of a cluster's RaftClients in its members, and knows which of them are there. */
+
 import type { RaftClient } from '../../../api/client.ts';
 import { commonRights, grantedRights, type Right, refusedRights } from '../../../api/client-rights.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { DeclaredUser } from '../../../engines/engine.ts';
 import type { Secret } from '../../../kube/kinds.ts';
@@ -11,6 +13,7 @@ import { isRestored } from '../../resources/cluster-backups.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
 import { lineageOfStatus, wantsUsers } from '../../resources/users-state.ts';
+import { warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
 import { type Asked, newPassword } from '../users-actions.ts';
@@ -38,17 +41,21 @@ interface Wanted {
   readonly limited: readonly (Omit<DeclaredUser, 'access'> & { readonly limit: readonly Right[] })[];
 }
 
+/** The Job that archives changes notices this within a minute. */
+export const hasSeenUsersChange = ({ status }: Pick<RaftSnapshotPolicy, 'status'>): boolean =>
+  status?.changes?.wantsSnapshotFor === 'Users';
+
 const dataOf = (cluster: Live<RaftCluster>): string => `${cluster.metadata.uid} ${lineageOfStatus(cluster)}`;
 
 export class DeclaredUsers {
-  readonly #deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable'>;
+  readonly #deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable' | 'events'>;
   readonly #wake: (client: Key) => void;
   readonly #held = new Map<Key, Held>();
   /** Passwords that are in no Secret yet, by client. */
   readonly #fresh = new Map<Key, { readonly uid: string; readonly password: string }>();
 
   /** `wake` is called with a RaftClient whose user may have changed. */
-  constructor(deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable'>, wake: (client: Key) => void) {
+  constructor(deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable' | 'events'>, wake: (client: Key) => void) {
     this.#deps = deps;
     this.#wake = wake;
   }
@@ -95,7 +102,8 @@ export class DeclaredUsers {
       before?.of === dataOf(cluster)
         ? before
         : { of: dataOf(cluster), names: [], declared: new Map(), refused: new Map() };
-    const isRecent = held.done && (clients.length === 0 || clock.monotonic() - held.done.at < LIST_MS);
+    const listMs = views.policies.byIndex('cluster', key).some(hasSeenUsersChange) ? 0 : LIST_MS;
+    const isRecent = held.done && (clients.length === 0 || clock.monotonic() - held.done.at < listMs);
     if (isRecent && same(held.done?.wanted, this.#listWanted(cluster, clients, held.names))) return;
     held.done = undefined;
     const hadNamesake = held.names.includes(cluster.metadata.name);
@@ -103,10 +111,19 @@ export class DeclaredUsers {
     this.#held.set(key, held);
     if (hadNamesake !== held.names.includes(cluster.metadata.name)) for (const one of clients) this.#wake(keyOf(one));
     const wanted = this.#listWanted(cluster, clients, held.names);
+    this.#reportDeleted(cluster, held, wanted);
     await removeOthers(asked, held, wanted, mayChange);
     await enforceLimits(asked, wanted, mayChange);
     await this.#declare(asked, held, wanted, mayChange);
     if (held.refused.size === 0) held.done = { at: clock.monotonic(), wanted };
+  }
+
+  #reportDeleted(cluster: Live<RaftCluster>, { declared, names }: Held, { users }: Wanted): void {
+    const present = new Set(names);
+    for (const { client, user } of users.filter(({ user: { name } }) => declared.has(name) && !present.has(name))) {
+      const message = `user "${user.name}" of RaftClient ${client} was deleted by hand, and is created again. To withdraw it, delete the RaftClient`;
+      this.#deps.events.record(cluster, warning('UserWasDeleted', 'DeclareUser', message));
+    }
   }
 
   #listWanted(cluster: Live<RaftCluster>, clients: readonly Live<RaftClient>[], names: readonly string[]): Wanted {

@@ -29,7 +29,7 @@ export async function exportMoment(command: ExportCommand, io: Terminal, signal:
       note('the file has no earlier revisions. To keep them, add --with-history');
     if (!raisesRevision && (await listKeysAt(past.history, past.revision, isLandmarkKey, signal)).size > 0)
       note(
-        'these are the data of a Kubernetes. If you restore them at a lower revision than its nodes have seen, these miss all changes. Add --raise-revision',
+        'these are the data of a Kubernetes. If you restore them at a lower revision than its nodes have seen, these miss all changes. For a restore, export without --raise-revision=false and --with-history',
       );
     const raised = raisedTo === undefined ? '' : `. An etcd begins with them at revision ${raisedTo}`;
     io.stdout(

@@ -120,7 +120,7 @@ function expectSuited(
   pods: StaticPods,
   { configuration, extras }: Carried,
 ): void {
-  const cure = 'Restore it with its own tools, from the file of: raftsman archive export --raise-revision';
+  const cure = 'Restore it with its own tools, from the file of: raftsman archive export';
   if (pods.etcd === undefined && (pods['kube-apiserver'] || fieldAt(configuration, 'etcd', 'external')))
     throw unsuited(`this cluster's etcd is no static pod of kubeadm. ${cure}`);
   // etcd would apply the old log to the restored data.

@@ -1,4 +1,5 @@
 /** Drops or marks the leases in an etcd's new data that a restore must end (archives/format/changed-leases.ts). */
+
 import { type FileHandle, open } from 'node:fs/promises';
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import {
@@ -19,6 +20,7 @@ import { leasesIn } from '../../../archives/state/etcd/cut-database.ts';
 import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
 import type { Lineage } from '../../../base/lineage.ts';
 import type { Log } from '../../../base/log.ts';
+import { Lease } from '../../../etcd/gen/stored.ts';
 import { databaseIn } from './etcd-damage.ts';
 
 /** Folders of data, as `Earlier` describes them. They stay as they are. */
@@ -57,16 +59,23 @@ export async function endChangedLeases(
 }
 
 /**
- * Ends all leases before any client can read their keys. These are deleted in the revision after `first`, so the data at
- * `first` can still be compared with the archive.
+ * Ends the leases of at most `limit` seconds before any client can read their keys. These are deleted in the revision after
+ * `first`, so the data at `first` can still be compared with the archive. Resolves to their number.
  */
-export async function revokeAllLeases(file: FileHandle, first: number): Promise<void> {
+export async function revokeLeases(file: FileHandle, first: number, limit: number): Promise<number> {
   const bolt = await openBolt(file);
+  const leases = await leasesIn(await bolt.bucket('lease'));
+  const ending = new Set(leases.filter(([, value]) => Lease.decode(value).ttl <= limit).map(idOf));
   // Finding the keys takes a read of the whole history.
-  if ((await leasesIn(await bolt.bucket('lease'))).length === 0) return;
-  const keys = (await readLeasedKeys(file)).map(({ key }) => key).sort();
+  if (ending.size === 0) return 0;
+  const keys = (await readLeasedKeys(file)).flatMap(({ key, lease }) => (ending.has(lease) ? key : [])).sort();
   const writer = new BoltWriter(file, bolt);
+  // Replaces the bucket also if no lease is left.
   writer.bucket('lease');
+  writeLeases(
+    writer,
+    leases.filter((entry) => !ending.has(idOf(entry))),
+  );
   const records = await writer.extend('key');
   for (const [at, key] of keys.entries())
     records.add(
@@ -74,6 +83,7 @@ export async function revokeAllLeases(file: FileHandle, first: number): Promise<
       new BinaryWriter().uint32(10).bytes(Buffer.from(key, 'latin1')).finish(),
     );
   await writer.end();
+  return keys.length;
 }
 
 async function readFolder(folder: string | undefined): Promise<HeldKeys | undefined> {

@@ -2,6 +2,7 @@
  * Makes the data folder of an etcd member from a snapshot, as `etcdutl snapshot restore --bump-revision --mark-compacted` does: with the
  * members of the new cluster in place of the old ones. The snapshot is changed in place, so that nothing is copied.
  */
+
 import { createHash } from 'node:crypto';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +18,7 @@ import { writeAll } from '../../../base/durable-files.ts';
 import { shutId } from '../../../base/lineage.ts';
 import { AlarmType } from '../../../etcd/gen/rpc.ts';
 import { User } from '../../../etcd/gen/stored.ts';
-import { revokeAllLeases } from './end-leases.ts';
+import { revokeLeases } from './end-leases.ts';
 import {
   encodeFirstLog,
   encodeFirstSnapshot,
@@ -26,6 +27,7 @@ import {
   firstTerm,
   formatMember,
 } from './first-log.ts';
+import { readUserBuckets } from './present-users.ts';
 
 /** The size at which etcd begins the next file of the log. It allocates the rest on the disk when it opens the file. */
 const logBytes = 64_000_000;
@@ -43,8 +45,12 @@ export interface NewMember {
   readonly index?: number | undefined;
   /** Clients are kept out until the operator opens the cluster. No other alarm stays. */
   readonly isShut?: boolean;
-  /** See `revokeAllLeases`. */
-  readonly revokesAll?: boolean;
+  /** See `revokeLeases`. Absent: no lease ends. */
+  readonly leaseLimit?: number | undefined;
+  /** Gets the number of keys that were deleted with their leases. */
+  readonly onEnded?: (keys: number) => void;
+  /** The data folder whose users and roles replace those of the snapshot. */
+  readonly usersFrom?: string | undefined;
   /** The hash of root's new password. Absent: root keeps its own. */
   readonly rootHash?: string | undefined;
 }
@@ -67,7 +73,8 @@ export async function makeMember<T>(
     result = await fill(database);
     if (member.until !== undefined) await cutDatabase(database, member.until);
     const first = await changeMembers(database, cluster, member);
-    if (member.revokesAll) await revokeAllLeases(database, first);
+    const endedKeys = member.leaseLimit === undefined ? 0 : await revokeLeases(database, first, member.leaseLimit);
+    member.onEnded?.(endedKeys);
   } finally {
     await database.close();
   }
@@ -107,7 +114,7 @@ const idOf = (data: string | Uint8Array): bigint => createHash('sha1').update(da
 async function changeMembers(
   database: FileHandle,
   cluster: FirstMembers,
-  { until, revision: raised, isShut, rootHash }: NewMember,
+  { until, revision: raised, isShut, rootHash, usersFrom }: NewMember,
 ): Promise<number> {
   const read = (position: number, length: number) => readAt(database, position, length);
   const bolt = await Bolt.open(read);
@@ -123,11 +130,19 @@ async function changeMembers(
     writer.bucket('members').add(Buffer.from(id), Buffer.from(text));
   writer.bucket('members_removed');
   if (isShut === true) writer.bucket('alarm').add(shutAlarm, new Uint8Array(0));
-  if (rootHash !== undefined) await setRootPassword(bolt, writer, rootHash);
+  if (usersFrom !== undefined) await copyUsers(usersFrom, writer);
+  else if (rootHash !== undefined) await setRootPassword(bolt, writer, rootHash);
   await writer.end();
   // Cuts off what followed the old last page, such as the seal, where it reaches beyond the new pages.
   await database.truncate(writer.sizeBytes);
   return revision;
+}
+
+async function copyUsers(dataFolder: string, writer: BoltWriter): Promise<void> {
+  for (const [name, entries] of await readUserBuckets(dataFolder)) {
+    const bucket = writer.bucket(name);
+    for (const [key, value] of entries) bucket.add(key, value);
+  }
 }
 
 /** A user's options, none of them set: root may have had `no_password`. */

@@ -5,6 +5,7 @@ import type { Expectation } from '../../../archives/format/check.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { findOnlyNamed } from '../archives-by-name.ts';
+import { withHighestRevision } from '../highest-revision.ts';
 import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
 import { parseHints } from '../moment/moment-flags.ts';
 import { findNewest } from '../newest-archive.ts';
@@ -20,7 +21,7 @@ export const run: RunVerb = (job) => {
     const result = await (given.newest === true
       ? findNewest(work, { prefix, engine, notAfter, proven, ...parseHints(given) }, log)
       : findByName({ ...work, prefix, expected: { engine } }));
-    return withNoted(work, result);
+    return withHighestRevision(job, work, await withNoted(work, result));
   });
 };
 

@@ -1,5 +1,7 @@
 /** `raftsman job verify`: reads a whole archive from the store. */
+
 import { readWarnings } from '../../../archives/stores/archive-facts.ts';
+import { withHighestRevision } from '../highest-revision.ts';
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { withNearKeys } from '../put-back/suggest-keys.ts';
@@ -19,7 +21,7 @@ export const run: RunVerb = (job) => {
     const result = { ...(await withNoted(work, verified)), ...(warnings.length > 0 && { warnings }) };
     const proof = given.note && { verification: { mode: given.note, time: new Date().toISOString() } };
     if (proof) await noteFacts(work, result, log, proof);
-    if (given.rebuild !== true) return result;
+    if (given.rebuild !== true) return withHighestRevision(job, work, result);
     const { rebuildSnapshot } = await import('../rebuild-snapshot.ts');
     return { ...result, rebuilt: await rebuildSnapshot(work, result) };
   });

@@ -1,4 +1,5 @@
 /** `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. Only `--diff` prints values. */
+
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
@@ -15,6 +16,7 @@ import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
 import { UsageError } from '../flags/flag.ts';
 import { parseBound } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags } from '../flags/plugin-flags.ts';
+import { adviseOtherStores } from '../other-stores.ts';
 import type { Session } from '../session.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { findListedDrop } from './listed-drop.ts';
@@ -85,6 +87,8 @@ async function explainList(
   const { from, to, isShort } = spanOf(wanted, history, whole);
   if (isShort || (way === undefined && wanted.since === undefined && history.oldest > 1))
     await explainBeginning(session, name, whole, isShort);
+  if (isShort || (way === undefined && wanted.since !== undefined))
+    await adviseOtherStores(session, name, whole.changesStore);
   if (flags.output) return { from, to };
   if (way === undefined)
     screen.tell(

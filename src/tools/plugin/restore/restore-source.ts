@@ -18,6 +18,7 @@ import { findArchivedChanges } from '../changes-policy.ts';
 import { describeTime } from '../consent.ts';
 import type { PastMoment } from '../flags/moment-words.ts';
 import { refuseClusterId } from '../flags/plugin-flags.ts';
+import { adviseOtherStores } from '../other-stores.ts';
 import { storeFor } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { otherNamespace } from './clone.ts';
@@ -59,6 +60,7 @@ export async function findSource(
     const storeName = changes?.store ?? (await storeFor(session, clusterName));
     return { ...describeMoment(session, clusterName, moment, storeName), mayUseChanges: true };
   }
+  if ('time' in moment || 'revision' in moment) await adviseOtherStores(session, clusterName, changes?.store, moment);
   const mayUseChanges = changes !== undefined;
   // The operator would wait for the members before it turns to the store.
   const isDown = findCondition(cluster?.status?.conditions, 'Available')?.status === 'False';

@@ -28,7 +28,6 @@ import { holdsData } from '../../../operator/resources/replacement/kept-aside.ts
 import { REBUILD } from '../../../operator/resources/replacement/question.ts';
 import { hadNoData } from '../../../operator/resources/replacement/restore-state.ts';
 import { describeUndo } from '../../../operator/resources/replacement/undo-words.ts';
-import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
@@ -42,6 +41,7 @@ import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts
 import { fitToAuthor } from './author-rights.ts';
 import { otherNamespace, planClone } from './clone.ts';
 import { copyInherited, copySpec, type PlannedCluster } from './copy-spec.ts';
+import { describeEffects } from './describe-effects.ts';
 import { lookUpMoment } from './moment-preview.ts';
 import { changeEngine } from './other-engine.ts';
 import { resumePutBack } from './put-back.ts';
@@ -87,11 +87,14 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
   const hasNoData = isRebuild || (!isNew && awaitsData(cluster));
   if (!isNew) expectReplaceable(cluster, flags);
   const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
-  const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
+  const { 'restore-users': restoreUsers } = flags;
+  const target = copy
+    ? { newCluster: { name: flags.into ?? name, spec: copy.spec } }
+    : { cluster: { name, ...(restoreUsers && { restoreUsers }) } };
   const found =
     'undo' in moment
       ? undoOf(session, isNew ? undefined : cluster, moment.of)
-      : await findSource(session, name, moment, isNew || hasNoData ? undefined : cluster);
+      : await findSource(session, name, moment, isNew || hasNoData || restoreUsers ? undefined : cluster);
   const wanted = await manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   const manifest = await fitToAuthor(session, wanted, copy?.isOtherEngine === true);
   if (flags['dry-run']) return printDraft(session, manifest, copy?.leftOut);
@@ -108,7 +111,7 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
     if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
-    await askToReplace(session, order, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
+    await askToReplace(session, order, [...facts, ...describeEffects(cluster, known, isOwnHistory, restoreUsers)]);
   }
   const run = await session.client.create(raftRestore, {
     ...manifest,
@@ -236,37 +239,6 @@ function describeSource({ data, time, revision, revisionText }: DescribedSource)
     ['Data', data],
     ['Time', time],
     ['Revision', revisionText ?? revision?.toString()],
-  ];
-}
-
-function describeEffects(
-  cluster: AnyCluster,
-  { revision, laterWrites, mayUseChanges }: DescribedSource,
-  isOwnHistory: boolean,
-): Fact[] {
-  const present = cluster.status?.revision;
-  // A restore raises the revision by a billion, so a difference across one counts no writes.
-  const behind = revision === undefined || present === undefined ? 0 : present - revision;
-  const count = laterWrites ?? (behind > 0 && behind < 500_000_000 && `at least ${counted(behind, 'revision')}`);
-  const users = mayUseChanges
-    ? 'if the data come from the store, those of the snapshot before the moment'
-    : 'those of a snapshot or an undo';
-  const leases =
-    !isExternal(cluster) && cluster.spec.endLeasesOnRestore
-      ? 'all end, and their keys go'
-      : 'each one that loses or gains a key ends, and its keys go';
-  return [
-    [
-      'Loses',
-      isOwnHistory
-        ? `all that was written later${count ? `: ${count}` : ''}`
-        : 'all present data that this history did not have then',
-    ],
-    ['Clients', 'wait for some seconds'],
-    ...describeAffected(cluster),
-    ['Leases', `${leases}. So locks and elections start again`],
-    ['Users', `${users} replace the present ones, with their passwords`],
-    ['Undo', 'possible for 24 hours'],
   ];
 }
 

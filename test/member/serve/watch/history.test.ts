@@ -76,7 +76,7 @@ class Client {
         listen: () => {},
       },
       header: (revision) => ({ clusterId: '1', memberId: '1', revision, raftTerm: 1 }),
-      expectRead: () => {},
+      expectRead: () => undefined,
       progressMs: 1_000,
       counters: { sent: 0, pending: 0 },
       maxBytes: 2_000_000,

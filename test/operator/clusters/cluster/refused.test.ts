@@ -22,7 +22,7 @@ test('a refusal is reported once, and the objects are requested less and less of
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 60_000 });
   await world.clock.advance(6_000_000);
   expect(await world.reconcile()).toEqual({ requeueAfterMs: 600_000 });
-  expect(world.writes.filter((write) => write === 'status')).toHaveLength(1);
+  expect(countWrites()).toBe(writesUntilReported);
   expect(world.told.filter((reason) => reason === 'Refused')).toHaveLength(1);
 
   world.refuses.clear();

@@ -1,11 +1,14 @@
 /** An engine's own files in a folder of a volume. The real start-up code decides about folders, and the model about what is in them. */
+
 import type { EngineType } from '../../../../src/api/engine.ts';
+import { notShutWords } from '../../../../src/base/lineage.ts';
+import { lacksPresentUsers } from '../../../../src/member/storage/given-up-data.ts';
 import type { FirstUsers } from '../../../../src/member/storage/lineage-folders.ts';
 import { damagedLog } from '../../../../src/member/storage/settle-data.ts';
 import type { Meter } from '../../../../src/member/storage/volume-report.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
 import type { MemberData } from './member-data.ts';
-import { hasRevision } from './state.ts';
+import { hasRevision, type State } from './state.ts';
 
 const logFiles: Readonly<Record<EngineType, string>> = { Etcd: 'member/wal/0.wal', Embedded: 'wal/0' };
 
@@ -54,6 +57,12 @@ export class DataFiles {
     return hasRevision(data.state, until)
       ? data
       : `it has revisions ${compacted} to ${revision}, and ${until} is wanted`;
+  }
+
+  withUsersOf(folder: string, state: State): State {
+    const present = this.get(folder).state;
+    if (!present.isShut) throw lacksPresentUsers(new Error(notShutWords));
+    return { ...state, users: present.users };
   }
 
   readonly readLogEnd = async (folder: string) => {

@@ -12,6 +12,8 @@ import { chooseData, type MemberFiles, startOrderOf } from '../../../../src/memb
 import { type Peers, removedMember } from '../../../../src/member/start/join.ts';
 import { lastLineOf } from '../../../../src/member/start/last-words.ts';
 import { dataPaths } from '../../../../src/member/storage/data-dir.ts';
+import { findPresentUsers } from '../../../../src/member/storage/given-up-data.ts';
+import { embeddedFolders } from '../../../../src/member/storage/lineage-folders.ts';
 import { measureVolume } from '../../../../src/member/storage/volume-report.ts';
 import { fetchIfDue } from '../../../../src/tools/jobs/prepare/prepare-fetch.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
@@ -85,7 +87,7 @@ function watchRoom(process: Process, members: Members): void {
 /** The data for each identity that another member has given. */
 type Joined = Map<MemberIdentity, MemberData>;
 
-function memberFiles(files: DataFiles, { machine }: Process, options: NodeOptions, joined: Joined): MemberFiles {
+function memberFiles(files: DataFiles, { machine, disk }: Process, options: NodeOptions, joined: Joined): MemberFiles {
   function begin({ clusterId, memberId, genesis }: MemberIdentity, state: State): MemberData {
     const members = genesis.members.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
     return new MemberData('Embedded', clusterId, memberId, { ...state, members }, 1);
@@ -93,7 +95,7 @@ function memberFiles(files: DataFiles, { machine }: Process, options: NodeOption
   function readFirstState(): State {
     if (options.restoreArchive === undefined) return emptyState;
     const { state } = machine.volume.find(options.restoreArchive) as Archive;
-    return restoredState(state, state.revision, restoredRevision(state.revision), false);
+    return restoredState(state, state.revision, options.restoreRevision || restoredRevision(state.revision), false);
   }
   return {
     readLogEnd: files.readLogEnd,
@@ -111,8 +113,10 @@ function memberFiles(files: DataFiles, { machine }: Process, options: NodeOption
       if (typeof source !== 'object') return source ?? 'there is no archive';
       const { state } = source;
       const raised = isSurvivor ? survivorRevision(revision, state.revision) : revision;
-      await files.put(into, begin(identity, restoredState(state, until ?? state.revision, raised, true)));
-      return from === undefined ? undefined : files.readUsers(into);
+      const present = await findPresentUsers(embeddedFolders(options.dataDir), options.lineage!, from, disk);
+      const taken = present ? files.withUsersOf(present, state) : state;
+      await files.put(into, begin(identity, restoredState(taken, until ?? state.revision, raised, true)));
+      return (from ?? present) ? { users: await files.readUsers(into) } : undefined;
     },
   };
 }

@@ -36,7 +36,8 @@ function etcdFiles(files: DataFiles, process: Process, bucket: Bucket): EtcdFile
   /** The whole file is copied, with its free pages. */
   function make(into: string, from: State, fileBytes: number, until: number, member: NewMember): Promise<void> {
     const raised = member.revision ?? restoredRevision(until);
-    const data = MemberData.begin('Etcd', member, restoredState(from, until, raised, member.isShut === true));
+    const taken = member.usersFrom ? files.withUsersOf(member.usersFrom, from) : from;
+    const data = MemberData.begin('Etcd', member, restoredState(taken, until, raised, member.isShut === true));
     data.fileBytes = Math.max(data.fileBytes, fileBytes);
     return files.put(into, data);
   }

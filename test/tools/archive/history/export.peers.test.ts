@@ -20,10 +20,15 @@ const ask = async (url: string, ...words: string[]) =>
     stdio: 'pipe',
   });
 
-/** With a fixed step of etcdutl, as 0.7.0 advised, and with the file's own revision, as k3s and Talos restore. etcdutl checks the hash. */
+/** With a fixed step of etcdutl, and with the file's own revision, as k3s and Talos restore. etcdutl checks the hash. */
 async function expectServed(source: readonly string[], revision: number, keys: readonly string[]): Promise<void> {
-  await expectRestored(source, ['--bump-revision=1000000000', '--mark-compacted'], () => revision + 1e9, keys);
-  await expectRestored([...source, '--raise-revision'], [], (out) => Number(/(\d{15})\n$/.exec(out)![1]), keys);
+  await expectRestored(
+    [...source, '--raise-revision=false'],
+    ['--bump-revision=1000000000', '--mark-compacted'],
+    () => revision + 1e9,
+    keys,
+  );
+  await expectRestored(source, [], (out) => Number(/(\d{15})\n$/.exec(out)![1]), keys);
 }
 
 async function expectRestored(

@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 
 async function expectExport(words: readonly string[], revision: number, to = join(newFolder(), 'db')) {
-  expect(await archive('export', ...words, '--to', to)).toMatchObject({
+  expect(await archive('export', ...words, '--raise-revision=false', '--to', to)).toMatchObject({
     status: 0,
     out: expect.stringContaining(`at revision ${revision}`),
   });
@@ -67,12 +67,12 @@ test('an existing file is replaced only with --force, and only by a whole one', 
 });
 
 async function exportRaised(...words: string[]): Promise<number> {
-  const { status, out, err } = await archive('export', ...words, '--raise-revision', '--to', join(newFolder(), 'db'));
+  const { status, out, err } = await archive('export', ...words, '--to', join(newFolder(), 'db'));
   expect([status, err]).toEqual([0, expect.not.stringContaining('--raise-revision')]);
   return Number(/begins with them at revision (\d+)/.exec(out)![1]);
 }
 
-test('K1: --raise-revision is above the changes of every history, from whichever archive it exports', async () => {
+test('K1, D5: by default the revision is above the changes of every history, from whichever archive it exports', async () => {
   const own = new Bucket();
   const first = new ArchivedCluster(own).write('a=1');
   const key = await first.snapshot();
@@ -88,10 +88,12 @@ test('K1: --raise-revision is above the changes of every history, from whichever
 test('the data of a Kubernetes get a warning unless the revision is raised, and other data get none', async () => {
   const own = new Bucket();
   const file = join(own.path, await new ArchivedCluster(own).write('/registry/namespaces/kube-system=x').snapshot());
-  expect((await archive('export', file, '--to', join(newFolder(), 'db'))).err).toContain('Add --raise-revision');
+  const exportAsItIs = (...words: string[]) =>
+    archive('export', ...words, '--raise-revision=false', '--to', join(newFolder(), 'db'));
+  expect((await exportAsItIs(file)).err).toContain('export without --raise-revision=false');
   const before = indexAt(Date.now());
-  expect(await exportRaised(file)).toBeGreaterThanOrEqual(before);
-  expect((await archive('export', ...source, '--to', join(newFolder(), 'db'))).err).not.toContain('Kubernetes');
+  expect(await exportRaised('--raise-revision', file)).toBeGreaterThanOrEqual(before);
+  expect((await exportAsItIs(...source)).err).not.toContain('Kubernetes');
 });
 
 test.each([
@@ -99,6 +101,7 @@ test.each([
   ['file -o db', 'use --to'],
   ['--to db', 'needs a FILE'],
   ['file --to db --raise-revision --with-history', 'use one of them'],
+  ['file --to db --raise-revision=no', 'use true or false'],
   ['file --to db --at before-deletion', 'archive log'],
 ])('export %s is refused', async (line, words) => {
   expect(await archive('export', ...line.split(' '))).toMatchObject({ status: 2, err: expect.stringContaining(words) });

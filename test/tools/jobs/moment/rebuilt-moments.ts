@@ -96,7 +96,9 @@ export async function fetchMoment({ job }: Followed, found: Found, engine: Engin
 
 export async function exportMoment({ folder }: Followed, ...flags: string[]): Promise<string> {
   const [file, source] = [join(newFolder(), 'db'), (await new Bucket().flags()).with(-1, folder)];
-  expect(await archive('export', ...source, '--cluster=ns/demo', '--to', file, ...flags)).toMatchObject({ status: 0 });
+  expect(
+    await archive('export', ...source, '--cluster=ns/demo', '--to', file, '--raise-revision=false', ...flags),
+  ).toMatchObject({ status: 0 });
   return file;
 }
 

@@ -4,7 +4,7 @@ import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { methods } from '../../../../src/etcd/methods.ts';
-import { revokeAllLeases } from '../../../../src/tools/jobs/prepare/end-leases.ts';
+import { revokeLeases } from '../../../../src/tools/jobs/prepare/end-leases.ts';
 import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
 import { startEtcd } from '../../../compat/real-etcd.ts';
 import { newFolder } from '../../../setup/folder.ts';
@@ -35,9 +35,7 @@ test.each([
 ])('the lock of %s exists only at the first revision', async (_, saved, until) => {
   const data = `${saved}.data`;
   const member = { name: 'real', initialCluster: 'real=http://127.0.0.1:1', token: 't', revision: first, until };
-  await makeMember(data, { ...member, revokesAll: true }, async () =>
-    copyFileSync(saved, join(data, 'member/snap/db')),
-  );
+  await makeMember(data, { ...member, leaseLimit: 600 }, async () => copyFileSync(saved, join(data, 'member/snap/db')));
   const etcd = await startEtcd({ 'data-dir': data });
   const keysAt = async (revision: number) => {
     const { kvs } = await etcd.client.range({ key: Buffer.from('a'), rangeEnd: Buffer.from('z'), revision });
@@ -55,6 +53,6 @@ test('a database without leases stays as it is', async () => {
   const copy = join(folder, 'copy.db');
   copyFileSync(ended, copy);
   const file = await open(copy, 'r+');
-  await revokeAllLeases(file, first).finally(() => file.close());
+  await revokeLeases(file, first, Infinity).finally(() => file.close());
   expect(readFileSync(copy).equals(readFileSync(ended))).toBe(true);
 });

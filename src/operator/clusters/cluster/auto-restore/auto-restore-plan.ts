@@ -160,7 +160,8 @@ function followRestore(waiting: Waiting): Step | undefined {
   const origin = !disks && isTrue(conditions, 'Verified') && toOrigin(restore, archive);
   if (!origin) return { ...plan, blocked };
   // The members start at the next reconcile, when the status has this choice.
-  const from = { ...origin.archive, until: origin.until, revision: archive.revision, restoreUid: restore.metadata.uid };
+  const { revision, firstRevision } = archive;
+  const from = { ...origin.archive, until: origin.until, revision, firstRevision, restoreUid: restore.metadata.uid };
   return { ...plan, blocked, record: { restoreName, from } };
 }
 

@@ -116,6 +116,12 @@ export function isStuck({ metadata: { deletionTimestamp } }: Live<Pod>, now: Dat
   return deletionTimestamp !== undefined && now.getTime() - Date.parse(deletionTimestamp) > GRACE_MS;
 }
 
+/** A finalizer or a slow volume also keeps a deleted pod. But then the kubelet has reported that its container has ended. */
+export const awaitsKubelet = (pod: Live<Pod>, now: Date): boolean =>
+  isStuck(pod, now) &&
+  pod.metadata.deletionGracePeriodSeconds !== 0 &&
+  findOwn(pod.status?.containerStatuses)?.state?.terminated === undefined;
+
 /** No watch reports that a pod has become stuck. Undefined unless it is about to. */
 export function timeUntilStuck({ metadata: { deletionTimestamp = '' } }: Live<Pod>, now: Date): number | undefined {
   const leftMs = Date.parse(deletionTimestamp) + GRACE_MS - now.getTime();
@@ -141,6 +147,8 @@ export const WAKES_MS = 60_000;
 export interface LossInput extends Pick<Fitness, 'cluster' | 'members' | 'formed' | 'now'> {
   /** The names of the voting members, as far as a member tells them. */
   readonly voters: readonly string[] | undefined;
+  /** The IDs of voters that are no pods of this cluster. They cannot be asked, so they count as silent. */
+  readonly strangers?: readonly string[];
   /** The store with its newest backup. Absent without a good snapshot. */
   readonly storeName?: string | undefined;
   /** The members whose claims stay, and are known to have had their data. */
@@ -150,12 +158,13 @@ export interface LossInput extends Pick<Fitness, 'cluster' | 'members' | 'formed
 
 /** Set while a majority does not answer, and no step of the operator explains that. */
 export function quorumLoss(input: LossInput): QuorumLoss | undefined {
-  const { cluster, members, formed, voters: names, heard, now } = input;
+  const { cluster, members, formed, voters: names, strangers = [], heard, now } = input;
   const { quorumLoss: before, conditions, operation } = cluster.status ?? {};
   const voters = members.filter(({ name }) => names?.includes(name) ?? true);
   const silent = voters.filter(({ status }) => status === undefined);
   const proof = proofOfQuorum(members);
-  if (!formed || proof === 'serves' || voters.length - silent.length >= quorumOf(voters.length)) return undefined;
+  const hasMajority = voters.length - silent.length >= quorumOf(voters.length + strangers.length);
+  if (!formed || proof === 'serves' || hasMajority) return undefined;
   // If no member answers while Kubernetes finds them ready, it is the operator that cannot see them.
   if (proof === 'unknown' && silent.length === voters.length) return undefined;
   // The update itself says why a member that it has replaced does not come back.
@@ -166,7 +175,7 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
   const isEmpty = members.length > 0 && members.every(({ lacksData }) => lacksData);
   // If an init container has found the damage before the member ran, the update is not the cause.
   const needsRestore = isEmpty || (isOnlyMemberDamaged(members) && !isPrepared(members[0]!.pod!));
-  if (silent.every(isUpdated) && !needsRecovery && !needsRestore) return undefined;
+  if (silent.length > 0 && silent.every(isUpdated) && !needsRecovery && !needsRestore) return undefined;
   const known = heard();
   const hasServed =
     before !== undefined ||
@@ -186,7 +195,7 @@ function lossOf(
   const { cluster, now } = input;
   const before = cluster.status?.quorumLoss;
   const ago = (milliseconds: number) => timestamp(new Date(now.getTime() - milliseconds));
-  const members = voters.map(({ name, status: answer, state, isDiverged }): QuorumLoss['members'][number] => {
+  const own = voters.map(({ name, status: answer, state, isDiverged }): QuorumLoss['members'][number] => {
     const answers = answer !== undefined;
     if (state === 'Lost') return { name, answers };
     const known = before?.members.find((one) => one.name === name);
@@ -203,6 +212,7 @@ function lossOf(
       hasAllUntil: hasAllMs !== undefined ? ago(hasAllMs) : isAsFar ? known?.hasAllUntil : undefined,
     });
   });
+  const members = [...own, ...(input.strangers ?? []).map((id) => ({ name: `member ${id}`, answers: false }))];
   const wasSeen = heard.size >= quorumOf(voters.length);
   // Rounded up: the last write may have been acknowledged a moment ago.
   const since = before ? before.since : wasSeen ? ago(-999) : undefined;
@@ -238,7 +248,8 @@ function findCurableLack(voters: readonly MemberObserved[], before: Lack | undef
   return ends.map(findLack).find(Boolean) ?? (isReturning ? before : undefined);
 }
 
-function waysOut({ cluster, storeName, onUsedClaims = [] }: LossInput, voters: readonly MemberObserved[]): string {
+function waysOut(input: LossInput, voters: readonly MemberObserved[]): string {
+  const { cluster, storeName, strangers = [], onUsedClaims = [] } = input;
   const recover = formatCure(recovery(cluster));
   const diverged = voters.filter(({ isDiverged }) => isDiverged).map(({ name }) => name);
   if (diverged.length > 0) return `. ${describeDivergedLoss(diverged, voters.length)} ${recover}`;
@@ -246,7 +257,8 @@ function waysOut({ cluster, storeName, onUsedClaims = [] }: LossInput, voters: r
   // The cure depends on whether any data are left, and only the members' next start tells that.
   if (voters.every(mayBeEmpty))
     return `. Bring ${voters.length === 1 ? 'it' : 'them'} back, and delete no claim. For the next step: ${pluginCommand('status', namedAs(cluster))}`;
-  if (voters.length !== 1 || voters[0]!.state === 'Lost') return `. Bring them back. If that is impossible, ${recover}`;
+  if (voters.length + strangers.length !== 1 || voters[0]!.state === 'Lost')
+    return `. Bring them back. If that is impossible, ${recover}`;
   const otherwise = storeName
     ? `If that is impossible, ${formatCure(lastMomentElsewhere(cluster, storeName))}`
     : 'The cluster has no good RaftSnapshot';

@@ -62,6 +62,8 @@ export interface ClusterInput extends TemplateInput {
   readonly shrinks?: boolean;
   /** How many members hang while Kubernetes counts their pods as healthy. */
   readonly hungButReady?: number;
+  /** The labels of the members that clients may reach, while one is outvoted. */
+  readonly agreeing?: Readonly<Record<string, string>>;
   /** A member would lose its data with its pod. */
   readonly hasDeletedClaim?: boolean;
   /** The member list, while a member reports it. */
@@ -171,7 +173,7 @@ function client(input: ClusterInput): ManifestOf<ServiceSpec> {
     spec: {
       type,
       ...(externalTrafficPolicy && { externalTrafficPolicy }),
-      selector: { ...memberSelector(name), [MANAGED_BY]: 'raftsman' },
+      selector: { ...memberSelector(name), [MANAGED_BY]: 'raftsman', ...input.agreeing },
       ports: [port(input, 'client')],
     },
   };

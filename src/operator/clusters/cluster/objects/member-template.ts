@@ -60,8 +60,9 @@ export interface Bootstrap {
   readonly until?: number;
   /** The folder of the archived changes that lead to `until`. */
   readonly changes?: string;
-  /** See `MemberArchive`. */
-  readonly endsLeases?: boolean;
+  /** For both, see `MemberArchive`. */
+  readonly leaseLimit?: number | undefined;
+  readonly firstRevision?: number | undefined;
 }
 
 export interface TemplateInput {
@@ -205,7 +206,7 @@ function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies, 
 }
 
 function archiveOf(
-  { store, key, checksum, until, changes, endsLeases }: Bootstrap,
+  { store, key, checksum, until, changes, leaseLimit, firstRevision }: Bootstrap,
   taken: PodTemplate['volumes'],
 ): MemberArchive {
   const { env, volumeMounts, volumes } = furnitureOf(store.podTemplate, taken);
@@ -214,7 +215,8 @@ function archiveOf(
     checksum,
     until,
     changes,
-    endsLeases,
+    leaseLimit,
+    firstRevision,
     env: [...storeEnvironment(store, true), ...env],
     volumeMounts: [...storeMounts(store, true), ...volumeMounts],
     volumes: [...storeVolumes(store), ...volumes],

@@ -13,7 +13,10 @@ const MADE_FROM = 'raftsman.dev/made-from';
 export interface LabelPod {
   readonly kind: 'labelPod';
   readonly name: string;
-  readonly metadata: Pick<Live['metadata'], 'uid' | 'labels' | 'annotations'>;
+  /** A label that is null is removed. */
+  readonly metadata: Pick<Live['metadata'], 'uid' | 'annotations'> & {
+    readonly labels: Readonly<Record<string, string | null>>;
+  };
 }
 
 const madeFrom = ({ metadata }: Live<Pod>) => metadata.annotations?.[MADE_FROM] ?? metadata.labels?.[REVISION];

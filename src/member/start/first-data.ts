@@ -1,0 +1,36 @@
+/** What a cluster began with. A user who gives `--restore-archive` to a member with other data must not think them restored. */
+import type { Log } from '../../base/log.ts';
+import { NodeError } from '../flags/node-error.ts';
+import type { NodeOptions } from '../flags/node-options.ts';
+import { readArchiveMeta } from '../state/restored-state.ts';
+
+const EMPTY = 'no data';
+
+/** This text is stored. Undefined for a member that joins, and for the operator's archives, which it checks itself. */
+export async function nameFirstData(options: NodeOptions): Promise<string | undefined> {
+  const { restoreArchive: archive, restoreUntil, initialClusterState } = options;
+  if (initialClusterState === 'existing') return undefined;
+  if (archive === undefined) return EMPTY;
+  return options.restoreArchiveOnce ? undefined : nameArchive(archive, restoreUntil);
+}
+
+/** Undefined if the file cannot be read. It may have been deleted since the first start. */
+async function nameArchive(archive: string, until: number): Promise<string | undefined> {
+  const meta = await readArchiveMeta(archive).catch(() => undefined);
+  const cut = until === 0 ? '' : `, until revision ${until}`;
+  return meta && `an archive of index ${meta.index}, term ${meta.term} and ${meta.size} bytes${cut}`;
+}
+
+/** For a member that has data. `beganWith`: what these record. */
+export async function checkUnusedArchive(options: NodeOptions, beganWith: string | undefined, log: Log): Promise<void> {
+  const { restoreArchive: archive, restoreUntil, dataDir } = options;
+  if (archive === undefined || options.restoreArchiveOnce) return;
+  const asked = await nameArchive(archive, restoreUntil);
+  if (beganWith !== undefined && beganWith === asked) return;
+  if (beganWith === EMPTY || (beganWith !== undefined && asked !== undefined))
+    throw new NodeError(
+      'NODE_DATA_EXIST',
+      `${archive} was not restored: ${dataDir} has a cluster that began with ${beganWith}. Nothing was changed. To restore, stop all members, and give each a new --data-dir. To keep these data, remove --restore-archive`,
+    );
+  log.warn('--restore-archive has no effect, since this member has data', { archive, dataDir });
+}

@@ -1,0 +1,24 @@
+/** `--highest-of`: a restore must begin above every revision that its target's name has had. */
+import { isArchiveResult, type JobOutcome } from '../../archives/contract/job-result.ts';
+import { isDenied } from '../../archives/stores/archive-presence.ts';
+import type { ArchiveWork, Job } from './job.ts';
+
+/** Adds the highest revision to the result of a verification. It is read afterwards, since a cluster may still write. */
+export async function withHighestRevision<T extends JobOutcome>(
+  { given, log }: Job,
+  { store, keys, signal }: ArchiveWork,
+  result: T,
+): Promise<T> {
+  const prefix = given['highest-of'];
+  if (prefix === undefined || !isArchiveResult(result)) return result;
+  const { readKnownRevisions } = await import('../../archives/moments/raised-revision.ts');
+  try {
+    const known = await readKnownRevisions(store, prefix, { keys, signal });
+    return { ...result, highestRevision: known.reduce((most, { revision }) => Math.max(most, revision), 0) };
+  } catch (error) {
+    // Credentials may be limited to the source, as for a clone.
+    if (!isDenied(error)) throw error;
+    log.warn('cannot read which revisions the target has had', { prefix, error });
+    return result;
+  }
+}

@@ -1,0 +1,55 @@
+/** What the preview of a restore in place says that it will do. */
+import { type AnyCluster, isOwn, type RaftCluster } from '../../../api/cluster.ts';
+import {
+  chooseLeaseEnds,
+  describeUsersRule,
+  findUsersCause,
+  followsRules,
+  OLD_MEMBERS_KEEP_LEASES,
+  SHORT_LEASES,
+} from '../../../operator/resources/replacement/restore-rules.ts';
+import { counted } from '../../../operator/resources/units.ts';
+import type { Fact } from '../consent.ts';
+import { describeAffected } from './affected-clients.ts';
+import type { DescribedSource } from './restore-source.ts';
+
+export function describeEffects(
+  cluster: AnyCluster,
+  { source, revision, laterWrites }: DescribedSource,
+  isOwnHistory: boolean,
+  isAsked: boolean | undefined,
+): Fact[] {
+  const present = cluster.status?.revision;
+  // A restore raises the revision by a billion, so a difference across one counts no writes.
+  const behind = revision === undefined || present === undefined ? 0 : present - revision;
+  const count = laterWrites ?? (behind > 0 && behind < 500_000_000 && `at least ${counted(behind, 'revision')}`);
+  const own = isOwn(cluster) ? cluster : undefined;
+  return [
+    [
+      'Loses',
+      isOwnHistory
+        ? `all that was written later${count ? `: ${count}` : ''}`
+        : 'all present data that this history did not have then',
+    ],
+    ['Clients', 'wait for some seconds'],
+    ...describeAffected(cluster),
+    ['Leases', own && describeLeases(own)],
+    ['Users', own && describeUsers(own, source.undoOf, isAsked)],
+    ['Undo', 'possible for 24 hours'],
+  ];
+}
+
+function describeLeases(cluster: RaftCluster): string {
+  const { endsLeases, endsLeasesUpTo } = chooseLeaseEnds(cluster.spec, true);
+  if (endsLeases) return 'all end, and their keys go. So locks and elections start again';
+  const changed = 'each one that loses or gains a key ends, and its keys go';
+  if (endsLeasesUpTo === undefined) return changed;
+  if (!followsRules(cluster)) return `${changed}. ${OLD_MEMBERS_KEEP_LEASES}`;
+  return `those ${SHORT_LEASES} end, and so does each that loses or gains a key. Their keys go, so locks and elections start again`;
+}
+
+function describeUsers(cluster: RaftCluster, undoOf: string | undefined, isAsked: boolean | undefined): string {
+  const cause = findUsersCause(cluster, { isAsked, undoOf });
+  const unless = cause || undoOf ? '' : ', unless the backup is of an earlier cluster, or only it has them on';
+  return `${describeUsersRule(cause)}${unless}`;
+}
