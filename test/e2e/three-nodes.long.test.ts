@@ -2,16 +2,20 @@
  * Clusters of both engines on three nodes, as in a cloud: every volume attaches to one node at a time, also that of their one store.
  * Clients write all the time. Each test leaves the clusters whole, so `-t` can choose any of them.
  */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { attachedFolder } from '../../hack/kubernetes/places.ts';
+import { isTrue } from '../../src/api/conditions.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import type { RaftRestoreStatus } from '../../src/api/restore.ts';
 import { parseFollowReport, REPORT_PATH } from '../../src/archives/contract/follow-report.ts';
 import { progressPort } from '../../src/engines/member-containers.ts';
+import { lineageOn } from '../../src/operator/resources/labels.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
+import { refuseRequests } from './admission.ts';
 import { findFollowPod, isCompacted, policyWithChanges, untilArchived } from './archiving.ts';
 import { type KeyValue, readData, writeData } from './data.ts';
 import { install } from './install.ts';
@@ -21,7 +25,7 @@ import { example, localName, newNamespace } from './namespace.ts';
 import { localValues, release } from './operator.ts';
 import { recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
-import { runRestore } from './restoring.ts';
+import { orderRestore, outcomeOf, runRestore } from './restoring.ts';
 import { image } from './setup.ts';
 import { machineOf, nodesOfMembers, threeNodes } from './three-nodes.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
@@ -328,7 +332,8 @@ async function expectMembersToMove(node: string, work: () => Promise<void>): Pro
 async function spreadAgain(cluster: LiveCluster): Promise<void> {
   const pods = await cluster.pods();
   const nodes = pods.map(({ spec }) => spec.nodeName);
-  const crowded = pods.find(({ spec }, at) => nodes.indexOf(spec.nodeName) < at)!;
+  const crowded = pods.find(({ spec }, at) => nodes.indexOf(spec.nodeName) < at);
+  if (!crowded) return;
   await kubectl.run(['delete', 'pod', crowded.metadata.name]);
   const isSpread = async () => `${await nodesOfMembers(kubectl, cluster.name)}` === `${threeNodes}`;
   await cluster.until('to be on three nodes', patienceMs, isSpread);
@@ -369,6 +374,71 @@ test('after a node has died, the cure that status prints moves its members and t
     async () => (await kubectl.get('node', node))?.spec?.['taints'] === undefined,
   );
   await withEach(spreadAgain);
+});
+
+/**
+ * Restores in place, and switches off the store's node once `started` members have the restored data. One of two is on that node.
+ * A single one is not, and a later one is sent there.
+ */
+async function loseStoreInRestore(node: 'node-2' | 'node-3', started: number, snapshots: string[]): Promise<void> {
+  const other = node === 'node-2' ? 'node-3' : 'node-2';
+  const held = clusters.flatMap(({ name }) => [1, 2].filter((at) => at >= started).map((at) => `${name}-${at}`));
+  const rule = { operations: ['CREATE'], resources: ['pods'] };
+  const release = await refuseRequests(kubectl, 'late', rule, `!(object.metadata.name in ${JSON.stringify(held)})`);
+  await kubectl.run(['cordon', other]);
+  const lineages = await withEach(async (cluster) => {
+    const name = `${cluster.name}-dead-${started}`;
+    const { lineage = 1 } = (await cluster.get()).status!;
+    await orderRestore(cluster, name, { snapshotName: snapshots[clusters.indexOf(cluster)] });
+    await until(
+      'the restore to begin',
+      async () => (await kubectl.get('raftrestore', name))?.status?.['replacement']?.step,
+    );
+    return lineage + 1;
+  });
+  if (started === 1) await kubectl.run(['cordon', node]);
+  await withEach((cluster) =>
+    until(`${started} members of ${cluster.name} to run`, async () => {
+      const lineage = lineages[clusters.indexOf(cluster)];
+      const pods = (await cluster.pods()).filter(({ metadata }) => lineageOn(metadata) === lineage);
+      return pods.filter(({ status }) => status?.containerStatuses?.[0]?.started).length === started;
+    }),
+  );
+  await machineOf(node).switchOff();
+  await kubectl.run(['uncordon', node, other]);
+  await release();
+  // Kubernetes pauses ever longer after refused pods.
+  await withEach(({ name }) => kubectl.run(['annotate', 'statefulset', name, `retry=${started}`, '--overwrite']));
+}
+
+test.each([
+  ['has not started', 1],
+  ['has just started', 2],
+])("if the store's node dies in a restore, and its member %s, the old data serve again", async (_, started) => {
+  const node = await findNodeOfStore(clusters[0]!);
+  const snapshots = await withEach((cluster) => orderSnapshot(cluster, `before-death-${started}`));
+  for (const snapshot of snapshots) await untilSaved(snapshot);
+  const before = await withEach((cluster) => writeBatch(cluster, `after-snapshot-${started}`));
+  await loseStoreInRestore(node, started, snapshots);
+  const diedAt = Date.now();
+  try {
+    await withEach(async (cluster) => {
+      expect(await outcomeOf(cluster, `${cluster.name}-dead-${started}`)).toMatchObject({
+        reason: 'Failed',
+        message: expect.stringContaining(`node ${node}, which does not answer`),
+      });
+      await cluster.until('to serve', patienceMs, ({ status }) => isTrue(status?.conditions, 'Available'));
+    });
+    // Kubernetes takes a minute to notice. The deadline of the step is ten.
+    expect(Date.now() - diedAt).toBeLessThan(4 * 60_000);
+  } finally {
+    await machineOf(node).switchOn();
+  }
+  await withEach((cluster) =>
+    underWriters(cluster, (writers) => expectData(cluster, writers, before[clusters.indexOf(cluster)]!.items)),
+  );
+  await withEach(spreadAgain);
+  await withEach(expectBackupToGoOn);
 });
 
 test('a drain moves the members of a node and the backup', async () => {

@@ -112,3 +112,26 @@ describe('the archive of another program', () => {
     expect((await member.client.range({ key: bytes('\0'), rangeEnd: bytes('\0') })).count).toBe(0);
   });
 });
+
+test('a member restarts with the archive that it began with, and refuses to ignore another one', async () => {
+  const [source, target] = [await newCluster(1), await newCluster(1, 'restored')];
+  const [from, member] = [(await source.start()).members[0]!, target.members[0]!];
+  const store = join(source.folder, 'store');
+  await mkdir(store);
+  for (const name of ['a', 'b']) {
+    await from.client.put({ key: bytes(name) });
+    await job(store, 'save', `--endpoints=${from.clientUrl}`, `--key=ns/${name}.snap`);
+  }
+  const restoring = (name: string) => `--restore-archive=${join(store, `ns/${name}.snap`)}`;
+  for (let start = 0; start < 2; start++) {
+    member.start(restoring('a'));
+    await member.ready();
+    await member.stop();
+  }
+  await from.stop();
+  for (const one of [member, from]) {
+    one.start(restoring('b'));
+    expect(await one.ended()).not.toBe(0);
+    expect(one.output).toMatch(/NODE_DATA_EXIST: .*b.snap was not restored/);
+  }
+});

@@ -32,9 +32,9 @@ describe.each([
     const client = clientOf(ground, 'c', replicas);
     return work(client).finally(() => client.close());
   }
-  const hold = (ground: Ground, key: string, ID: string) =>
+  const hold = (ground: Ground, key: string, ID: string, TTL = 3600) =>
     asClient(ground, async (client) => {
-      await client.call(methods.leaseGrant, { ID, TTL: 3600 });
+      await client.call(methods.leaseGrant, { ID, TTL });
       await client.put({ key: Buffer.from(key), value: Buffer.from(ID), lease: ID });
     });
   const expire = (ground: Ground, ID: string) => asClient(ground, (client) => client.call(methods.leaseRevoke, { ID }));
@@ -49,8 +49,8 @@ describe.each([
     }
   }
 
-  async function restore(ground: Ground, name: string, source: object): Promise<void> {
-    await ground.create(kinds.restore, name, { source, target: { cluster: { name: 'c' } } });
+  async function restore(ground: Ground, name: string, source: object, target: object = { cluster: { name: 'c' } }) {
+    await ground.create(kinds.restore, name, { source, target });
     await ground.condition(kinds.restore, name, 'Complete', complete);
   }
 
@@ -66,9 +66,53 @@ describe.each([
     await ground.condition(kinds.snapshot, 'old', 'Complete', complete);
   }
 
-  test.concurrent('a lock that has changed hands is free after a snapshot and after an undo, and other keys come back', () =>
-    on('hands', async (ground) => {
+  const readRevision = async (ground: Ground) =>
+    (await asClient(ground, (client) => client.range({ key: Buffer.from('kept') }))).header!.revision;
+
+  async function loseCluster(ground: Ground): Promise<void> {
+    const { client, namespace, node } = ground;
+    await client.delete(kinds.cluster, { namespace, name: 'c' });
+    for (let at = 0; at < replicas; at++) {
+      await ground.until(pods, `c-${at}`, (one) => one === undefined);
+      await client.delete(persistentVolumeClaims, { namespace, name: `data-c-${at}` });
+      await ground.until(persistentVolumeClaims, `data-c-${at}`, (one) => one === undefined);
+      node.eraseDisk(`data-c-${at}`);
+    }
+  }
+
+  test.concurrent('by default short and ended leases end, a clone keeps all, and a lost cluster returns above its revisions', () =>
+    on('default', async (ground) => {
       await begin(ground);
+      await hold(ground, 'lock', '5', 600);
+      await ground.create(kinds.snapshot, 'locked', { clusterName: 'c', storeName: 'archives' });
+      await ground.condition(kinds.snapshot, 'locked', 'Complete', complete);
+      await expire(ground, '1');
+      const source = { snapshotName: 'locked' };
+      const readEnded = async (name: string) => (await ground.get(kinds.restore, name))?.status?.endedKeys;
+      await restore(ground, 'back', source);
+      await expectKeys(ground, 'kept', 'plain', 'session');
+      await restore(ground, 'undo', { undoOf: 'back' });
+      await expectKeys(ground, 'kept', 'plain', 'session');
+      expect([await readEnded('back'), await readEnded('undo')]).toEqual([1, 1]);
+
+      await restore(ground, 'clone', source, { newCluster: { name: 'clone', spec: { ...spec, replicas: 1 } } });
+      expect(Object.keys(await everythingOf(ground, 'clone-0'))).toEqual(['kept', 'leader', 'lock', 'session']);
+
+      const seen = await readRevision(ground);
+      await ground.create(kinds.snapshot, 'later', { clusterName: 'c', storeName: 'archives' });
+      await ground.condition(kinds.snapshot, 'later', 'Complete', complete);
+      for (const name of ['back', 'undo'])
+        await ground.client.delete(kinds.restore, { namespace: ground.namespace, name });
+      await loseCluster(ground);
+      await restore(ground, 'again', source, { newCluster: { name: 'c', spec } });
+      await expectKeys(ground, 'kept', 'leader', 'plain', 'session');
+      expect(await readEnded('again')).toBe(1);
+      expect(await readRevision(ground)).toBeGreaterThan(seen);
+    }));
+
+  test.concurrent('with endLeasesOnRestore false, a lock that has changed hands is free after a snapshot and after an undo, and other keys come back', () =>
+    on('hands', async (ground) => {
+      await begin(ground, { endLeasesOnRestore: false });
       await expire(ground, '1');
       await expire(ground, '2');
       await hold(ground, 'leader', '3');
@@ -121,15 +165,8 @@ describe.each([
 
   test.concurrent('with endLeasesOnRestore, no client of a cluster that restores itself ever sees the old leader', () =>
     on('automatic', async (ground) => {
-      const { client, namespace, node } = ground;
       await begin(ground);
-      await client.delete(kinds.cluster, { namespace, name: 'c' });
-      for (let at = 0; at < replicas; at++) {
-        await ground.until(pods, `c-${at}`, (one) => one === undefined);
-        await client.delete(persistentVolumeClaims, { namespace, name: `data-c-${at}` });
-        await ground.until(persistentVolumeClaims, `data-c-${at}`, (one) => one === undefined);
-        node.eraseDisk(`data-c-${at}`);
-      }
+      await loseCluster(ground);
       await ground.create(kinds.cluster, 'c', {
         ...spec,
         endLeasesOnRestore: true,

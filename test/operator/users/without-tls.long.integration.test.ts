@@ -110,6 +110,48 @@ test.concurrent.each(engines)(
 );
 
 test.concurrent.each(engines)(
+  '$engine.type: a restore in place revives a withdrawn login only if it is asked to',
+  (given) =>
+    server.on(`withdrawn-${given.engine.type.toLowerCase()}`, async (ground) => {
+      const root = asRoot(ground, 'c-0', await startWithUsers(ground, given));
+      const logins = [shop, { ...shop, password: 'changed' }, { name: 'former', password: 'gone' }];
+      await using(root, async (etcd) => {
+        await put(etcd, 'first', 'one');
+        for (const user of [shop, logins[2]!]) {
+          await etcd.call(authMethods.userAdd, { ...user, hashedPassword: '', options: undefined });
+          await etcd.call(authMethods.userGrantRole, { user: user.name, role: 'root' });
+        }
+      });
+      await takeSnapshot(ground);
+      await using(root, async (etcd) => {
+        await etcd.call(authMethods.userChangePassword, { ...logins[1]!, hashedPassword: '' });
+        await etcd.call(authMethods.userDelete, { name: 'former' });
+      });
+      const [present, earlier] = [
+        [false, true, false],
+        [true, false, true],
+      ];
+      const refused = (error: Error) => (/authentication failed/.test(error.message) ? false : error.message);
+      for (const [name, source, restoreUsers, works, backupUsers] of [
+        ['back', { snapshotName: 'good' }, undefined, present, undefined],
+        ['undo', { undoOf: 'back' }, undefined, present, undefined],
+        ['asked', { snapshotName: 'good' }, true, earlier, 'Asked'],
+        ['not-asked', { undoOf: 'asked' }, undefined, present, 'Undo'],
+      ] as const) {
+        await ground.create(kinds.restore, name, { source, target: { cluster: { name: 'c', restoreUsers } } });
+        const { status } = await ground.condition(kinds.restore, name, 'Complete', succeeded);
+        expect(status?.backupUsers).toBe(backupUsers);
+        for (let at = 0; at < given.replicas; at++) {
+          const url = ground.node.endpoint(`c-${at}`);
+          expect(await Promise.all(logins.map((user) => dataAt({ url, user }).then(() => true, refused)))).toEqual(
+            works,
+          );
+        }
+      }
+    }),
+);
+
+test.concurrent.each(engines)(
   '$engine.type: a snapshot in which root has an unknown password is restored with users.enabled, and else with old-password',
   (given) =>
     server.on(`older-${given.engine.type.toLowerCase()}`, async (ground) => {

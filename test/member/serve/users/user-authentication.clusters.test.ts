@@ -96,6 +96,26 @@ test('a certificate names a user, and a token takes precedence over it', async (
   await reader.put({ key }, { token });
 });
 
+test.each([
+  ['its user is deleted', authMethods.userDelete, (name: string) => ({ name })],
+  ['its user loses the role', authMethods.userRevokeRole, (name: string) => ({ name, role: 'reads' })],
+] as const)('a watch outlives its token, and ends when %s', async (name, method, request) => {
+  const admin = named('root', cluster.members[0]!);
+  await admin.call(authMethods.userAdd, { name, password: 'old', options: undefined, hashedPassword: '' });
+  await admin.call(authMethods.userGrantRole, { user: name, role: 'reads' });
+  const client = named('stranger', cluster.members[1]!);
+  const { token } = await client.call(authMethods.authenticate, { name, password: 'old' });
+  const watch = await client.watch({ key }, { token });
+  const next = async (): ReturnType<typeof watch.next> => watch.next().then((one) => (one.created ? next() : one));
+  await admin.call(authMethods.userChangePassword, { name, password: 'new', hashedPassword: '' });
+  await admin.put({ key });
+  expect((await next()).events).toHaveLength(1);
+  await admin.call(method as typeof authMethods.userDelete, request(name));
+  await admin.put({ key });
+  expect(await next()).toMatchObject({ canceled: true, events: [], cancelReason: expect.stringContaining('denied') });
+  watch.close();
+});
+
 test('a signed token stays valid after the member that gave it has ended; with an invalid key no member starts', async () => {
   const file = join(folder, 'key.pem');
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

@@ -1,9 +1,11 @@
 /** Real members, of which one has a wrong value that no checksum shows. */
+
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
+import { pods, services } from '../../../../src/kube/kinds.ts';
 import { LEADER, REPLACE } from '../../../../src/operator/resources/labels.ts';
 import { judgeArchive } from '../../../../src/operator/resources/restorable.ts';
 import { until } from '../../../setup/until.ts';
@@ -62,6 +64,17 @@ async function expectRestore(ground: Ground, name: string, source: object, data:
   expect(await everythingOf(ground, `${name}-0`)).toEqual(data);
 }
 
+/** Waits until the clients' Service selects exactly these pods. Resolves to the number of labels in its selector. */
+const awaitSelected = ({ client, namespace }: Ground, names: readonly string[]) =>
+  until(async () => {
+    const { selector } = (await client.get(services, { namespace, name: 'c-client' })).spec as { selector: object };
+    const labels = Object.entries(selector);
+    const members = await Promise.all([0, 1, 2].map((at) => client.get(pods, { namespace, name: `c-${at}` })));
+    const selected = members.filter(({ metadata }) => labels.every(([key, value]) => metadata.labels?.[key] === value));
+    expect(selected.map(({ metadata }) => metadata.name)).toEqual(names);
+    return labels.length;
+  });
+
 /** Orders what the printed command orders. */
 async function expectCure(ground: Ground, member: string) {
   const { health, members } = await awaitStatus(
@@ -86,6 +99,7 @@ async function expectCure(ground: Ground, member: string) {
 test('a follower with a wrong value is named, also after a restart of the operator, and a new disk cures it', () =>
   server.on('follower', async (ground) => {
     await start(ground);
+    const usual = await awaitSelected(ground, ['c-0', 'c-1', 'c-2']);
     await falsify(ground, 'c-2');
     await annotate(ground, { [LEADER]: 'c-1' });
     await awaitStatus(ground, ({ leader }) => leader === 'c-1');
@@ -95,7 +109,9 @@ test('a follower with a wrong value is named, also after a restart of the operat
     });
     await ground.stopOperator();
     await ground.startOperator();
+    await awaitSelected(ground, ['c-0', 'c-1']);
     await expectCure(ground, 'c-2');
+    expect(await awaitSelected(ground, ['c-0', 'c-1', 'c-2'])).toBe(usual);
     expect(judgeArchive((await ground.get(kinds.snapshot, 'first'))!)).toBe('Good');
   }));
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { Replacement } from '../../../../src/api/restore.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
-import { formatDisarmed, notShutWords, parseAlarmVerdict } from '../../../../src/base/lineage.ts';
+import { formatDisarmed, notShutWords, parseAlarmVerdict, pickRules } from '../../../../src/base/lineage.ts';
 import { restoreDeadlines } from '../../../../src/operator/resources/replacement/deadlines.ts';
 import { decodeRestoreState, type RestoreStep } from '../../../../src/operator/resources/replacement/restore-state.ts';
 import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
@@ -130,6 +130,41 @@ test('members that crash end each attempt at once, with their last words', () =>
   });
   expect(planAfter('Returning', { members })).toMatchObject({ next: 'Reviving', failure, lineage: revived });
   expect(planAfter('Replacing', { members: [runs, runs, crashes] }).next).toBe('Comparing');
+});
+
+describe('a dead node', () => {
+  const dead = { isSilent: true, node: 'n2' };
+  /** It has told its hash, which is asked for only once. */
+  const died = { ...dead, data: runs.data };
+
+  test.each(['Replacing', 'Comparing'] as const)('%s counts no member that has stopped answering', (step) =>
+    expect(planAfter(step, { seconds: 90, members: [runs, { data: runs.data }, {}] }).next).toBe(step),
+  );
+
+  test('a majority goes on without its member', () =>
+    expect(planAfter('Replacing', { members: [runs, runs, died] }).next).toBe('Comparing'));
+
+  test('without a majority the old data return at once, and do not wait for its member', () =>
+    expect(planAfter('Replacing', { members: [runs, crashes, died] })).toMatchObject({
+      next: 'Returning',
+      failure: expect.stringContaining('c-2 is on node n2, which does not answer'),
+      lineage: { members: ['c-0', 'c-1'] },
+    }));
+});
+
+test('the way back of a failed restore ends no lease, and takes no other users', () => {
+  const recorded = { lineage: { ...restored, endsLeasesUpTo: 600, marksEndedLeases: true, keepsUsers: true } };
+  const { lineage } = planAfter('Replacing', { recorded, members: [runs, crashes, crashes] });
+  expect(pickRules(lineage!)).toEqual({});
+});
+
+test.each([
+  [1, 'Returning'],
+  [2, 'Opening'],
+])('if ended leases and clients have made %i revisions, a cancelled restore goes to %s', (more, next) => {
+  const member = { status: { ...answer, revision: restored.revision + more }, endedKeys: 5 };
+  const recorded = { lineage: { ...restored, endsLeasesUpTo: 600 } };
+  expect(planAfter('Replacing', { recorded, members: [member], metadata: { deletionTimestamp: 'x' } }).next).toBe(next);
 });
 
 test('without a majority it ends with the way to a recovery', () =>
