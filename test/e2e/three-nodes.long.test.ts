@@ -390,10 +390,7 @@ async function loseStoreInRestore(node: 'node-2' | 'node-3', started: number, sn
     const name = `${cluster.name}-dead-${started}`;
     const { lineage = 1 } = (await cluster.get()).status!;
     await orderRestore(cluster, name, { snapshotName: snapshots[clusters.indexOf(cluster)] });
-    await until(
-      'the restore to begin',
-      async () => (await kubectl.get('raftrestore', name))?.status?.['replacement']?.step,
-    );
+    await until('the restore to begin', async () => (await kubectl.get('raftrestore', name))?.status?.['replacement']);
     return lineage + 1;
   });
   if (started === 1) await kubectl.run(['cordon', node]);

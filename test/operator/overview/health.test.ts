@@ -30,6 +30,9 @@ const unavailable = condition('Available', 'False', 'QuorumLost');
 const scales = [notReady, condition('Progressing', 'True', 'ScaleUp')];
 const starts = [condition('Ready', 'False', 'MembersStarting'), condition('Progressing', 'True', 'StartingMembers')];
 const unasked = { ...condition('Available', 'False', 'MembersUnseen'), status: 'Unknown' } as const;
+const moving = [
+  { name: 'c-1', ready: false, obstacle: 'CannotStart' as const, message: 'Multi-Attach error for volume' },
+];
 const restoring = [
   condition('Available', 'False', 'Restoring'),
   condition('Ready', 'False', 'Restoring'),
@@ -110,11 +113,14 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Warning', 'Not all members serve', logs, { conditions: [notReady, condition('Degraded', 'True', 'MembersNotReady')] }],
   ['Warning', 'A change cannot go on', 'edit raftcluster c', { conditions: [ready, condition('Stalled', 'True', 'VersionRefused')] }],
 
-  ['Changing', 'Restoring', undefined, { conditions: since(4, ...restoring) }],
-  ['Changing', 'Restoring', undefined, { sizeBytes: 5e9, conditions: since(24, ...restoring), runs: [restore('Comparing', 24)] }],
+  ['Changing', 'Restoring', undefined, { conditions: since(0, ...restoring) }],
+  ['Changing', 'Restoring', undefined, { conditions: since(4, ...restoring), members: moving }],
+  ['Down', 'The restore is stuck: a volume of c-1 is attached to another node', 'get volumeattachments', { conditions: since(6, ...restoring), members: moving }],
+  ['Down', 'The restore is stuck: node n2 does not answer', 'get nodes n2', { sizeBytes: 5e9, conditions: since(1, ...restoring), members: [{ name: 'c-1', ready: false, node: 'n2', nodeSilent: true }] }],
+  ['Changing', 'Restoring', undefined, { sizeBytes: 5e9, conditions: since(20, ...restoring), runs: [restore('Comparing', 20)] }],
   ['Changing', 'Scale up', undefined, { sizeBytes: 5e9, conditions: since(29, ...scales) }],
   ['Warning', 'It is stuck: scale up for over 30 minutes', logs, { sizeBytes: 5e9, conditions: since(31, ...scales) }],
-  ['Down', 'The restore is stuck, and keeps clients out', logs, { conditions: since(6, ...restoring) }],
+  ['Down', 'The restore is stuck, and keeps clients out', logs, { conditions: since(2, ...restoring) }],
   ['Down', 'The restore is stuck: members cannot start', logs, { conditions: since(1, ...restoring), members: held('CannotStart') }],
   ['Warning', 'Restore r waits: volumes too small', 'edit raftcluster c', { runs: [restore('VolumesTooSmall', 0)] }],
   ['Warning', 'Restore r waits: needs acknowledgement', 'describe raftrestore r', { runs: [restore('NeedsAcknowledgement', 0)] }],
@@ -138,7 +144,7 @@ function setUp({ runs = [], policies = [], metadata, spec, ...more }: Scene) {
 
 test.each(scenes)('%s: %s, %s', (state, summary, start, scene) => {
   const { cluster, status, related } = setUp(scene);
-  const command = start && expect.stringContaining(`kubectl ${start} -n default`);
+  const command = start && expect.stringContaining(`kubectl ${start}${start.startsWith('get ') ? '' : ' -n default'}`);
   expect(clusterDetails(cluster, related, now.getTime())).toMatchObject({ state, summary, command });
   const recorded = recordHealth(cluster, status, related, now.getTime()).status;
   const { about: _, ...health } = recorded.health;

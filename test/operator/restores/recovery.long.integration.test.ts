@@ -1,8 +1,10 @@
 /** Clusters that lose the majority of their members, with a real API server and real members on a stand-in node. The data are compared. */
+
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
+import { methods } from '../../../src/etcd/methods.ts';
 import { pods } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { until } from '../../setup/until.ts';
@@ -70,6 +72,10 @@ test.concurrent.each<Engine>(['Embedded'])(
       await start(ground, engine);
       await write(ground, 0, 100);
       const before = await everythingOf(ground, 'c-1');
+      const holder = clientOf(ground, 'c', 3);
+      await holder.call(methods.leaseGrant, { ID: '1', TTL: 600 });
+      await holder.put({ key: Buffer.from('lock'), lease: '1' }).finally(() => holder.close());
+      await until(async () => 'lock' in (await everythingOf(ground, 'c-1')));
       const away = `${ground.node.disk('data-c-2')}-elsewhere`;
       renameSync(dataOf(ground, 'c-2', engine), away);
       rmSync(dataOf(ground, 'c-0', engine), { recursive: true });
@@ -96,6 +102,7 @@ test.concurrent.each<Engine>(['Embedded'])(
       for (const member of ['c-0', 'c-1', 'c-2'])
         expect(valuesOf(await everythingOf(ground, member))).toEqual(valuesOf(before));
       await write(ground, 100, 101);
+      expect(ended.status?.endedKeys).toBe(1);
       expect(ended.status?.returned).toMatchObject([{ member: 'c-2', lineage: 1, lacking: 0 }]);
       expect(existsSync(join(ground.node.disk('data-c-2'), 'before-1'))).toBe(true);
     } finally {
@@ -103,6 +110,31 @@ test.concurrent.each<Engine>(['Embedded'])(
     }
   },
 );
+
+test.concurrent('an etcd that has lost its majority to a member that never starts is recovered, without its locks', () =>
+  server.on('stranger', async (ground) => {
+    await ground.create(kinds.cluster, 'c', {
+      ...small,
+      storage: { size: '1Gi' },
+      replicas: 1,
+      engine: { type: 'Etcd' },
+    });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const client = clientOf(ground, 'c', 1);
+    await put(client, 'kept', 'yes');
+    await client.call(methods.leaseGrant, { ID: '1', TTL: 600 });
+    await client.put({ key: Buffer.from('lock'), lease: '1' });
+    await client.call(methods.memberAdd, { peerURLs: ['http://127.0.0.1:1'], isLearner: false });
+    client.close();
+    const { status } = (await ground.until(kinds.cluster, 'c', (one) => one?.status?.quorumLoss !== undefined))!;
+    expect(status?.health?.command).toContain('recover');
+    expect(JSON.stringify(status?.conditions)).not.toContain('member remove');
+    await ground.create(kinds.recovery, 'tonight', { clusterName: 'c' });
+    await accept(ground, 'tonight');
+    const ended = await ground.condition(kinds.recovery, 'tonight', 'Complete', { status: 'True' });
+    expect(messageOf(ended)).toContain('deleted 1 key');
+    expect(valuesOf(await everythingOf(ground, 'c-0'))).toEqual({ kept: 'yes' });
+  }));
 
 /** Revisions are higher than before. */
 const valuesOf = (data: Readonly<Record<string, string>>) =>

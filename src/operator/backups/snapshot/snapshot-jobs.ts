@@ -10,6 +10,7 @@ import { keyFlag, literal, timesFlag } from '../../../engines/member-containers.
 import type { Job } from '../../../kube/kinds.ts';
 import { type Live, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
+import { isArchiveKept, keyOfArchive } from '../../resources/archive-ownership.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
 import { isRestored } from '../../resources/cluster-backups.ts';
 import { readHold } from '../../resources/holds.ts';
@@ -20,7 +21,6 @@ import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
 import { pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { isDamaged, isOutvoted } from '../../resources/restorable.ts';
-import { isArchiveKept, keyOfArchive } from '../../resources/stores/archive-ownership.ts';
 import { describeRecord } from './describe-record.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';

@@ -3,9 +3,9 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
+import { keyOfArchive } from '../../resources/archive-ownership.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
 import type { RunReason } from '../../resources/run-reasons.ts';
-import { keyOfArchive } from '../../resources/stores/archive-ownership.ts';
 import { withRoomCure } from '../../resources/stores/trial-words.ts';
 import { counted, entries } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';

@@ -7,6 +7,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { RecordNote } from '../../../archives/stores/record-note.ts';
 import { dueAt, heldAs, type KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { keyInRecord, spareName } from '../../resources/archive-ownership.ts';
 import {
   BASE,
   CLUSTER,
@@ -20,7 +21,6 @@ import {
   SCHEDULED_AT,
   TAKEN_AT,
 } from '../../resources/labels.ts';
-import { keyInRecord, spareName } from '../../resources/stores/archive-ownership.ts';
 import { withOutcomeOf } from './existing-archives.ts';
 
 type Snapshot = Live<RaftSnapshot>;

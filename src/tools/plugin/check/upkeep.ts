@@ -18,6 +18,7 @@ import { findSpaceTrouble } from '../../../operator/overview/findings/space-find
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
+import { isArchiveKept, ownsArchive } from '../../../operator/resources/archive-ownership.ts';
 import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
 import { CHECK } from '../../../operator/resources/labels.ts';
 import {
@@ -27,7 +28,6 @@ import {
   RETENTION_FLAG,
 } from '../../../operator/resources/quota-guard.ts';
 import { isSound, judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
-import { isArchiveKept, ownsArchive } from '../../../operator/resources/stores/archive-ownership.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';

@@ -60,10 +60,7 @@ describe('the manifest of a Job', () => {
           resources: { limits: { memory: '4Gi' }, requests: { memory: '128Mi' } },
         },
       ],
-      volumes: [
-        { name: 'job-tmp' },
-        { name: 'job-aside', persistentVolumeClaim: { claimName: 'data-c-1', readOnly: true } },
-      ],
+      volumes: [{ name: 'job-tmp' }, { name: 'job-aside', persistentVolumeClaim: { claimName: 'data-c-1' } }],
     });
     expect(podOf({}).containers[0]!.resources.limits).toEqual({});
     expect(podOf({ resources: { limits: { memory: '64Mi' } } }).containers[0]!.resources.limits).toEqual({

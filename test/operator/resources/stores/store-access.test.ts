@@ -131,8 +131,8 @@ describe('a store whose check could not run', () => {
   });
 });
 
-test('Jobs that only read a volume change nothing in it, not even the group of its files', () => {
-  const { spec, metadata } = storeOf('s', true, { volume: { claimName: 'archives' } });
+test.each([{}, { readOnly: true }])('all Jobs ask for the claim in the mode of the store: %j', (mode) => {
+  const { spec, metadata } = storeOf('s', true, { volume: { claimName: 'archives' }, ...mode });
   const claimOf = (verb: Verb) => {
     const owner = { apiVersion, kind: 'RaftRestore', name: 'r', uid: metadata.uid };
     const job = jobManifest({
@@ -149,10 +149,8 @@ test('Jobs that only read a volume change nothing in it, not even the group of i
     }) as unknown as { spec: { template: { spec: { volumes: { name: string; persistentVolumeClaim?: object }[] } } } };
     return job.spec.template.spec.volumes.find(({ name }) => name === 'store')?.persistentVolumeClaim;
   };
-  for (const verb of ['verify', 'find', 'fetch'] as const)
-    expect([verb, claimOf(verb)]).toEqual([verb, { claimName: 'archives', readOnly: true }]);
-  for (const verb of ['save', 'delete', 'check'] as const)
-    expect([verb, claimOf(verb)]).toEqual([verb, { claimName: 'archives' }]);
+  for (const verb of ['verify', 'find', 'fetch', 'save', 'delete', 'check'] as const)
+    expect([verb, claimOf(verb)]).toEqual([verb, { claimName: 'archives', ...mode }]);
 });
 
 describe('the certificates of a private CA', () => {

@@ -16,7 +16,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 5eff04c9e75e1edc
+    raftsman.dev/runs: 3479e5d4df970c5a
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore
@@ -125,7 +125,6 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true
         - name: job-access
           secret:
             secretName: c-archive-be4e53

@@ -73,6 +73,7 @@ spec:
             - verify
             - --key=default/c/n.snap
             - --engine=Embedded
+            - --highest-of=default/c2/
             - --checksum=sha-256=q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=
           env:
             - name: RAFTSMAN_STORE

@@ -14,7 +14,16 @@ import { findFurthest } from '../../../../src/operator/restores/recovery/changes
 import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../../src/operator/restores/recovery/recovery-types.ts';
 import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
-import { clusterOf, diskOf, formedStatus, memberPod, now, recoveryOf, viewsOf } from '../../resources/objects.ts';
+import {
+  clusterOf,
+  condition,
+  diskOf,
+  formedStatus,
+  memberPod,
+  now,
+  recoveryOf,
+  viewsOf,
+} from '../../resources/objects.ts';
 
 const loss: QuorumLoss = {
   since: '2026-11-22T02:13:26Z',
@@ -317,6 +326,15 @@ describe('nothing is changed, and the message says the next step, if', () => {
     const { metadata, ...rest } = recoveryOf();
     const recovery = { ...rest, metadata: { ...metadata, creationTimestamp: '2026-11-22T02:13:55Z' } };
     expect(look({ recovery, answers: answersOf([0, 1]) }).reason).toBe('Looking');
+  });
+
+  test.each([
+    [200, 'Looking'],
+    [301, 'Rejected'],
+  ])('the cluster has recorded no loss after %i seconds: %s', (seconds, reason) => {
+    const { metadata, ...rest } = recoveryOf({}, { conditions: [condition('Complete', 'False', 'Looking')] });
+    const recovery = { ...rest, metadata: { ...metadata, creationTimestamp: ago(seconds) } };
+    expect(look({ recovery, cluster: clusterOf('c', {}, { ...formedStatus, conditions: [] }) }).reason).toBe(reason);
   });
 
   test('the majority comes back while the loss is being accepted: the lock is released', () => {

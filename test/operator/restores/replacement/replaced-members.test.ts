@@ -20,7 +20,7 @@ test('the data of a large member are read whole, even if that takes five minutes
   const certificates = { endpoint: () => ({ url: 'https://c-0:2379' }) };
   const polls = replacedMembers({ clock, engine: () => engine, certificates } as never, () => {});
   const cluster = { spec: { engine: { type: 'Etcd' } } } as never;
-  const pods = [{ metadata: { name: 'c-0', uid: 'u' } }] as never;
+  const pods = [{ metadata: { name: 'c-0', uid: 'u' }, spec: {} }] as never;
   const said = () => polls.poll('ns/r', { step: 'Renewing', revision: 7, isWhole: true }, cluster, pods);
   said();
   await settle();
@@ -43,7 +43,9 @@ test('a member is asked for its hash as soon as it answers, and not before, with
   const certificates = { endpoint: () => ({ url: 'https://c-0:2379' }) };
   const polls = replacedMembers({ clock, engine: () => engine, certificates } as never, () => {});
   const cluster = { spec: { engine: { type: 'Etcd' } } } as never;
-  polls.poll('ns/r', { step: 'Replacing', revision: 7 }, cluster, [{ metadata: { name: 'c-0', uid: 'u' } }] as never);
+  polls.poll('ns/r', { step: 'Replacing', revision: 7 }, cluster, [
+    { metadata: { name: 'c-0', uid: 'u' }, spec: {} },
+  ] as never);
   await clock.advance(2_000);
   expect(asked).toEqual([1_000]);
   polls.close();
@@ -61,7 +63,7 @@ test.each([
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 1, message } },
   };
-  const pods = [{ metadata: { name: 'c-0', uid: 'u' }, status: { containerStatuses: [crashed] } }] as never;
+  const pods = [{ metadata: { name: 'c-0', uid: 'u' }, spec: {}, status: { containerStatuses: [crashed] } }] as never;
   expect(polls.poll('ns/r', { step: 'Returning' }, cluster, pods).members[0]!.alarmVerdict).toEqual(verdict);
   polls.close();
 });

@@ -4,8 +4,8 @@ import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts
 import { apiVersion } from '../../../../src/api/meta.ts';
 import { extraFlags } from '../../../../src/engines/member-containers.ts';
 import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
+import { keyOfArchive } from '../../../../src/operator/resources/archive-ownership.ts';
 import { clusterMarks, FLEET } from '../../../../src/operator/resources/labels.ts';
-import { keyOfArchive } from '../../../../src/operator/resources/stores/archive-ownership.ts';
 import { asTheyAre, describeRoot, foundOn } from '../../../../src/operator/users/users-messages.ts';
 import type { CheckFacts } from '../../../../src/tools/plugin/check/finding.ts';
 import { type CheckReport, checkCluster, formatReport } from '../../../../src/tools/plugin/check/report.ts';
@@ -434,7 +434,7 @@ const rows: Row[] = [
     'no limit, and live keys that take more heap than as many versions',
     { spec: { podTemplate: {} }, status: { versions: 2.55e6, heapBytes: 2.55e6 * 388 } },
     'size',
-    /^Note.*limits.memory to 8Gi .*NODE_OPTIONS/,
+    /^Note.*limits.memory to 7Gi .*NODE_OPTIONS/,
   ],
   [
     'no limit, and five million versions',

@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: f350cb5b994e46ee
+    raftsman.dev/runs: eb22c48a794ca072
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -120,4 +120,3 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true

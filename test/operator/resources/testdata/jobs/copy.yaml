@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: a0faa0481e83d150
+    raftsman.dev/runs: 3da6604266786308
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -116,7 +116,6 @@ spec:
         - name: source-store
           persistentVolumeClaim:
             claimName: first
-            readOnly: true
         - name: target-store
           persistentVolumeClaim:
             claimName: archives

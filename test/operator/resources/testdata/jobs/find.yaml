@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: b46ff3b7ae2f8f36
+    raftsman.dev/runs: c552378451b91c65
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -117,4 +117,3 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true

@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 1a3e362a07e8bdb8
+    raftsman.dev/runs: 85fa0ea042ea469d
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -136,4 +136,3 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true

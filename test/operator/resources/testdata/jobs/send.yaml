@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: ae6be58a6dafd809
+    raftsman.dev/runs: a7934586be93ec50
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -117,4 +117,3 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true

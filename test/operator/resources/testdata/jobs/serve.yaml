@@ -14,7 +14,7 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: f9b9aa7f562f56a5
+    raftsman.dev/runs: 5bd8c4eda38e454a
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -109,4 +109,3 @@ spec:
         - name: store
           persistentVolumeClaim:
             claimName: archives
-            readOnly: true

@@ -1,16 +1,16 @@
 /** Whether an archive belongs to a RaftSnapshot. It is deleted with the object only if no other object can need it. */
-import { raftSnapshot } from '../../../api/kinds.ts';
-import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { timestamp } from '../../../api/timestamp.ts';
-import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
-import type { Live } from '../../../kube/objects.ts';
-import type { Dependencies } from '../dependencies.ts';
-import { isSingleToDelete } from '../expired-snapshots.ts';
-import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../labels.ts';
-import { archiveKey } from '../names.ts';
-import { provenOutcome } from '../outcome.ts';
-import type { PodSettings } from '../pods/restricted.ts';
+import { raftSnapshot } from '../../api/kinds.ts';
+import { maxRunName, type RaftSnapshot } from '../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { type HeldArchive, heldAs } from '../../archives/stores/survey-archives.ts';
+import type { Live } from '../../kube/objects.ts';
+import type { Dependencies } from './dependencies.ts';
+import { isSingleToDelete } from './expired-snapshots.ts';
+import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from './labels.ts';
+import { archiveKey } from './names.ts';
+import { provenOutcome } from './outcome.ts';
+import type { PodSettings } from './pods/restricted.ts';
 
 /** The key under which a snapshot writes its archive. */
 export function keyOfArchive({ metadata, spec }: Live<RaftSnapshot>): string {
