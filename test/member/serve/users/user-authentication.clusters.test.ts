@@ -112,7 +112,7 @@ test.each([
   expect((await next()).events).toHaveLength(1);
   await admin.call(method as typeof authMethods.userDelete, request(name));
   await admin.put({ key });
-  expect(await next()).toMatchObject({ canceled: true, events: [], cancelReason: expect.stringContaining('denied') });
+  await expect(next()).rejects.toMatchObject({ code: 'ETCD_PERMISSION_DENIED' });
   watch.close();
 });
 
