@@ -56,9 +56,14 @@ export interface Earlier {
   readonly givenUp?: HeldKeys | undefined;
 }
 
-/** Otherwise leases that have ended since come back with their keys, as in an undo. But see `findLockTakers`. */
-const marksEnded = ({ origin, marksEndedLeases }: Lineage): boolean =>
-  marksEndedLeases === true || (origin !== undefined && 'archive' in origin && origin.until !== undefined);
+/**
+ * Otherwise leases that have ended since come back with their keys, as in an undo. But see `findLockTakers`.
+ * Where short leases stay, as with `endLeasesOnRestore: false`, a moment always marks them.
+ */
+function marksEnded({ origin, marksEndedLeases, endsLeasesUpTo }: Lineage): boolean {
+  if (endsLeasesUpTo !== undefined) return marksEndedLeases === true;
+  return origin !== undefined && 'archive' in origin && origin.until !== undefined;
+}
 
 /** If not, the new data need not be read. */
 export const mayEndLeases = ({ source, givenUp }: Earlier, lineage: Lineage): boolean =>

@@ -200,7 +200,7 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
     restoreArchiveOnce: isOn('restore-archive-once'),
     restoreEndLeases: isOn('restore-end-leases'),
     restoreEndLeasesUpTo: whole('restore-end-leases-up-to', text('restore-end-leases-up-to'), 0),
-    restoreRevision: whole('restore-revision', text('restore-revision'), 0),
+    restoreRevision: whole('restore-revision', text('restore-revision'), 0, 1e15),
     restoreRootPassword: text('restore-root-password'),
     lineage: text('lineage') === '' ? undefined : lineageOf(text('lineage')),
     keepAside: keepAsideIn(text('keep-aside')),

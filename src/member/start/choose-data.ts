@@ -8,6 +8,7 @@ import { dataPaths, holdsMember } from '../storage/data-dir.ts';
 import { embeddedFolders, type Made, putAside } from '../storage/lineage-folders.ts';
 import { type DataFiles, type Settled, type StartOrder, type StartPlace, settleData } from '../storage/settle-data.ts';
 import { placeDataDir } from './bootstrap.ts';
+import { chooseFirstToken } from './first-data.ts';
 import { joinCluster, type Peers, refuseWhenKnown } from './join.ts';
 
 /** The functions that know the engine's own files. */
@@ -71,7 +72,7 @@ async function renew(into: string, from: string | undefined, options: NodeOption
 async function findIdentity(options: NodeOptions, { peers, log }: MemberMachine, withinMs?: number) {
   checkInitialCluster(options);
   if (options.initialClusterState === 'existing') return joinCluster(options, peers, log, withinMs);
-  const identity = identityOf(options);
+  const identity = identityOf({ ...options, initialClusterToken: chooseFirstToken(options) });
   await refuseWhenKnown(identity, options, peers);
   return identity;
 }

@@ -1,4 +1,5 @@
 /** What a cluster began with. A user who gives `--restore-archive` to a member with other data must not think them restored. */
+import { isTaken } from '../../archives/format/check.ts';
 import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
@@ -17,8 +18,17 @@ export async function nameFirstData(options: NodeOptions): Promise<string | unde
 /** Undefined if the file cannot be read. It may have been deleted since the first start. */
 async function nameArchive(archive: string, until: number): Promise<string | undefined> {
   const meta = await readArchiveMeta(archive).catch(() => undefined);
+  if (meta?.raftsman === undefined || !isTaken(meta.raftsman)) return undefined;
   const cut = until === 0 ? '' : `, until revision ${until}`;
-  return meta && `an archive of index ${meta.index}, term ${meta.term} and ${meta.size} bytes${cut}`;
+  return `an archive of revision ${meta.raftsman.revision}, index ${meta.index}, term ${meta.term} and ${meta.size} bytes${cut}`;
+}
+
+/** The token of a new cluster's ids. A member that was told otherwise has other data, so it must not become a peer of the others. */
+export function chooseFirstToken(options: NodeOptions): string {
+  const { initialClusterToken, restoreRevision, restoreEndLeasesUpTo, restoreArchiveOnce } = options;
+  // The operator tells all its members the same.
+  if (restoreArchiveOnce || restoreRevision + restoreEndLeasesUpTo === 0) return initialClusterToken;
+  return `${initialClusterToken}/at-${restoreRevision}/leases-${restoreEndLeasesUpTo}`;
 }
 
 /** For a member that has data. `beganWith`: what these record. */

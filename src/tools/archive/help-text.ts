@@ -85,7 +85,6 @@ inspect and verify also accept an object of archived changes.
   --to FILE                  export: the file to write. It is not encrypted
   --with-history             export: keep the revision, and all old ones. The file may then exceed etcd's quota
   --raise-revision=false     export: keep the revision. Default: an etcd begins above every revision that its clients have seen
-                             a Kubernetes, whose nodes otherwise miss all changes
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
   --store FILE               the manifest of a RaftSnapshotStore, or the file of kubectl raftsman save-secrets.
                              Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY

@@ -78,3 +78,12 @@ test('a mark names its lease and not the other way round, in every version', () 
   expect(findMarked(new Set([id, '-8', '9', markOf(id), markOf('-8'), markOf('10')]))).toEqual([id, '-8']);
   expect(markOf(id)).toBe('6909461535120175523');
 });
+
+test.each([
+  [{ marksEndedLeases: true }, whole, [markOf(id)]],
+  [{}, moment, []],
+])('where short leases end, only the rule decides about a longer one that had ended: %j', (rule, origin, marks) =>
+  expect(planLeaseEnds(held(a), { givenUp: ended }, { number: 3, origin, endsLeasesUpTo: 600, ...rule }).marks).toEqual(
+    marks,
+  ),
+);

@@ -135,3 +135,18 @@ test('a member restarts with the archive that it began with, and refuses to igno
     expect(one.output).toMatch(/NODE_DATA_EXIST: .*b.snap was not restored/);
   }
 });
+
+test('a member that was told another first revision is of another cluster', async () => {
+  const [source, target] = [await newCluster(1), await newCluster(3, 'restored')];
+  const store = join(source.folder, 'store');
+  await mkdir(store);
+  await job(store, 'save', `--endpoints=${(await source.start()).members[0]!.clientUrl}`, '--key=ns/a.snap');
+  const [told, alsoTold, forgotten] = target.members as [TestMember, TestMember, TestMember];
+  const restoring = `--restore-archive=${join(store, 'ns/a.snap')}`;
+  for (const member of [told, alsoTold]) member.start(restoring, '--restore-revision=5000000000');
+  await told.ready();
+  forgotten.start(restoring);
+  expect((await told.client.put({ key: bytes('a') })).header!.revision).toBe(5_000_000_001);
+  const readId = async ({ client }: TestMember) => (await client.status()).header!.clusterId;
+  expect(await until(() => readId(forgotten))).not.toBe(await readId(told));
+});

@@ -118,7 +118,10 @@ test.concurrent.each(engines)(
         .mockImplementation((type, ref, options) =>
           ref.name === 'c-root' ? Promise.reject(new Error('no answer')) : find(type, ref, options),
         );
-      await ground.create(kinds.restore, 'back', { source: { undoOf: 'oops' }, target });
+      await ground.create(kinds.restore, 'back', {
+        source: { undoOf: 'oops' },
+        target: { cluster: { name: 'c', restoreUsers: true } },
+      });
       await ground.condition(kinds.restore, 'back', 'Complete', { reason: 'Opening' });
       jest.spyOn(clock, 'monotonic').mockImplementation(() => systemClock.monotonic() + clock.aheadMs);
       const cause = 'authentication is still off';

@@ -176,7 +176,10 @@ test.concurrent.each(engines)(
       const settings = given.engine.type.toLowerCase();
       const engine = { ...given.engine, [settings]: { users: { enabled: true } } };
       const newCluster = { name: 'copy', spec: { ...plain, ...given, engine } };
-      for (const [name, into] of Object.entries({ c: target, copy: { newCluster } })) {
+      for (const [name, into] of Object.entries({
+        c: { cluster: { name: 'c', restoreUsers: true } },
+        copy: { newCluster },
+      })) {
         await ground.create(kinds.restore, name, { source: { snapshotName: 'good' }, target: into });
         const ended = await ground.until(kinds.restore, name, (one) => one?.status?.completionTime !== undefined);
         expect(findCondition(ended?.status?.conditions, 'Complete')).toMatchObject(succeeded);
@@ -198,14 +201,15 @@ test.concurrent.each(engines)(
         { spec: { engine: { [settings]: { users: null } } } },
       );
       await settled(ground, given.replicas, 'LeftAsTheyAre');
-      await ground.create(kinds.restore, 'blind', { source: { snapshotName: 'good' }, target });
+      const withUsers = { source: { snapshotName: 'good' }, target: { cluster: { name: 'c', restoreUsers: true } } };
+      await ground.create(kinds.restore, 'blind', withUsers);
       const failed = await ground.condition(kinds.restore, 'blind', 'Failed', { status: 'True' });
       expect(findCondition(failed.status?.conditions, 'Complete')?.message).toContain('under the key old-password');
       expect(await dataAt(root)).toEqual(after);
 
       await patchSecret({ 'old-password': old });
       await settled(ground, given.replicas, 'LeftAsTheyAre');
-      await ground.create(kinds.restore, 'knowing', { source: { snapshotName: 'good' }, target });
+      await ground.create(kinds.restore, 'knowing', withUsers);
       await ground.condition(kinds.restore, 'knowing', 'Complete', succeeded);
       expect(await dataAt(root)).toEqual(before);
       await until(async () => (await ground.events('c')).includes('RootPasswordSet'));

@@ -197,7 +197,9 @@ export function pastRestores({
     const { lineage, revision, usersOn } = replacement.before!;
     const source = hashOf(restore.spec.source);
     const restored = archive?.revision === undefined ? {} : { revision: archive.revision };
-    const { number, keepsUsers } = replacement.lineage!;
+    const { number, origin } = replacement.lineage!;
+    // After a client has ended the alarm, the last lineage only returns to the restored data, and has no rules.
+    const { keepsUsers = origin?.untouched !== undefined && !restore.status?.backupUsers } = replacement.lineage!;
     const from = { lineage, revision, ...(usersOn && { usersOn }) };
     return [{ name, uid, time, source, lineage: number, ...restored, from, ...(keepsUsers && { keptUsers: true }) }];
   });

@@ -21,14 +21,22 @@ interface Operator {
  * Whether the members act on the rules that are newer than 0.10.0. An etcd's data are made by the operator's own image.
  * Embedded members do not tell their release, but only the later ones report their limit on versions.
  */
-export const followsRules = ({ spec, status }: RaftCluster, { image }: Operator = {}): boolean =>
-  spec.engine.type === 'Etcd' || status?.versionsPercent !== undefined || (status?.image ?? image) === image;
+export function followsRules({ spec, status }: RaftCluster, operator: Operator = {}): boolean {
+  // During an update it is not known here which image the template has.
+  const images = status?.image?.split(', ') ?? [];
+  const isReported = images.length === 1 && status?.versionsPercent !== undefined;
+  return spec.engine.type === 'Etcd' || images.every((image) => judgeImage(image, operator) ?? isReported);
+}
 
 /** The same for members that have not started yet. */
-export function willFollowRules({ engine }: Pick<NewClusterSpec, 'engine'>, { image }: Operator): boolean {
-  if (engine.type === 'Etcd' || (engine.image ?? image) === image) return true;
-  const tagged = parseVersion(orderedVersion({ image: engine.image }, profileOf(engine.type)) ?? '');
-  return tagged !== undefined && compareVersions(tagged, FIRST_WITH_RULES) >= 0;
+export const willFollowRules = ({ engine }: Pick<NewClusterSpec, 'engine'>, operator: Operator): boolean =>
+  engine.type === 'Etcd' || engine.image === undefined || judgeImage(engine.image, operator) === true;
+
+/** Undefined if the image does not tell its release. */
+function judgeImage(image: string, operator: Operator): boolean | undefined {
+  if (image === operator.image) return true;
+  const tagged = parseVersion(orderedVersion({ image }, profileOf('Embedded')) ?? '');
+  return tagged && compareVersions(tagged, FIRST_WITH_RULES) >= 0;
 }
 
 type LeaseEnds = Pick<RestoreRules, 'endsLeases' | 'endsLeasesUpTo'>;

@@ -60,7 +60,7 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
  */
 function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
   const { volumes, replacement, state, ageMs } = underway;
-  const { number, revision = 0, members = [] } = replacement.lineage!;
+  const { number, revision = 0, members = [], origin } = replacement.lineage!;
   if (members.length === 1) return undefined;
   const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
   const reporting = compared.filter((member) => begunWith(member)?.lineage === number);
@@ -76,6 +76,8 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   const best = namesOf(reporting.filter((member) => isSameBeginning(begunWith(member)!, most!)));
   // Without a report, there is nothing to choose by.
   if (best.length === members.length || reporting.length === 0) return undefined;
+  // Members of a cluster that never had users cannot differ in them, and all else is the archive's.
+  if (origin?.archive && most!.authRevision <= 1) return undefined;
   const others = members.filter((name) => !best.includes(name)).join(', ');
   const lacking = `${others} may lack changes of users or roles`;
   // One more lineage would begin before these writes.

@@ -190,7 +190,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         key,
         (questions.endsLeases ? present : []).map(({ id, of, endpoint, pod }) => ({
           id,
-          of,
+          // A question keeps the pod as it was, and an etcd's answer is in the pod.
+          of: `${of} ${isPrepared(pod)}`,
           ask: (signal) => readEndedKeys(engine, endpoint, pod, signal),
         })),
       );
@@ -227,6 +228,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         })),
       );
       const [now, monotonic] = [new Date(deps.clock.now()), deps.clock.monotonic()];
+      // If none answers, it may be the operator that is cut off.
+      const isReaching = [...statusPolls.answers(key).values()].some(({ value, failures }) => value && failures === 0);
       const areOn = usersOn.answer(key, 'Shutting')?.value;
       return {
         members: pods.map((pod) => {
@@ -236,7 +239,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           const silentMs = answer?.value && answer.failingSince !== undefined ? monotonic - answer.failingSince : 0;
           return {
             ...describePod(pod),
-            isSilent: !isAnswering && isOnDeadNode(pod, silentMs, now),
+            isSilent: !isAnswering && isOnDeadNode(pod, isReaching ? silentMs : 0, now),
             endedKeys: endedKeys.answer(key, name)?.value,
             ...(isAnswering && { status: answer.value }),
             ...describeData(hashes.answer(key, name), fingerprints.answer(key, name)?.value),

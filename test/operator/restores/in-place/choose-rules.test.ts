@@ -24,6 +24,17 @@ test.each<[string, Record<string, unknown>, object, (string | undefined)?]>([
   ['users of which no member has told', { archive: { usersOn: true } }, { ...marks, ...keeps }],
   ['the undo of a restore that kept the users', undone({ keptUsers: true }), { ...short, ...keeps }],
   ['the undo of a restore that replaced them', undone(), short, 'Undo'],
+  [
+    'a pin to 0.10.0 while a newer member answers',
+    { status: { image: 'r:0.10.0, r:0.11.0', versionsPercent: 1 } },
+    {},
+    'OldMembers',
+  ],
+  [
+    'a pin without a version, whose members are new',
+    { status: { image: 'r:own', versionsPercent: 1 } },
+    { ...marks, ...keeps },
+  ],
   ['members of 0.10.0', { status: { image: 'raftsman:0.10.0' } }, {}, 'OldMembers'],
 ])('%s', (...[, { spec, status, archive, restoreUsers, undoOf, usersOn }, rules, backupUsers]) => {
   const target = clusterOf('c', spec as never, { clusterId: 'now', lineage: 2, ...(status as object) } as never);

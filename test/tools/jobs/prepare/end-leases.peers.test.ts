@@ -35,7 +35,9 @@ test.each([
 ])('the lock of %s exists only at the first revision', async (_, saved, until) => {
   const data = `${saved}.data`;
   const member = { name: 'real', initialCluster: 'real=http://127.0.0.1:1', token: 't', revision: first, until };
-  await makeMember(data, { ...member, leaseLimit: 600 }, async () => copyFileSync(saved, join(data, 'member/snap/db')));
+  await makeMember(data, { ...member, leaseLimit: 3600 }, async () =>
+    copyFileSync(saved, join(data, 'member/snap/db')),
+  );
   const etcd = await startEtcd({ 'data-dir': data });
   const keysAt = async (revision: number) => {
     const { kvs } = await etcd.client.range({ key: Buffer.from('a'), rangeEnd: Buffer.from('z'), revision });
