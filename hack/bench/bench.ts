@@ -1,4 +1,5 @@
 /** `make bench`: compares Raftsman with real peers, which run in turn with it. Results are ratios. */
+
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Failure } from '../kubernetes/failure.ts';
@@ -26,6 +27,7 @@ import { benchObjectHistory } from './object-history.ts';
 import { benchPause } from './pause.ts';
 import { benchPutKeys } from './put-keys.ts';
 import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
+import { benchQuestions } from './questions.ts';
 import { benchRanges } from './ranges.ts';
 import { benchBusy, benchRebuild, benchWeek } from './rebuild.ts';
 import { benchRecover } from './recover.ts';
@@ -44,7 +46,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [join] [pause] [convert] [archive] [vault] [undo] [life] [idle] [crowd]
-                [get] [history] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
+                [get] [history] [questions] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
                 [moment] [moment-released] [serving] [stalls]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
@@ -84,6 +86,7 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
   get       archive get of one object in 1 GB, beside archive verify; the memory of archive export
   history   archive log --diff of one object in a million archived changes, beside the list of all
+  questions  time, memory and temporary files of archive get, beside the last release
   keys      100,000 keys are put back while a client writes
   follow    while changes are archived: how long a write is at risk, and puts/s beside those without
   follow-idle  memory and processor time of the pod that archives the changes of a hundred clusters at rest; once
@@ -182,6 +185,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   'cloud-jobs': (rounds) => benchCloudJobs(Math.min(rounds, 3)),
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
+  questions: async (rounds) => benchQuestions(rounds, await tool('etcdctl')),
   history: (rounds, engines) => benchObjectHistory(rounds, engines, startMembers),
   keys: benchPutKeys,
   follow: benchFollow,

@@ -297,6 +297,17 @@ export const objectHistory = eachEngine((engine) => ({
   memory: aim(`${engine}, memory of that diff, MiB`, 300),
 }));
 
+export const questions = {
+  dayTime: aim('archive get of one object behind a day of changes, to the last release', 0.3),
+  dayFiles: aim('its temporary files, to the last release', 0.1),
+  yamlTime: aim('archive get of 9,000 pods as YAML, to the last release', 0.15),
+  yamlMemory: aim('memory for those pods as YAML, MiB', 300),
+  jsonMemory: aim('memory for those pods as JSON, MiB', 300),
+  membersTime: aim('archive get of one object from running members, to the last release', 0.25),
+  fileTime: aim('archive get of one object from a .db of 280 MB, to the last release', 0.5),
+  fileFiles: aim('temporary files for that .db, to the last release', 0),
+};
+
 export const archiveGet = eachEngine((engine) => ({
   time: aim(`${engine}, archive get of one object, to archive verify`, 1.2),
   memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),

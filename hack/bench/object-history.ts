@@ -46,7 +46,7 @@ export async function benchObjectHistory(
   return verdicts;
 }
 
-async function fillStore(folder: string, engine: EngineName, members: Members) {
+export async function fillStore(folder: string, engine: EngineName, members: Members, count = CHANGES) {
   const [{ url }] = members.endpoints as [{ url: string }];
   const client = new EtcdClient({ endpoints: [url], deadlineMs: 60_000 });
   const manifest = join(folder, 'store.yaml');
@@ -63,7 +63,7 @@ async function fillStore(folder: string, engine: EngineName, members: Members) {
     const { revision, clusterId } = header!;
     const time = Date.now();
     const base = { prefix, engine, clusterId: BigInt(clusterId).toString(16), revision, time };
-    await writeChangeObjects(folder, base, { first: revision + 1, count: CHANGES, from: time });
+    await writeChangeObjects(folder, base, { first: revision + 1, count, from: time });
     return { source: [...store, '--cluster', prefix.slice(0, -1)], name: `pod/web-${revision + 1}-7` };
   } finally {
     client.close();

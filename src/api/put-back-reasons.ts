@@ -11,7 +11,7 @@ const leftOutReasons = {
   OtherValue: 'The key exists with another value. The modes Overwrite and Exact give it its old one.',
   ChangedSince: 'A client has changed the key since it was put back, so the undo leaves it alone.',
   Exists:
-    'The object still exists. To get its old content, pipe `raftsman archive get --clean` into `kubectl replace -f -`.',
+    'The object still exists. To get its old content, pipe `kubectl raftsman get --for-replace` into `kubectl replace -f -`.',
   MadeAgain:
     'A new object has this name. To get the old one, pause the tool that made the new one, delete the new one, and name the earlier time.',
   DeletedLater: 'The object was deleted after the end of the selected time.',

@@ -34,7 +34,7 @@ const archives = choice(
 const compression = Type.Optional(
   choice(
     ['Gzip', 'Zstd'],
-    "The compression of new archives. Gzip: HashiCorp's programs can read them too. Zstd: faster. Existing archives can be restored either way. Default: Gzip.",
+    "The compression of new archives. Gzip: HashiCorp's programs can read them too. Zstd: faster. Existing archives can be restored either way. Default: Zstd, but Gzip for Vault, Nomad and Consul.",
   ),
 );
 

@@ -1,15 +1,18 @@
 /** Running clusters go back to moments that only archived changes have, while pods of Raftsman are deleted. */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ChangesStatus } from '../../src/api/changes.ts';
 import { raftRestore } from '../../src/api/kinds.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { findFollowPod, isCompacted, policyWithChanges, untilArchived } from './archiving.ts';
+import { readData } from './data.ts';
 import { operatorReady, systemNamespace } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
-import { expectData, orderRestore, outcomeOf, withBothEngines, writeBatch } from './restoring.ts';
+import { newPluginUser } from './plugin-user.ts';
+import { expectData, newCluster, orderRestore, outcomeOf, withBothEngines, writeBatch } from './restoring.ts';
 
 let kubectl: Kubectl;
 beforeAll(async () => {
@@ -80,3 +83,36 @@ test('a compacted moment is restored although the follow pod is deleted, and a l
     const last = await untilArchived(kubectl, name, ({ archivedRevision = 0 }) => archivedRevision >= revision);
     expect([first.changes.gaps, second.changes.gaps, last.gaps]).toEqual([0, 0, 0]);
   }));
+
+test('with a volume as the store, the printed commands alone cure a compacted mass deletion', async () => {
+  const own = await newNamespace('e2e-compacted-volume');
+  await own.apply(example('store-volume.yaml'));
+  const [cluster, user] = await Promise.all([newCluster(own, 'demo', 'Embedded'), newPluginUser(own)]);
+  await own.apply(policyWithChanges('demo', 2));
+  await untilArchived(own, 'demo');
+  const target = { url: (await cluster.urls())[0]!, ...cluster.connection() };
+  const client = patientClient({ endpoints: [target.url], ...cluster.connection() });
+  try {
+    for (let at = 0; at < 200; at++)
+      await client.put({ key: Buffer.from(`/shop/${at}`), value: Buffer.from(`value-${at}`) });
+    const readShop = async () => (await readData(target)).items.map(({ key, value }) => [key, value]);
+    const before = await readShop();
+    const deleted = (await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') })).header!
+      .revision;
+    await client.compact(deleted, true);
+    await untilArchived(own, 'demo', ({ archivedRevision = 0 }) => archivedRevision >= deleted);
+
+    expect(await user.type('get demo /shop/7 --at before-deletion -o value')).toContain('value-7');
+    const [, putBack] = /kubectl raftsman (restore .*--prefix.*)/.exec(
+      await user.type('changes demo --what delete --since 1h'),
+    )!;
+    await user.type(`${putBack} --yes`);
+    expect(await readShop()).toEqual(before);
+    expect(await own.run(['logs', (await findFollowPod(own, 'demo')).name])).not.toContain('value-7');
+  } finally {
+    client.close();
+    user.reader.leave();
+    await cluster.close();
+    await removeNamespace(own);
+  }
+});

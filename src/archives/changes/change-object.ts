@@ -132,19 +132,10 @@ export async function readChanges(
   const spool = new Spool(spoolFolder);
   try {
     const summary = await verifyArchive(chunks, { keys, signal, onState: (chunk) => spool.add(chunk) });
-    const head = readHead(summary.meta);
-    const { first, last, clusterId } = head;
-    if (name && (name.first !== first || name.last !== last || parseFolder(name.folder)?.clusterId !== clusterId))
-      throw invalidChangesError(
-        `it has revisions ${first} to ${last} of the cluster ${clusterId}, and its key says otherwise`,
-      );
+    const head = readNamedHead(summary.meta, name);
     const whole = new EntryReader(head.first - 1);
     for await (const piece of spool.pieces()) whole.read(piece);
-    whole.end();
-    if (whole.last !== head.last || whole.count !== head.count)
-      throw invalidChangesError(
-        `it has ${whole.count} changes up to revision ${whole.last}, and meta.json says ${head.count} up to revision ${head.last}`,
-      );
+    expectAll(whole, head);
     return {
       ...head,
       leases: whole.leases,
@@ -163,6 +154,53 @@ export async function readChanges(
     await spool.close();
     throw error;
   }
+}
+
+/** What a question about some keys holds of one object. */
+const MAX_KEPT_BYTES = 32 << 20;
+
+/** The same in one reading and without a file, but `changes` gives only some. Undefined if these are too many for the memory. */
+export async function readSomeChanges(
+  chunks: AsyncIterable<Uint8Array>,
+  { keys, signal, name }: ReadChangesOptions & { readonly name: Pick<ChangeName, 'folder' | 'first' | 'last'> },
+  isKept: (change: ChangeEntry) => boolean,
+): Promise<OpenedChanges | undefined> {
+  const whole = new EntryReader(name.first - 1);
+  const kept: ChangeEntry[] = [];
+  let keptBytes = 0;
+  const onState = (chunk: Uint8Array) => {
+    for (const change of whole.read(Buffer.from(chunk)).filter(isKept)) {
+      keptBytes += change.record.length;
+      // A copy, or it would hold its whole chunk.
+      if (keptBytes <= MAX_KEPT_BYTES) kept.push({ ...change, record: Buffer.from(change.record) });
+    }
+  };
+  const summary = await verifyArchive(chunks, { keys, signal, onMeta: (meta) => readNamedHead(meta, name), onState });
+  const head = readNamedHead(summary.meta, name);
+  expectAll(whole, head);
+  if (keptBytes > MAX_KEPT_BYTES) return undefined;
+  async function* changes() {
+    if (kept.length > 0) yield kept;
+  }
+  return { ...head, leases: whole.leases, times: whole.times, summary, changes, close: async () => {} };
+}
+
+function readNamedHead(meta: ArchiveMeta, name: ReadChangesOptions['name']): ReturnType<typeof readHead> {
+  const head = readHead(meta);
+  const { first, last, clusterId } = head;
+  if (name && (name.first !== first || name.last !== last || parseFolder(name.folder)?.clusterId !== clusterId))
+    throw invalidChangesError(
+      `it has revisions ${first} to ${last} of the cluster ${clusterId}, and its key says otherwise`,
+    );
+  return head;
+}
+
+function expectAll(whole: EntryReader, { last, count }: ReturnType<typeof readHead>): void {
+  whole.end();
+  if (whole.last !== last || whole.count !== count)
+    throw invalidChangesError(
+      `it has ${whole.count} changes up to revision ${whole.last}, and meta.json says ${count} up to revision ${last}`,
+    );
 }
 
 /** The object's times, with the sample that its key stands for. */

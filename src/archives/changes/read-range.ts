@@ -12,6 +12,7 @@ import {
   type OpenedChanges,
   type ReadChangesOptions,
   readChanges,
+  readSomeChanges,
 } from './change-object.ts';
 import { findReach } from './find-reach.ts';
 import type { ListingStore, StoredChanges } from './list-changes.ts';
@@ -27,6 +28,8 @@ export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal'
   readonly objects?: readonly StoredChanges[] | undefined;
   /** Of many times, only those of this moment stay exact. */
   readonly timesFor?: Moment | undefined;
+  /** Other changes may be left out. */
+  readonly isKept?: ((change: ChangeEntry) => boolean) | undefined;
 }
 
 /** How many objects are fetched at once: most are small, and take as long as any request. */
@@ -63,6 +66,8 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   /** The last object that was found in cold storage. */
   #cold: Pick<StoredChanges, 'key' | 'last'> | undefined;
   #reached: number;
+  /** False once `isKept` has passed too much of an object. */
+  #keepsFew = true;
 
   constructor(store: ReadingStore, folder: string, options: RangeOptions) {
     this.#store = store;
@@ -99,13 +104,12 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
 
   /** Ends early at an object that cannot be used. */
   async *#readCover(cover: readonly StoredChanges[]): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
-    const { keys, signal, spoolFolder } = this.#options;
     const underWay: Promise<OpenedChanges>[] = [];
     try {
       for (const [at, { key, last }] of cover.entries()) {
         for (const next of cover.slice(at + underWay.length, at + atOnce)) {
           if (next.last - last > MAX_REVISIONS_AHEAD) break;
-          const opening = openChanges(this.#store, next, { keys, signal, spoolFolder });
+          const opening = this.#open(next);
           // Its error is thrown when its turn comes.
           opening.catch(() => {});
           underWay.push(opening);
@@ -117,6 +121,17 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
     } finally {
       for (const one of await Promise.allSettled(underWay)) if (one.status === 'fulfilled') await one.value.close();
     }
+  }
+
+  async #open(name: StoredChanges): Promise<OpenedChanges> {
+    const { keys, signal, spoolFolder, isKept } = this.#options;
+    if (isKept && this.#keepsFew) {
+      const { chunks } = await this.#store.get(name.key, { signal });
+      const some = await readSomeChanges(chunks, { keys, signal, name }, isKept);
+      if (some) return some;
+      this.#keepsFew = false;
+    }
+    return openChanges(this.#store, name, { keys, signal, spoolFolder });
   }
 
   async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly ChangeEntry[], void, undefined> {

@@ -307,7 +307,7 @@ export type Compression = (typeof compressions)[number];
 
 /** How an archive is packed. */
 export interface Packing {
-  /** Default `Gzip`. */
+  /** Default: `Zstd` for etcd's keys, and `Gzip` for other data. */
   readonly compression?: Compression;
   /** The key that encrypts it. Default: not encrypted. */
   readonly key?: ArchiveKey;

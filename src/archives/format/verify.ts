@@ -110,7 +110,11 @@ export async function* readArchive(
           await readSmallFile(tar, entry, sumsLimit);
           break;
         default:
-          throw new ArchiveError('ARCHIVE_UNEXPECTED_FILE', `unexpected file "${entry.name}" in snapshot`, { place });
+          throw new ArchiveError(
+            'ARCHIVE_UNEXPECTED_FILE',
+            `unexpected file "${entry.name}" in snapshot. If this is a tar with a snapshot in it, unpack it first`,
+            { place },
+          );
       }
       present.add(entry.name);
     }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { changesEngine } from './check.ts';
 import { checksumOf } from './checksum.ts';
 import { gzip } from './compress.ts';
 import { encrypt } from './encryption.ts';
@@ -10,6 +11,7 @@ import {
   type ArchiveMeta,
   type ArchiveSummary,
   type ArchiveWriting,
+  type Compression,
   type WriteOptions,
 } from './types.ts';
 import { zstd } from './zstd.ts';
@@ -57,7 +59,7 @@ export function writeArchive(
   }
 
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
-    const packed = options.compression === 'Zstd' ? zstd(tar()) : gzip(tar());
+    const packed = (options.compression ?? chooseCompression(meta)) === 'Zstd' ? zstd(tar()) : gzip(tar());
     for await (const chunk of options.key === undefined ? packed : encrypt(packed, options.key)) {
       hash.update(chunk);
       sizeBytes += chunk.length;
@@ -79,3 +81,7 @@ export function writeArchive(
 function wrongSizeError(got: string): ArchiveError {
   return new ArchiveError('ARCHIVE_SIZE_MISMATCH', `the state has ${got}`);
 }
+
+/** Other data may have to be read by HashiCorp's programs, which know only Gzip. */
+const chooseCompression = ({ raftsman }: ArchiveMeta): Compression =>
+  ['Etcd', 'Embedded', changesEngine].includes(raftsman?.engine ?? '') ? 'Zstd' : 'Gzip';

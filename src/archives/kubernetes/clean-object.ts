@@ -5,24 +5,22 @@ import { fieldAt, isJsonObject, type Json, type JsonObject, type KubernetesObjec
 import type { DecodedObject } from './stored-object.ts';
 
 const givenMetadata = [
-  'uid',
   'resourceVersion',
   'selfLink',
   'creationTimestamp',
   'deletionTimestamp',
   'deletionGracePeriodSeconds',
-  'ownerReferences',
 ];
 /** The garbage collector adds these to an object that is being deleted. */
 const deletionFinalizers = ['foregroundDeletion', 'orphan'];
 
 /** What the control plane allocates, binds or counts, by `apiVersion` and `kind`. Each changes the object that it gets. */
-const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
-  'v1 Service'({ spec }) {
+const cleaners: Readonly<Record<string, (object: JsonObject, stored: KubernetesObject) => void>> = {
+  'v1 Service'({ spec }, stored) {
     // `None` is the user's word for a headless Service.
     if (fieldAt(spec, 'clusterIP') !== 'None') drop(spec, 'clusterIP', 'clusterIPs');
     drop(spec, 'healthCheckNodePort');
-    for (const port of listAt(spec, 'ports')) drop(port, 'nodePort');
+    for (const port of listAt(spec, 'ports')) if (!isChosenPort(stored, port)) drop(port, 'nodePort');
   },
   'batch/v1 Job'({ metadata, spec }) {
     if (fieldAt(spec, 'manualSelector') === true) return;
@@ -43,6 +41,16 @@ const cleaners: Readonly<Record<string, (object: JsonObject) => void>> = {
   'v1 Node': ({ spec }) => drop(spec, 'podCIDR', 'podCIDRs'),
 };
 
+/** No program owns a node port that Kubernetes has allocated. */
+function isChosenPort({ metadata }: KubernetesObject, port: Json): boolean {
+  const item = `k:${JSON.stringify({ port: fieldAt(port, 'port'), protocol: fieldAt(port, 'protocol') ?? 'TCP' })}`;
+  const entries = listAt(metadata as Json, 'managedFields');
+  return entries.some((entry) => fieldAt(entry, 'fieldsV1', 'f:spec', 'f:ports', item, 'f:nodePort'));
+}
+
+/** `kubectl apply` keeps the whole manifest in it, and removes only the fields that it finds there. */
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+
 /** The annotations that the control plane keeps, by `apiVersion` and `kind`. */
 const givenAnnotations: Readonly<Record<string, readonly string[]>> = {
   'batch/v1 Job': ['batch.kubernetes.io/job-tracking'],
@@ -60,27 +68,34 @@ const givenAnnotations: Readonly<Record<string, readonly string[]>> = {
 /** Without what Kubernetes and kubectl keep up to date beside each change. It shares the other fields with the given object. */
 export function withoutUpkeep({ status: _, ...object }: KubernetesObject): KubernetesObject {
   const { managedFields: _fields, generation: _generation, annotations: all = {}, ...metadata } = object.metadata;
-  const given = [
-    'kubectl.kubernetes.io/last-applied-configuration',
-    ...(givenAnnotations[`${object.apiVersion} ${object.kind}`] ?? []),
-  ];
+  const given = [LAST_APPLIED, ...(givenAnnotations[`${object.apiVersion} ${object.kind}`] ?? [])];
   const own = Object.entries(all).filter(([name]) => !given.includes(name));
   return { ...object, metadata: { ...metadata, ...(own.length > 0 && { annotations: Object.fromEntries(own) }) } };
 }
 
-/** Throws if the manifest would lack a part of the object, or if no API server would take it. */
-export function cleanObject(decoded: DecodedObject): KubernetesObject {
+/** Throws if a manifest would lack a part of the object, or if no API server would take it. */
+function expectCleanable(decoded: DecodedObject): KubernetesObject {
   const obstacle = findCleaningObstacle(decoded);
-  const { apiVersion, kind, metadata: stored } = decoded.object;
-  if (obstacle !== undefined) {
-    const name = [kind, stored.name].filter(Boolean).join(' ');
-    throw new ArchiveError('ARCHIVE_OBJECT_NOT_CLEANABLE', `${name} cannot become a manifest: ${obstacle}`);
-  }
+  if (obstacle === undefined) return decoded.object;
+  const name = [decoded.object.kind, decoded.object.metadata.name].filter(Boolean).join(' ');
+  throw new ArchiveError('ARCHIVE_OBJECT_NOT_CLEANABLE', `${name} cannot become a manifest: ${obstacle}`);
+}
+
+/** A manifest that takes the same object back. With its uid, it cannot replace one that was created again. */
+export function toReplacement(decoded: DecodedObject): KubernetesObject {
+  const { status: _, ...object } = structuredClone(expectCleanable(decoded)) as JsonObject;
+  drop(object.metadata, ...givenMetadata, 'managedFields', 'generation');
+  return object as KubernetesObject;
+}
+
+/** A manifest for a new object, also in another cluster. */
+export function cleanObject(decoded: DecodedObject): KubernetesObject {
+  const { apiVersion, kind, metadata: stored } = expectCleanable(decoded);
   const object = structuredClone(withoutUpkeep(decoded.object)) as JsonObject;
   const metadata = object.metadata as JsonObject;
-  drop(metadata, ...givenMetadata);
+  drop(metadata, ...givenMetadata, 'uid', 'ownerReferences');
   metadata.finalizers = (stored.finalizers ?? []).filter((one) => !deletionFinalizers.includes(one));
-  cleaners[`${apiVersion} ${kind}`]?.(object);
+  cleaners[`${apiVersion} ${kind}`]?.(object, decoded.object);
   for (const name of ['labels', 'finalizers']) if (Object.keys(metadata[name] ?? {}).length === 0) drop(metadata, name);
   return object as KubernetesObject;
 }

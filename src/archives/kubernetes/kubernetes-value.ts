@@ -5,13 +5,15 @@ import { fieldAt, type Json } from './object-json.ts';
 import { splitValue } from './value-form.ts';
 
 /**
- * `terminating`: an object with a `deletionTimestamp`. `plain`: any other object, and any value that is none of Kubernetes. `encrypted`: an
+ * `terminating`: an object with a `deletionTimestamp`, or a release that Helm uninstalls. `plain`: any other object, and any value that is none of Kubernetes. `encrypted`: an
  * object that cannot be read here.
  */
 export type ValueState = 'plain' | 'terminating' | 'encrypted';
 
 /** The numbers of the fields `Unknown.raw`, `metadata` (the same in every kind) and `ObjectMeta.deletionTimestamp`. */
-const pathToTimestamp = [2, 1, 9];
+const numbers = { object: 2, metadata: 1, deletionTimestamp: 9 };
+/** Two labels, in protobuf. Helm sets them before its first deletion, and upgrades no release that has them. */
+const uninstalling = ['\n\x06status\x12\x0cuninstalling', '\n\x05owner\x12\x04helm'].map((label) => Buffer.from(label));
 
 /** Decodes as little as it can, since callers ask for every value of a history. */
 export function classifyValue(value: Buffer): ValueState {
@@ -20,7 +22,7 @@ export function classifyValue(value: Buffer): ValueState {
   try {
     const isTerminating =
       form === 'protobuf'
-        ? hasTimestampField(body)
+        ? isMarked(body)
         : body.includes('deletionTimestamp') &&
           hasTimestampProperty(form === 'CBOR' ? decodeCbor(body) : JSON.parse(body.toString()));
     return isTerminating ? 'terminating' : 'plain';
@@ -30,11 +32,13 @@ export function classifyValue(value: Buffer): ValueState {
   }
 }
 
-function hasTimestampField(body: Buffer): boolean {
-  let message: Uint8Array | undefined = body;
-  for (const number of pathToTimestamp) message = message && findField(message, number);
+function isMarked(body: Buffer): boolean {
+  const object = findField(body, numbers.object);
+  const metadata = object && (findField(object, numbers.metadata) as Buffer | undefined);
+  if (metadata === undefined) return false;
   // An empty message is Go's zero time.
-  return message !== undefined && message.length > 0;
+  if (findField(metadata, numbers.deletionTimestamp)?.length) return true;
+  return uninstalling.every((label) => metadata.includes(label));
 }
 
 function findField(message: Uint8Array, wanted: number): Uint8Array | undefined {

@@ -17,15 +17,14 @@ const MAX_FOLDERS = 2000;
 export async function listForeignFiles(folder: string, within = ''): Promise<readonly string[] | undefined> {
   // Searched first, so that an archive there is found however many files lie beside it.
   if (within !== '' && (await contentOf(join(folder, within))) === 'archives') return undefined;
-  return (await contentOf(folder)) === 'others'
-    ? ((await entriesOf(folder)) ?? []).map(({ name }) => name).sort()
-    : undefined;
+  return (await contentOf(folder)) === 'others' ? (await entriesOf(folder)).map(({ name }) => name).sort() : undefined;
 }
 
 async function contentOf(folder: string): Promise<'nothing' | 'archives' | 'others'> {
-  const top = (await entriesOf(folder)) ?? [];
+  const top = await entriesOf(folder);
   const folders: string[] = [];
   let files = false;
+  const unreadable: unknown[] = [];
   const take = (at: string, entries: readonly Dirent[]): boolean => {
     for (const entry of entries) {
       if (entry.isDirectory()) folders.push(join(at, entry.name));
@@ -37,20 +36,20 @@ async function contentOf(folder: string): Promise<'nothing' | 'archives' | 'othe
   if (take(folder, top)) return 'archives';
   for (let at = 0; at < folders.length && at < MAX_FOLDERS; at += 1) {
     const path = folders[at] as string;
-    const entries = await entriesOf(path);
-    // A folder that we may not read is not ours: ours belong to the user of this process.
-    if (entries === undefined) files = true;
-    else if (take(path, entries)) return 'archives';
+    const entries = await entriesOf(path).catch((error: unknown) => void unreadable.push(error));
+    if (entries && take(path, entries)) return 'archives';
   }
+  // It may have the archives of a user ID that the pods no longer have.
+  if (unreadable.length > 0) throw unreadable[0];
   return files || folders.length > MAX_FOLDERS ? 'others' : 'nothing';
 }
 
-/** Undefined where it cannot be read. */
-async function entriesOf(folder: string): Promise<readonly Dirent[] | undefined> {
+async function entriesOf(folder: string): Promise<readonly Dirent[]> {
   try {
     const entries = await readdir(folder, { withFileTypes: true });
     return entries.filter(({ name }) => !name.startsWith('.') && !furniture.has(name));
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ENOENT' ? [] : undefined;
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
+    throw error;
   }
 }

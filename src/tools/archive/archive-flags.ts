@@ -2,7 +2,7 @@
 import { products } from '../../api/external.ts';
 import { type SourceKind, sourceKinds } from '../../archives/format/sources/source.ts';
 import { type Compression, compressions } from '../../archives/format/types.ts';
-import { type FlagValues, parseFlags, parseOutput, parseVerb, UsageError } from './flag-table.ts';
+import { type FlagValues, isVerb, parseFlags, parseOutput, parseVerb, UsageError, type Verb } from './flag-table.ts';
 import {
   type DiffCommand,
   type ExportCommand,
@@ -57,7 +57,7 @@ export interface DeleteChangesCommand {
 }
 
 export type ArchiveCommand =
-  | { readonly verb: 'help' }
+  | { readonly verb: 'help'; readonly topic?: Verb }
   | SaveCommand
   | { readonly verb: 'inspect' | 'verify'; readonly place: TypedPlace; readonly keys: string | undefined }
   | ListCommand
@@ -82,7 +82,8 @@ export type ArchiveCommand =
 export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
   const { values, positionals } = parseFlags(argv);
   const [word, ...rest] = positionals;
-  if (values.help === true || word === 'help') return { verb: 'help' };
+  const topic = word === 'help' ? rest[0] : word;
+  if (values.help === true || word === 'help') return { verb: 'help', ...(isVerb(topic) && { topic }) };
   const verb = parseVerb(word, values);
   switch (verb) {
     case 'save':

@@ -22,6 +22,7 @@ import { describeError } from './describe-error.ts';
 import { UsageError } from './flag-table.ts';
 import { KubeadmError } from './kubeadm/kubeadm-error.ts';
 import { openNamedKeys } from './named-keys.ts';
+import { showProgress } from './progress-line.ts';
 import type { MembersNamed, TypedPlace } from './source-flags.ts';
 import { nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
 import { endWithReader, outliveTerminal, type Terminal, terminal } from './terminal.ts';
@@ -54,7 +55,8 @@ export async function runArchive(
   try {
     await load(command);
     onLoaded();
-    await perform(await withLocalEtcd(command, io), io, stop.signal);
+    using showing = showProgress(io, `raftsman archive ${command.verb}`);
+    await perform(await withLocalEtcd(command, showing), showing, stop.signal);
     return 0;
   } catch (error) {
     // Only the data tell whether some words fit together.
@@ -113,7 +115,7 @@ async function load(command: ArchiveCommand): Promise<void> {
 async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSignal): Promise<void> {
   switch (command.verb) {
     case 'help':
-      io.stdout((await import('./help-text.ts')).helpText);
+      io.stdout((await import('./help-text.ts')).formatHelp(command.topic));
       return;
     case 'save': {
       const { save } = await import('./save.ts');
@@ -221,12 +223,13 @@ async function verifyAtPlace(
 ): Promise<ArchiveSummary> {
   const own = await openNamedKeys(named);
   if (place.kind === 'file') {
-    const found = await openForeignFile(place.path, { signal });
+    const onProgress = ({ bytes }: { readonly bytes: number }) => io.onProgress?.(bytes);
+    const found = await openForeignFile(place.path, { signal, onProgress });
     await found?.close();
     if (found !== undefined) return found.summary;
     await refuseFolder(place);
     const open = async () => createReadStream(place.path, { highWaterMark: readBytes });
-    return verifyWhole(open, place, { signal, keys: own });
+    return verifyWhole(open, place, { signal, keys: own, onProgress });
   }
   const { store, keys } = await openStoreAt(place, io);
   try {
@@ -241,7 +244,7 @@ async function verifyAtPlace(
 async function verifyWhole(
   open: () => Promise<AsyncIterable<Uint8Array>>,
   place: TypedPlace,
-  options: Pick<VerifyOptions, 'keys' | 'signal'>,
+  options: Pick<VerifyOptions, 'keys' | 'signal' | 'onProgress'>,
 ): Promise<ArchiveSummary> {
   const summary = await verifyAnyForm(await open(), options).catch(rethrowWithName(place));
   if (summary.meta.raftsman?.engine !== changesEngine) return summary;

@@ -30,7 +30,9 @@ export interface ChangeDiff {
 export interface ChangedObject extends ObjectKey {
   /** As kubectl takes it: `Deployment`, or `widgets.shop.test`. */
   readonly kind: string;
-  /** Only if the data hold several Kubernetes. */
+  /** Of its Kubernetes. */
+  readonly prefix: string;
+  /** The same, but only if the data hold several Kubernetes. */
   readonly etcdPrefix: string | undefined;
 }
 

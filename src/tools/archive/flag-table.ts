@@ -44,6 +44,7 @@ const flags = {
   'etcd-prefix': { type: 'string' },
   'encryption-config': { type: 'string' },
   clean: { type: 'boolean' },
+  'for-replace': { type: 'boolean' },
   into: { type: 'string' },
   'into-tls-dir': { type: 'string' },
   'into-user': { type: 'string' },
@@ -61,7 +62,7 @@ const flags = {
 } as const;
 
 const ofMembers = ['endpoints', 'local', 'cluster', 'engine', 'tls-dir', 'user'] as const;
-const ofSelection = [...ofMembers, 'cluster-id', 'prefix', 'in', 'etcd-prefix'] as const;
+const ofSelection = [...ofMembers, 'cluster-id', 'prefix', 'in', 'namespace', 'etcd-prefix'] as const;
 
 /** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
 const own = {
@@ -70,7 +71,7 @@ const own = {
   verify: [],
   list: ['cluster', 'cluster-id', 'namespace', 'last', 'output'],
   log: [...ofSelection, 'encryption-config', 'since', 'until', 'what', 'diff', 'with-status', 'output'],
-  get: [...ofSelection, 'encryption-config', 'at', 'clean', 'output'],
+  get: [...ofSelection, 'encryption-config', 'at', 'clean', 'for-replace', 'output'],
   diff: [...ofSelection, 'encryption-config', 'since', 'until', 'output'],
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
   usage: [...ofMembers, 'cluster-id', 'prefix', 'at', 'output'],
@@ -84,6 +85,7 @@ const own = {
 } satisfies Record<string, readonly (keyof typeof flags)[]>;
 
 export type Verb = keyof typeof own;
+export const isVerb = (word = ''): word is Verb => Object.hasOwn(own, word);
 export type FlagValues = ReturnType<typeof parseFlags>['values'];
 
 export function parseFlags(argv: readonly string[]) {
@@ -94,6 +96,11 @@ export function parseFlags(argv: readonly string[]) {
   } catch (error) {
     throw new UsageError(flagFault(error, (name) => nearest(name, Object.keys(flags))));
   }
+}
+
+export function takesFlag(verb: Verb, flag: string): boolean {
+  const lists: readonly (readonly string[])[] = Object.values(own);
+  return lists.every((list) => !list.includes(flag)) || (own[verb] as readonly string[]).includes(flag);
 }
 
 /** Refuses the flags of other verbs. */
@@ -115,7 +122,6 @@ export function parseVerb(word: string | undefined, values: FlagValues): Verb {
 
 /** The flag that a user means, if the verb does not take the typed one. */
 const mistaken: Readonly<Record<string, string>> = {
-  namespace: 'in',
   since: 'at',
   until: 'at',
   at: 'since',

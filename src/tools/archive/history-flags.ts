@@ -41,11 +41,16 @@ export interface SelectingCommand extends HistoryCommand {
   readonly encryptionConfig: string | undefined;
 }
 
-export interface GetCommand extends SelectingCommand {
-  readonly verb: 'get';
+/** Which moment `get` prints, and how. */
+export interface Printing {
   readonly at: When;
   readonly output: 'yaml' | 'json' | 'value' | undefined;
-  readonly isClean: boolean;
+  /** The flag that asks for objects as manifests. */
+  readonly manifest: 'clean' | 'for-replace' | undefined;
+}
+
+export interface GetCommand extends SelectingCommand, Printing {
+  readonly verb: 'get';
 }
 
 export interface DiffCommand extends SelectingCommand {
@@ -140,11 +145,20 @@ export function parseLog(values: FlagValues, words: readonly string[], now: numb
 export const parseDiffFlags = (values: Pick<FlagValues, 'diff' | 'with-status'>): LogCommand['diff'] =>
   values.diff || values['with-status'] ? { withStatus: values['with-status'] === true } : undefined;
 
-export function parseGet(values: FlagValues, words: readonly string[], now: number): GetCommand {
-  const { clean: isClean = false } = values;
-  const output = parseOutput(values.output, ['yaml', 'json', 'value']) ?? (isClean ? 'yaml' : undefined);
-  if (isClean && output === 'value') throw new UsageError('--clean prints yaml or json: leave out -o value');
-  return { verb: 'get', ...parseSelecting('get', values, words), at: parseWhen('at', values, now), output, isClean };
+export const parseGet = (values: FlagValues, words: readonly string[], now: number): GetCommand => ({
+  verb: 'get',
+  ...parsePrinting(values, now),
+  ...parseSelecting('get', values, words),
+});
+
+export function parsePrinting(
+  values: Pick<FlagValues, 'at' | 'output' | 'clean' | 'for-replace'>,
+  now: number,
+): Printing {
+  const manifest = (['for-replace', 'clean'] as const).find((flag) => values[flag]);
+  const output = parseOutput(values.output, ['yaml', 'json', 'value']) ?? (manifest && 'yaml');
+  if (manifest && output === 'value') throw new UsageError(`--${manifest} prints yaml or json: leave out -o value`);
+  return { at: parseWhen('at', values, now), output, manifest };
 }
 
 export function parseDiff(values: FlagValues, words: readonly string[], now: number): DiffCommand {
@@ -192,7 +206,8 @@ function parseSelecting(verb: string, values: FlagValues, typed: readonly string
   const { keys, prefix, until, 'encryption-config': encryptionConfig } = values;
   const files = (values.endpoints ?? values.store ?? values.local) === undefined ? typed.slice(0, 1) : [];
   const isOfObjects = verb === 'put-back' && until !== undefined && prefix === undefined;
-  const selection = { ...parseSelection(values, typed.slice(files.length)), isOfObjects };
+  const namespaces = [values.in ?? [], values.namespace ?? []].flat();
+  const selection = { ...parseSelection({ ...values, in: namespaces }, typed.slice(files.length)), isOfObjects };
   return { source: parseSource(verb, values, files), keys, selection, encryptionConfig };
 }
 

@@ -6,7 +6,7 @@ import { KUBERNETES_FOLDER } from './kubeadm-flags.ts';
 import type { MembersNamed } from './source-flags.ts';
 
 const USUAL_ADDRESS = 'https://127.0.0.1:2379';
-const rancherFolders = { k3s: '/var/lib/rancher/k3s/server/tls/etcd', RKE2: '/var/lib/rancher/rke2/server/tls/etcd' };
+const rancherFolders = { k3s: '/var/lib/rancher/k3s/server', RKE2: '/var/lib/rancher/rke2/server' };
 
 export interface LocalEtcd extends Pick<MembersNamed, 'endpoints' | 'tlsFolder'> {
   /** What has installed it. */
@@ -42,9 +42,17 @@ async function findOfKubeadm(root: string): Promise<LocalEtcd | undefined> {
 
 async function findOfRancher(root: string): Promise<LocalEtcd | undefined> {
   for (const [distribution, folder] of Object.entries(rancherFolders)) {
-    const tlsFolder = join(root, folder);
-    const names = await readdir(tlsFolder).catch((error) => (error.code === 'ENOENT' ? [] : Promise.reject(error)));
-    if (names.length > 0) return { distribution, endpoints: USUAL_ADDRESS, tlsFolder };
+    const tlsFolder = join(root, folder, 'tls/etcd');
+    if ((await listNames(tlsFolder)).length === 0) continue;
+    // It writes the certificates in any case.
+    if ((await listNames(join(root, folder, 'db'))).includes('etcd'))
+      return { distribution, endpoints: USUAL_ADDRESS, tlsFolder };
+    throw new Error(
+      `this server of ${distribution} runs no etcd: it keeps its data in SQLite, or in an external database. Raftsman reads only etcd, which k3s starts with --cluster-init`,
+    );
   }
   return undefined;
 }
+
+const listNames = (folder: string): Promise<string[]> =>
+  readdir(folder).catch((error) => (error.code === 'ENOENT' ? [] : Promise.reject(error)));

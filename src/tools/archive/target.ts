@@ -71,7 +71,7 @@ export async function openStoreAt(place: StoreFile, io: Terminal) {
 }
 
 export const noteTo = (io: Terminal) => (text: string) =>
-  io.stderr(`raftsman archive: ${escapeControls(reword(text))}\n`);
+  io.note ? io.note(text) : io.stderr(`raftsman archive: ${escapeControls(reword(text))}\n`);
 
 async function exists(path: string): Promise<boolean> {
   return access(path).then(

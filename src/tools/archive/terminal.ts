@@ -15,6 +15,12 @@ export interface Terminal {
   /** Writes to the same place as `stdout`. Absent if that is a terminal, where bytes could do harm. */
   readonly writeBytes?: ((bytes: Uint8Array) => void) | undefined;
   readonly stderr: (text: string) => void;
+  /** Takes the lines beside the output. Default: `stderr`, behind the program's name. */
+  readonly note?: (text: string) => void;
+  /** `stderr` is a terminal. */
+  readonly showsProgress?: boolean;
+  /** Gets how much of an archive was read. */
+  readonly onProgress?: (bytes: number, totalBytes?: number) => void;
   /** Absent if `stdout` is no terminal. */
   readonly columns?: number | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -40,6 +46,7 @@ export const terminal: Terminal = {
   stdout: (text) => void process.stdout.write(text),
   writeBytes: isatty(1) ? undefined : (bytes) => void process.stdout.write(bytes),
   stderr: (text) => void process.stderr.write(text),
+  showsProgress: isatty(2),
   columns: isatty(1) ? process.stdout.columns : undefined,
   env: process.env,
 };

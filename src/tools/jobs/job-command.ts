@@ -18,6 +18,7 @@ export async function runJob(
     collectLess();
     return runPrepare(argv.slice(1), env, output);
   }
+  if (argv[0] === 'read') return (await import('./read-command.ts')).runRead(argv.slice(1), env, output);
   const { runArchiveJob } = await import('./archive-command.ts');
   return runArchiveJob(argv, env, output, { onLoaded: collectLess });
 }

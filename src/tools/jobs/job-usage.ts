@@ -6,6 +6,7 @@ const verbs = Object.entries(jobVerbs).map(([verb, { help }]) => `  ${verb.padEn
 export const usage = `usage: raftsman job VERB [flags]        what the operator runs in the pods of Jobs
 
 ${verbs.join('\n')}
+  read     NAMESPACE/CLUSTER: pass that cluster's listings and stored bytes to the plugin, over stdout, until stdin closes
   prepare  prepare the disk of a member of Etcd. An empty disk is accepted only for a new cluster, or for a member that joins
              --data-dir DIR             the data folder of the member
              --adopt DIR                restored data to use, unless the member has data

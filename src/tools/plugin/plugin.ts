@@ -24,6 +24,7 @@ const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Runn
   resume: async () => (await import('./suspend.ts')).suspendOrResume,
   verify: async () => (await import('./verify.ts')).verify,
   changes: async () => (await import('./history/changes.ts')).changes,
+  get: async () => (await import('./history/get-moment.ts')).getMoment,
   usage: async () => (await import('./history/show-usage.ts')).showUsage,
   compact: async () => (await import('./runs.ts')).compact,
   undelete: async () => (await import('./restore/undelete.ts')).undelete,

@@ -1,15 +1,19 @@
 /** One command's connection to Kubernetes, and what every command looks up there. */
+
 import type { AnyCluster } from '../../api/cluster.ts';
-import { raftCluster } from '../../api/kinds.ts';
+import { raftCluster, raftSnapshot } from '../../api/kinds.ts';
 import { systemClock } from '../../base/clock.ts';
 import { type ApiTransport, createTransport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
 import type { KubeClient, ListSelection } from '../../kube/contract.ts';
 import { ApiError, isNotFound } from '../../kube/errors.ts';
+import { persistentVolumeClaims } from '../../kube/kinds.ts';
 import { fromKubeconfig, type KubeconfigConnection } from '../../kube/kubeconfig.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import type { Named } from '../../operator/overview/shown.ts';
+import { CLUSTER } from '../../operator/resources/labels.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
+import { counted } from '../../operator/resources/units.ts';
 import { parseRequestTimeout, pickOverrides } from './flags/connection-flags.ts';
 import type { PluginCommand, PluginFlags } from './flags/plugin-flags.ts';
 import type { Screen } from './screen.ts';
@@ -88,6 +92,15 @@ export class Session {
     const found = await this.findCluster(name);
     if (found) return found;
     const absent = notFound('RaftCluster', this.ref(name), await this.visible(anyCluster));
+    const [snapshots, claims] = await Promise.all([
+      this.visible(raftSnapshot),
+      this.visible(persistentVolumeClaims, { labelSelector: `${CLUSTER}=${name}` }),
+    ]);
+    const saved = snapshots.filter(({ spec }) => spec.clusterName === name);
+    if (saved.length + claims.length > 0)
+      throw new Failure(
+        `${absent}. It has left ${counted(claims.length, 'disk')} and ${counted(saved.length, 'snapshot')}. To get it back, apply it again`,
+      );
     throw new Failure(`${absent}. "kubectl raftsman status -A" lists all namespaces`);
   }
 

@@ -129,7 +129,7 @@ async function kubectl(...args: string[]): Promise<string> {
 }
 
 function create(items: readonly object[]): Promise<string> {
-  writeFileSync(join(folder, 'objects.yaml'), items.map(formatYaml).join('---\n'));
+  writeFileSync(join(folder, 'objects.yaml'), items.map((one) => formatYaml(one)).join('---\n'));
   return kubectl('create', '-f', join(folder, 'objects.yaml'));
 }
 

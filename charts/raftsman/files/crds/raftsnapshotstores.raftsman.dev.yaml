@@ -462,7 +462,7 @@ spec:
                   default: AnyNamespace
                 compression:
                   description: "The compression of new archives. Gzip: HashiCorp's programs can read them too. Zstd: faster. Existing
-                    archives can be restored either way. Default: Gzip."
+                    archives can be restored either way. Default: Zstd, but Gzip for Vault, Nomad and Consul."
                   type: string
                   enum:
                     - Gzip

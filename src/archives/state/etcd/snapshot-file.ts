@@ -55,7 +55,7 @@ export class Seal {
     if (!seal.equals(this.#tail))
       throw new ArchiveError(
         'ARCHIVE_HASH_MISMATCH',
-        'the etcd snapshot is damaged: the SHA-256 at its end is not that of what comes before. Copy it again, or take another one',
+        'the etcd snapshot is damaged: the SHA-256 at its end is not that of what comes before. Copy it again, or take another one. If a tool such as etcdutl has opened it, its keys may be sound: head -c -32 FILE > COPY makes a copy that is read without that check',
       );
     const whole = plain.digest();
     return { seal, sealed: true, plain: whole, state: whole };

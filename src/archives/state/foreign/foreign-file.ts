@@ -10,6 +10,8 @@ import { formOf, headBytes } from './foreign-form.ts';
 export interface ForeignFile extends ForeignSnapshot {
   /** The file that was read. */
   readonly path: string;
+  /** It has the unpacked snapshot, and must not be written. */
+  readonly file: FileHandle;
   /** Can be read any number of times until `close`. */
   state(): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
@@ -24,7 +26,7 @@ const databases = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'se
  */
 export async function openForeignFile(
   named: string,
-  { signal, onProgress }: Pick<VerifyOptions, 'signal' | 'onProgress'> = {},
+  { signal, onProgress, digest = true }: Pick<VerifyOptions, 'signal' | 'onProgress' | 'digest'> = {},
 ): Promise<ForeignFile | undefined> {
   const path = await databaseAt(named);
   if (path === undefined) return undefined;
@@ -39,7 +41,7 @@ export async function openForeignFile(
     const before = await source.stat();
     if (form.unpack !== undefined) spool = await openNameless(tmpdir());
     const file = spool ?? source;
-    const looking = { form, file, isCopied: spool !== undefined, folder: tmpdir(), digest: true, signal, onProgress };
+    const looking = { form, file, isCopied: spool !== undefined, folder: tmpdir(), digest, signal, onProgress };
     const found = await examineForeign(piecesOf(source), looking).catch(async (error: unknown) => {
       throw (await hasChanged(source, before)) ? inUseError() : error;
     });
@@ -48,7 +50,7 @@ export async function openForeignFile(
       await source.close();
       await spool?.close();
     };
-    return { ...found, path, state: () => stateOf(file, found, signal), close };
+    return { ...found, path, file, state: () => stateOf(file, found, signal), close };
   } catch (error) {
     await source.close();
     await spool?.close();

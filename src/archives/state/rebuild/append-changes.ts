@@ -93,6 +93,29 @@ export async function appendChanges(
   return { revision, count };
 }
 
+/** The same for a choice of changes, in their order. The state's leases and its number of keys stay as they were. Resolves to their count. */
+export async function appendSome(
+  { end }: OpenedForChanges,
+  changes: AsyncIterable<Iterable<ChangeEntry>>,
+): Promise<number> {
+  const fields = new RecordView();
+  let [revision, count] = [end.revision, 0];
+  for await (const piece of changes) {
+    for (const change of piece) {
+      readFields(change, fields);
+      end.add(change, fields);
+      [revision, count] = [change.revision, count + 1];
+    }
+    await end.flush();
+  }
+  await end.close(
+    revision,
+    Array.from(end.leases, ([id, ttl]) => ({ id, ttl })),
+    0,
+  );
+  return count;
+}
+
 function outOfOrderError({ revision, sub }: ChangeEntry, reached: number): ArchiveError {
   if (revision > reached + 1)
     return momentMissing(

@@ -89,7 +89,7 @@ export class RecordChooser implements AsyncDisposable {
   };
 
   async choose(
-    changes: AsyncIterable<Iterable<ChangeEntry>>,
+    changes: AsyncIterable<Iterable<ChangeEntry>> | readonly never[],
     moment: number,
     signal?: AbortSignal,
   ): Promise<KeptRecords> {

@@ -1,12 +1,13 @@
 /** Lets an etcd begin at a higher revision than its data have, as `etcdutl snapshot restore --bump-revision --mark-compacted` does. */
+
 import type { FileHandle } from 'node:fs/promises';
 import { revisionKey } from '../../format/etcd/backend-writer.ts';
 import { Bolt } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readAt } from '../../format/file.ts';
 import type { DigestOptions } from '../digest/digest-file.ts';
-import { openEtcdHistory } from '../etcd/etcd-history.ts';
 import { openEtcdEnd } from './etcd-end.ts';
+import { RecordChooser } from './kept-records.ts';
 
 /** `revision` must be above all in the file. `meta`: other entries to set in the bucket of that name. */
 export async function writeRaised(
@@ -37,17 +38,9 @@ export async function raiseDatabase(file: FileHandle, revision: number, options:
 }
 
 async function dropHistory(file: FileHandle, options: DigestOptions): Promise<void> {
-  const history = await openEtcdHistory(file);
-  const live = history.places();
-  await history.fingerprint(history.newest, { ...options, live });
-  const numbers: number[] = [];
-  await history.recordsHash(history.newest, live, options.signal, (_record, _key, _value, number) =>
-    numbers.push(number),
-  );
-  const end = await openEtcdEnd(file, () => {}, options.signal);
-  // Both walks count the records in the same order.
-  let next = 0;
-  await end.compact((number) => number === numbers[next] && ++next > 0, options);
+  await using chooser = await RecordChooser.open({ what: 'keys' }, options);
+  const end = await openEtcdEnd(file, chooser.note, options.signal);
+  await end.compact((await chooser.choose([], end.revision, options.signal)).inState, options);
   const leases = Array.from(end.leases, ([id, ttl]) => ({ id, ttl }));
-  await end.close(history.newest, leases, 0);
+  await end.close(end.revision, leases, 0);
 }

@@ -39,7 +39,7 @@ function adviceOn(code: StoreErrorCode, volume: string): string | undefined {
   const user = process.geteuid?.();
   switch (code) {
     case 'STORE_ACCESS_DENIED':
-      return `${volume} does not let user ${user} in: give the folder to that user (on a file server: chown ${user}), or use a StorageClass whose driver knows fsGroup`;
+      return `${volume} does not let user ${user} in: give the folder to that user (on a file server: chown -R ${user}), or use a StorageClass whose driver knows fsGroup`;
     case 'STORE_NOT_WRITABLE':
       return `${volume} is read-only: name a claim that can be written, of access mode ReadWriteOnce or ReadWriteMany`;
     case 'STORE_FULL':

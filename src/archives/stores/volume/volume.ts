@@ -19,8 +19,8 @@ import { translateVolume } from './volume-errors.ts';
 
 /** Prefix of files that are being written. No key has a name that begins with a dot, so they are never taken for objects. */
 const partialPrefix = '.partial-';
-/** A put that was killed leaves its file. After this time, no process is writing it any more. Milliseconds. */
-const partialLifetimeMs = 24 * 60 * 60 * 1000;
+/** A put that was killed leaves its file. No Job goes on for so long after its last write. Milliseconds. */
+const partialLifetimeMs = 60 * 60 * 1000;
 
 const volumeCure = 'name a RaftSnapshotStore with a bucket';
 
@@ -188,7 +188,11 @@ export class VolumeStore implements Store {
     const found = await stat(this.#mount).catch(() => undefined);
     if (found?.isDirectory() !== true)
       throw new StoreError('STORE_FOLDER_MISSING', `${this.#mount} is not a folder: mount the store's volume there`);
-    const names = first ? await listForeignFiles(this.location, within) : undefined;
+    const refuse = (error: unknown) =>
+      Promise.reject(
+        this.#translate('list', (error as { path?: string }).path?.slice(this.location.length + 1) ?? '', error),
+      );
+    const names = first ? await listForeignFiles(this.location, within).catch(refuse) : undefined;
     if (names === undefined) {
       if (write) await this.#tryWriting();
       return [];

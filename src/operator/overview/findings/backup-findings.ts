@@ -44,7 +44,12 @@ export function findBackupLack(
   if (recorded?.id === 'TakingBackup') return recorded;
   const [stuck] = troubles;
   if (stuck) return { ...stuck, id: 'BackupOverdue', title: `${lack}. ${stuck.title}`, follows: [] };
-  const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
+  const skipping = cluster.status?.restoredFrom
+    ? `. If this is a clone that needs none, annotate it with ${SKIP_SNAPSHOTS}=true`
+    : '';
+  const schedule = backedUp
+    ? ''
+    : `. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended${skipping}`;
   const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
   if (stores?.length === 0)
     return {

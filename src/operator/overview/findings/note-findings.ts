@@ -1,4 +1,5 @@
 /** Findings that leave HEALTH as it is. Pure. */
+
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -6,6 +7,7 @@ import { findAdvice } from '../../resources/advice.ts';
 import { declaredNameOf, LEADER, POLICY } from '../../resources/labels.ts';
 import { listOddMembers } from '../../resources/odd-members.ts';
 import { chooseChanges } from '../changes-row.ts';
+import { kubectlCommand, namedAs } from '../cluster-state.ts';
 import type { Cause, Finding } from '../finding.ts';
 import { describeKeyDrops } from '../key-drop-words.ts';
 import { listLostHistories } from '../lost-histories.ts';
@@ -32,7 +34,12 @@ export function listNotes(cluster: AnyCluster, own: Own, now: number) {
   const taken = own.runs.filter((run) => run.kind === 'RaftSnapshot');
   const archiving = own.policies.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
   const notes: (Finding | false | undefined)[] = [
-    hibernates(cluster) && { id: 'Hibernated', title: 'Hibernated', message: 'spec.replicas is 0' },
+    hibernates(cluster) && {
+      id: 'Hibernated',
+      title: 'Hibernated',
+      message: `spec.replicas is 0. To wake it, set that to ${status?.size || 'its number of members'}`,
+      command: kubectlCommand('edit', cluster.kind, namedAs(cluster)),
+    },
     !isTrue(status?.conditions, 'BackedUp') && {
       id: 'NotBackedUpYet',
       title: 'a policy has no snapshot of it yet',

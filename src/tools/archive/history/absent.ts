@@ -4,17 +4,12 @@ import { findDeletions } from '../../../archives/moments/key-deletions.ts';
 import { inTurns } from '../../../archives/state/digest/digest-file.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
-import type { HistoryAtMoment } from './open-source.ts';
+import type { ReadPast } from './looking.ts';
 import { narrowTo, type Selected } from './selection.ts';
 import { formatText } from './shown-value.ts';
 
 /** Throws for the first named key or object that is not among those that were found. */
-export async function expectNamed(
-  past: HistoryAtMoment,
-  selected: Selected,
-  found: readonly string[],
-  signal: AbortSignal,
-) {
+export async function expectNamed(past: ReadPast, selected: Selected, found: readonly string[], signal: AbortSignal) {
   const name = selected.names.find((one) => !found.some(narrowTo(selected, one)));
   if (name === undefined) return;
   const isWanted = narrowTo(selected, name);
@@ -54,11 +49,7 @@ export async function expectKnownObjects(
   await findObject(history, selected.names[0]!, { namespace, etcdPrefix, signal });
 }
 
-export async function describeEmpty(
-  past: HistoryAtMoment,
-  { of, isWanted }: Selected,
-  signal: AbortSignal,
-): Promise<string> {
+export async function describeEmpty(past: ReadPast, { of, isWanted }: Selected, signal: AbortSignal): Promise<string> {
   const empty = `no such ${of} at revision ${past.revision}`;
   const deletions = await findEarlierDeletions(past, isWanted, signal);
   if (deletions.length === 0) return empty;
@@ -69,7 +60,7 @@ export async function describeEmpty(
 }
 
 /** For each key that was deleted by then, the revision at which its last deletion began. Sorted. */
-async function findEarlierDeletions({ decrypted, revision }: HistoryAtMoment, isWanted: IsWanted, signal: AbortSignal) {
+async function findEarlierDeletions({ decrypted, revision }: ReadPast, isWanted: IsWanted, signal: AbortSignal) {
   const deletions = await findDeletions(decrypted, 0, isWanted, signal);
   return [...deletions.values()]
     .flatMap((all) => all.findLast(({ ended }) => ended !== undefined && ended <= revision)?.began ?? [])

@@ -32,6 +32,14 @@ export function findAuthor(
   return another === undefined && typeof manager === 'string' && manager !== '' ? manager : undefined;
 }
 
+/** The programs that apply these objects on the server side. A patch takes fields from them. */
+export function listAppliers(...objects: readonly KubernetesObject[]): string[] {
+  const applies = objects
+    .flatMap(listEntries)
+    .filter((entry) => entry['operation'] === 'Apply' && !entry['subresource']);
+  return [...new Set(applies.map((entry) => String(entry['manager'])))];
+}
+
 function listEntries(object: KubernetesObject | undefined): JsonObject[] {
   const entries = object?.metadata['managedFields'];
   return Array.isArray(entries) ? entries.filter(isJsonObject) : [];

@@ -1,7 +1,9 @@
 /** `--diff`: compares each listed change with the key's value before it. It holds one value for each key that exists and changes. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { listLostFields, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
+import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import type { ChangeDiff } from '../change-lines.ts';
 import { findAuthor } from './change-author.ts';
@@ -65,10 +67,11 @@ export class ChangeDiffs {
     const { withStatus } = this.#options;
     if (change && !withStatus && isUpkeep(change)) return void this.quiet++;
     const isEncrypted = [before, after].some((value) => value?.stored.kind === 'encrypted');
-    this.last = isEncrypted ? 'encrypted' : change;
+    const author = now && (old || !before) ? findAuthor(old?.object, now.object, madeAfter) : undefined;
+    this.last = isEncrypted ? 'encrypted' : change && { ...change, author };
     const texts = formatBothValues(before, after, withStatus ? (object) => object : withoutUpkeep);
     const lines = ((old ?? now) ? outlineChanges : diffLines)(...texts);
-    return { lines, author: now && (old || !before) ? findAuthor(old?.object, now.object, madeAfter) : undefined };
+    return { lines, author };
   }
 
   #decode(key: string, bytes: Buffer): ComparedValue {
@@ -85,9 +88,18 @@ export class ChangeDiffs {
 
 /** Fields that this release does not know may have changed, unless the write was one of the status. */
 function isUpkeep({ before, after }: ObjectChange): boolean {
-  if (!isDeepStrictEqual(withoutUpkeep(before.object), withoutUpkeep(after.object))) return false;
+  if (!isDeepStrictEqual(toUsersPart(before.object), toUsersPart(after.object))) return false;
   const isWhole = [before, after].every((value) => value.isKindKnown && listLostFields(value).length === 0);
   return isWhole || !isDeepStrictEqual(before.object['status'], after.object['status']);
+}
+
+/** Also without the stored version, which follows a CRD, and the taints that follow a node's state, as after `kubectl cordon`. */
+function toUsersPart(stored: KubernetesObject): object {
+  const { apiVersion, ...object } = withoutUpkeep(stored);
+  if (apiVersion !== 'v1' || object.kind !== 'Node') return object;
+  const taints = [fieldAt(stored, 'spec', 'taints') ?? []].flat();
+  const own = taints.filter((taint) => !/^node\.kubernetes\.io\/(?!out-of-service)/.test(`${fieldAt(taint, 'key')}`));
+  return { ...object, spec: { ...(stored['spec'] as object), taints: own } };
 }
 
 export const describeQuiet = (count: number): string =>

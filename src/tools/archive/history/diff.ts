@@ -1,4 +1,5 @@
 /** `raftsman archive diff`: the keys, or the objects of Kubernetes, that were added, changed and deleted between two moments. */
+
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
 import { type ListedKey, mapKeysAt } from '../../../archives/state/records-at.ts';
@@ -6,6 +7,7 @@ import { UsageError } from '../flag-table.ts';
 import type { DiffCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
 import { compareMoments, type Difference } from './compare-moments.ts';
+import { toNameFilter } from './key-filter.ts';
 import { diffLines } from './line-diff.ts';
 import { type Looking, type View, withLooking } from './looking.ts';
 import { printData, printTable } from './output.ts';
@@ -23,7 +25,7 @@ import {
 import { type ComparedValue, formatBothValues } from './value-lines.ts';
 
 export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
-  withLooking(command, io, signal, async (looking) => {
+  withLooking({ ...command, onlyKeys: toNameFilter(command.selection) }, io, signal, async (looking) => {
     const from = await looking.open(command.since);
     const to = await looking.open(command.until);
     const since = from.past.revision;

@@ -1,6 +1,6 @@
 /** `raftsman archive get`: the keys, or the objects of Kubernetes, that a cluster had at a moment. */
 import { ArchiveError } from '../../../archives/format/types.ts';
-import { cleanObject } from '../../../archives/kubernetes/clean-object.ts';
+import { cleanObject, toReplacement } from '../../../archives/kubernetes/clean-object.ts';
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import {
   type ListedKey,
@@ -10,12 +10,12 @@ import {
   type StoredKey,
 } from '../../../archives/state/records-at.ts';
 import { UsageError } from '../flag-table.ts';
-import type { GetCommand } from '../history-flags.ts';
+import type { GetCommand, Printing } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
 import { describeEmpty, expectNamed } from './absent.ts';
-import { type Looking, withLooking } from './looking.ts';
-import type { HistoryAtMoment } from './open-source.ts';
-import { printData, printTable, printValue } from './output.ts';
+import { toNameFilter } from './key-filter.ts';
+import { type Looking, type ReadPast, type ReadView, withLooking } from './looking.ts';
+import { printData, printItems, printTable, printValue } from './output.ts';
 import type { Selected, SelectedObjects } from './selection.ts';
 import {
   compareObjectNames,
@@ -32,40 +32,47 @@ import {
   toValueFields,
 } from './shown-value.ts';
 
-export const get = (command: GetCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
-  withLooking(command, io, signal, async (looking) => {
-    const { output, isClean } = command;
-    const { past, selected } = await looking.open(command.at);
-    if (isClean && selected.of === 'keys')
-      throw new UsageError('--clean is for objects of Kubernetes: name them as KIND/NAME, or with --in');
-    const { history, revision } = past;
-    if (output === undefined) {
-      const listed = await listKeysAt(history, revision, selected.isWanted, signal);
-      await checkFound(looking, past, selected, listed);
-      if (listed.size === 0) return;
-      return selected.of === 'keys' ? listKeys(io, listed) : listObjects(looking, past, selected, listed);
-    }
-    const found = await readKeysAt(history, revision, selected.isWanted, signal);
-    await checkFound(looking, past, selected, found);
-    const keys = sortKeys(found);
-    if (output === 'value') {
-      if (keys.length !== 1 || selected.names.length !== 1)
-        throw new UsageError(`-o value prints one value: name one KEY, or one KIND/NAME with --in its namespace`);
-      return printValue(io, keys[0]!.value);
-    }
-    const data =
-      selected.of === 'keys'
-        ? toKeyData(looking, past, selected, keys)
-        : toObjectData(looking, selected, keys, isClean);
-    printData(io, data, output);
+export function get(command: GetCommand, io: Terminal, signal: AbortSignal): Promise<void> {
+  const { source, selection, at } = command;
+  return withLooking({ ...command, onlyKeys: toNameFilter(selection) }, io, signal, async (looking) => {
+    const present =
+      source.kind === 'members' && at === undefined
+        ? await (await import('./present-keys.ts')).readPresent(source, selection, io.env, signal)
+        : undefined;
+    await printMoment(looking, present ?? (await looking.open(at)), command);
   });
+}
 
-async function checkFound(
-  looking: Looking,
-  past: HistoryAtMoment,
-  selected: Selected,
-  found: ReadonlyMap<string, unknown>,
-) {
+export async function printMoment(looking: Looking, { past, selected }: ReadView, form: Printing): Promise<void> {
+  const { io, signal } = looking;
+  const { output, manifest } = form;
+  if (manifest && selected.of === 'keys')
+    throw new UsageError(`--${manifest} is for objects of Kubernetes: name them as KIND/NAME, or with --in`);
+  const { history, revision } = past;
+  if (output === undefined) {
+    const listed = await listKeysAt(history, revision, selected.isWanted, signal);
+    await checkFound(looking, past, selected, listed);
+    if (listed.size === 0) return;
+    return selected.of === 'keys' ? listKeys(io, listed) : listObjects(looking, past, selected, listed);
+  }
+  const found = await readKeysAt(history, revision, selected.isWanted, signal);
+  await checkFound(looking, past, selected, found);
+  const keys = sortKeys(found);
+  if (output === 'value') {
+    if (keys.length !== 1 || selected.names.length !== 1)
+      throw new UsageError(`-o value prints one value: name one KEY, or one KIND/NAME with --in its namespace`);
+    return printValue(io, keys[0]!.value);
+  }
+  if (selected.of === 'keys')
+    return printItems(io, (entries) => ({ revision, keys: entries }), toKeyEntries(looking, selected, keys), output);
+  const objects = toObjects(looking, selected, keys, manifest);
+  // Nothing is printed if a named one cannot be.
+  const named = selected.names.length > 0 ? [...objects] : undefined;
+  if (named?.length === 1 && selected.names.length === 1) return printData(io, named[0]!, output);
+  printItems(io, (items) => ({ apiVersion: 'v1', kind: 'List', items }), named ?? objects, output);
+}
+
+async function checkFound(looking: Looking, past: ReadPast, selected: Selected, found: ReadonlyMap<string, unknown>) {
   await expectNamed(past, selected, [...found.keys()], looking.signal);
   if (found.size === 0) looking.note(await describeEmpty(past, selected, looking.signal));
 }
@@ -85,7 +92,7 @@ function listKeys(io: Terminal, listed: ReadonlyMap<string, ListedKey>): void {
 /** Decodes only the last value of each key, and keeps none. */
 async function listObjects(
   { io, decode, signal }: Looking,
-  { history, revision }: HistoryAtMoment,
+  { history, revision }: ReadPast,
   { kubernetes }: SelectedObjects,
   listed: ReadonlyMap<string, ListedKey>,
 ): Promise<void> {
@@ -104,35 +111,29 @@ async function listObjects(
   );
 }
 
-function toKeyData(
-  { decode, note }: Looking,
-  { revision }: HistoryAtMoment,
-  { names }: Selected,
-  keys: readonly StoredKey[],
-) {
-  const entries = keys.map((one) => {
+function* toKeyEntries({ decode, note }: Looking, { names }: Selected, keys: readonly StoredKey[]): Generator<object> {
+  for (const one of keys) {
     const { key, value, ...facts } = one;
     const stored = decode(one);
     const lack = describeLack(stored);
     if (lack !== undefined) note(`${formatKey(key)} ${lack}`);
-    return {
+    yield {
       ...toTextField('key', Buffer.from(key, 'latin1')),
       ...facts,
       ...toValueFields(value, stored, names.length === 0),
     };
-  });
-  return { revision, keys: entries };
+  }
 }
 
-/** One named object as it is, and others in a List, as kubectl prints them. A list goes on without an object that cannot be printed. */
-function toObjectData(
+/** A list goes on without an object that cannot be printed. */
+function* toObjects(
   { decode, note }: Looking,
   { names, kubernetes }: SelectedObjects,
   keys: readonly StoredKey[],
-  isClean: boolean,
-): object {
+  manifest: Printing['manifest'],
+): Generator<KubernetesObject> {
   const isNamed = names.length > 0;
-  const items = keys.flatMap((one): KubernetesObject[] => {
+  const convert = (one: StoredKey): KubernetesObject[] => {
     const stored = decode(one);
     const name = formatObjectName(nameObject(kubernetes, one.key, stored));
     const leaveOut = (why: string) => {
@@ -142,18 +143,18 @@ function toObjectData(
     };
     const lack = describeLack(stored);
     if (stored.kind !== 'object') return leaveOut(lack ?? 'is not an object: -o value prints its bytes');
-    if (!isClean) {
+    if (!manifest) {
       if (lack !== undefined) note(`${name} ${lack}`);
       return [isNamed ? stored.object : hideSecret(stored.object)];
     }
     if (!isNamed && isSecret(stored.object)) return leaveOut('is printed only if you name it');
     try {
-      return [cleanObject(stored)];
+      return [manifest === 'clean' ? cleanObject(stored) : toReplacement(stored)];
     } catch (error) {
       if (isNamed || !(error instanceof ArchiveError)) throw error;
       note(`left out: ${error.message}`);
       return [];
     }
-  });
-  return names.length === 1 && items.length === 1 ? items[0]! : { apiVersion: 'v1', kind: 'List', items };
+  };
+  for (const one of keys) yield* convert(one);
 }

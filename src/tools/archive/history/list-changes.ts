@@ -16,6 +16,7 @@ import type { Bound, LogCommand } from '../history-flags.ts';
 import type { ChangeDiffs } from './change-diffs.ts';
 import { makeRenewalLookup, makeTimeLookup } from './change-times.ts';
 import type { Dating } from './lease-times.ts';
+import { describeNoise, findNoise } from './namespace-noise.ts';
 import { type KeysToUndo, RevisionKeys } from './revision-keys.ts';
 import type { Selected } from './selection.ts';
 
@@ -28,6 +29,8 @@ export interface Listing extends Dating {
   readonly selected: Selected;
   /** For `--diff`. */
   readonly diffs?: ChangeDiffs | undefined;
+  /** Set for people. A namespace's list then leaves out what its controllers write all the time, and tells how much. */
+  readonly tellHidden?: ((text: string) => void) | undefined;
   /** Later revisions are listed without a time. */
   readonly lastDated?: number | undefined;
   /** `longestKey`: in bytes, of the changes that are listed. `findObject` tells which object of Kubernetes a key is. */
@@ -49,6 +52,16 @@ export interface WayBack {
   readonly keys: KeysToUndo | undefined;
   /** If the key is that of an object of Kubernetes. */
   readonly object: ChangedObject | undefined;
+  /** Of the last change. */
+  readonly lastRevision: number;
+  /** Where the last deletion of that key before the change began. */
+  readonly deletedAt: number | undefined;
+  /** The history has no later deletion of the key. */
+  readonly isLastDeletion: boolean;
+  readonly changeCount: number;
+  /** 2 stands for more than one. */
+  readonly keyCount: number;
+  readonly hasOnlyDeletions: boolean;
 }
 
 /** How many characters are written at once. */
@@ -58,7 +71,9 @@ const blockLength = 64 * 1024;
 export async function listChanges(wanted: WantedChanges, listing: Listing): Promise<WayBack | undefined> {
   const { history, times, renewals, lastDated, diffs, write, signal } = listing;
   const span = spanOf(wanted, history, listing);
-  const isSelected = listing.selected.isWanted;
+  const noise = listing.tellHidden && findNoise(listing.selected);
+  const isSelected = (key: string) => listing.selected.isWanted(key) && !noise?.(key);
+  let hidden = 0;
   const isInSpan = (revision: number) => span.from <= revision && revision <= span.to;
   const isOfKind = (isDeletion: boolean) => wanted.what.includes(isDeletion ? 'delete' : 'put');
   const read = (onChange: OnChange) => inTurns(history.changes(onChange), signal);
@@ -70,7 +85,11 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   await read((buffer, record, revision, isDeletion) => {
     const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
     if (isLandmarkKey(key)) landmarks.add(key);
-    if (!isInSpan(revision) || !isSelected(key)) return;
+    if (!isInSpan(revision) || !listing.selected.isWanted(key)) return;
+    if (noise?.(key)) {
+      if (isOfKind(isDeletion)) hidden++;
+      return;
+    }
     diffs?.plan(key, isDeletion ? undefined : record.version);
     if (!isOfKind(isDeletion)) return;
     lastKey = key;
@@ -96,11 +115,13 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
     const diff = diffs?.compare(key, earlier, time?.absentAt);
     if (diffs && !diff) return;
     const change = describeRecord(buffer, record, revision, version ?? deletedVersion, isDeletion);
-    output.add({ ...change, time, diff });
+    const isFolded = noise && diff && version === 1;
+    output.add({ ...change, time, diff: isFolded ? { ...diff, lines: [] } : diff }, key);
     together.note(change);
     lastKey = key;
   });
   const last = output.end();
+  if (hidden > 0) listing.tellHidden?.(describeNoise(hidden));
   if (last === undefined) return undefined;
   const key = Buffer.from(lastKey, 'latin1');
   // The last change in the span may be one that is only counted.
@@ -110,12 +131,17 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   }
   const { revision, version } = last;
   const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
+  const earlier = deletions.all.findLast(({ ended = revision }) => ended < revision);
   const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
   return {
     ...adviseWayBack(history, keyText(key), revision, deletion),
     what,
     keys: together.select(wanted.prefix),
     object: findObject(key),
+    lastRevision: revision,
+    deletedAt: earlier?.began,
+    isLastDeletion: earlier === deletions.all.at(-1),
+    ...output.counts,
   };
 }
 
@@ -140,13 +166,19 @@ class ListWriter {
   readonly #write: (text: string) => void;
   #block = '';
   #last: ListedChange | undefined;
+  #firstKey: string | undefined;
+  readonly counts = { changeCount: 0, keyCount: 1, hasOnlyDeletions: true };
 
   constructor(layout: ChangeLayout, write: (text: string) => void) {
     this.#layout = layout;
     this.#write = write;
   }
 
-  add(change: ListedChange): void {
+  add(change: ListedChange, key: string): void {
+    this.#firstKey ??= key;
+    this.counts.changeCount++;
+    if (key !== this.#firstKey) this.counts.keyCount = 2;
+    this.counts.hasOnlyDeletions &&= change.what === 'delete';
     const { head, between = '' } = this.#layout;
     this.#block += (this.#last === undefined ? head : between) + this.#layout.line(change);
     this.#last = change;
@@ -169,7 +201,14 @@ function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => Changed
     // The prefix of one Kubernetes may be below that of another, and is sorted after it.
     const prefix = prefixes.findLast((one) => isBelowPrefix(one, key));
     const parsed = prefix === undefined ? undefined : parseObjectKey(prefix, key);
-    return parsed && { ...parsed, kind: kindOfKey(parsed), etcdPrefix: prefixes.length > 1 ? prefix : undefined };
+    return (
+      parsed && {
+        ...parsed,
+        kind: kindOfKey(parsed),
+        prefix: prefix!,
+        etcdPrefix: prefixes.length > 1 ? prefix : undefined,
+      }
+    );
   };
 }
 

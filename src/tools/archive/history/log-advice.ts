@@ -1,52 +1,33 @@
-/** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. Pure. */
+/** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. */
 import { qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../../put-back/name-list.ts';
 import type { LogCommand } from '../history-flags.ts';
 import type { WayBack } from './list-changes.ts';
+import { isMixed, planUndo, type Undoing } from './object-undo.ts';
 import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-command.ts';
-import { formatUndoPatch, type ShownChange } from './undo-patch.ts';
 
-/** The last lines of the list. `change`: the last one, if the user has named its object alone, and has seen its lines. */
-export function adviseUndo(
+/** The last lines of the list. `key`: the archive that was read, if it is in a store. */
+export async function adviseUndo(
   command: LogCommand,
   key: string | undefined,
-  way: WayBack,
-  change: ShownChange | undefined,
-): string[] {
-  const undo = planUndo(way, change, toSourceWords(command, key), command.encryptionConfig);
+  undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
+): Promise<string[]> {
+  const { way } = undoing;
+  const named = ['raftsman', 'archive', 'get', ...toSourceWords(command, key), ...toSelectorWords(way)];
+  const formatGet = (flags: readonly string[]) => formatCommand([...named, ...flags]);
+  const undo = await planUndo({ ...undoing, formatGet, encryptionConfig: command.encryptionConfig });
   if (undo) return [undo.words, ...(undo.command === undefined ? [] : [`  ${undo.command}`])];
+  if (isMixed(way))
+    return ['To undo a change, name its object, and add --diff. For deleted objects, add --what delete.'];
+  // The last write is often one of the status, and only a diff passes over those.
+  if (way.object && way.what === 'changed')
+    return command.diff ? [] : ['To see what has changed, and how to undo that, add --diff.'];
   const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
-  // Running members have no command that takes a new object back.
+  // No command takes a new object back.
   if (way.revision !== undefined && commands.length === 0) return [];
   return [...(way.doubt ? [way.doubt] : []), way.words, ...commands];
 }
 
-/** Undefined unless an object was changed. `source`: the words with which `archive get` reads that history. `where`: in which Kubernetes. */
-export function planUndo(
-  way: WayBack,
-  change: ShownChange | undefined,
-  source: readonly string[],
-  encryptionConfig: string | undefined,
-  where = '',
-): { readonly words: string; readonly command?: string } | undefined {
-  if (way.object === undefined || change === undefined || way.what !== 'changed') return undefined;
-  const patch = formatUndoPatch(way.object, change);
-  if (patch === undefined)
-    return {
-      words:
-        'The last write has changed only what Kubernetes keeps. To undo the last other change, leave out --with-status.',
-    };
-  if ('command' in patch) return { words: `To undo this change${where}:`, command: patch.command };
-  const keyFile = change === 'encrypted' ? 'FILE' : encryptionConfig;
-  const flags = toFlags({ at: way.revision, 'encryption-config': keyFile });
-  const get = formatCommand(['raftsman', 'archive', 'get', ...source, ...toSelectorWords(way), ...flags, '--clean']);
-  return {
-    words: `${patch.obstacle}. This replaces the whole object${where}, so it also takes back all later changes:`,
-    command: `${get} | kubectl replace -f -`,
-  };
-}
-
-/** `key`: the archive that was read, if it is in a store. */
 export function adviseCommands(command: LogCommand, key: string | undefined, way: WayBack, revision: number): string[] {
   const { source } = command;
   const { what, object } = way;
@@ -57,11 +38,8 @@ export function adviseCommands(command: LogCommand, key: string | undefined, way
   const opening = toFlags({ 'encryption-config': command.encryptionConfig });
   const steps = {
     'look at it': what !== 'created' && format('get', ...opening, '-o', 'yaml'),
-    'put only that back':
-      object === undefined || what === 'deleted'
-        ? format('put-back', ...into, ...mode)
-        : what === 'changed' && `${format('get', ...opening, '--clean')} | kubectl replace -f -`,
-    'take all data back': formatWholeWay(command, key, revision),
+    'put only that back': (object === undefined || what === 'deleted') && format('put-back', ...into, ...mode),
+    'take all data back': object === undefined && formatWholeWay(command, key, revision),
   };
   return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));
 }

@@ -1,4 +1,5 @@
 /** `raftsman archive log`: lists the changes in an archive, or in a running cluster, since the last compaction. */
+
 import { stat } from 'node:fs/promises';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { type ChangedObject, ChangeTable, diffLayout, jsonLayout } from '../change-lines.ts';
@@ -8,6 +9,7 @@ import { noteTo } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
 import { expectKnownObjects } from './absent.ts';
 import { ChangeDiffs, describeQuiet } from './change-diffs.ts';
+import { toKeyFilter } from './key-filter.ts';
 import { dateByLease } from './lease-times.ts';
 import { listChanges, spanOf } from './list-changes.ts';
 import { adviseUndo } from './log-advice.ts';
@@ -23,7 +25,7 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     throw new UsageError(`log reads ${command.source.isLocal ? '--local' : '--endpoints'} or an archive, not both`);
   const decryption = encryptionConfig === undefined ? undefined : await readEncryptionConfig(encryptionConfig);
   const note = noteTo(io);
-  return withSource({ ...command, decryption }, io, signal, async (source) => {
+  return withSource({ ...command, decryption, onlyKeys: toKeyFilter(selection) }, io, signal, async (source) => {
     const { decrypted: history, times, key } = await source.newest(command);
     const selected = await new HistorySelection(selection, signal).in(history);
     const dating = await dateByLease(history, times, note, signal);
@@ -36,6 +38,8 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
       note(
         'this source has no times for its changes, so the list may have some from outside that span. Name revisions instead',
       );
+    else if (diff && selected.of === 'objects' && dating.times.length <= 1)
+      note('the changes have no times: these data lack the Lease of one kube-controller-manager, as with minikube');
     const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
     const chooseLayout = (longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined) => {
       if (json) return jsonLayout(history);
@@ -51,6 +55,7 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
       history,
       selected,
       diffs,
+      tellHidden: json ? undefined : note,
       chooseLayout,
       write: io.stdout,
       signal,
@@ -61,7 +66,7 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     if (json) return;
     const span = from <= to ? ` from revision ${from} to ${to}` : `: the newest revision is ${history.newest}`;
     if (way === undefined) return io.stdout(`no such change${span}\n`);
-    const change = selected.of === 'objects' && selected.names.length === 1 ? diffs?.last : undefined;
-    for (const line of adviseUndo(command, key, way, change)) io.stdout(`${line}\n`);
+    const advice = await adviseUndo(command, key, { history, way, change: diffs?.last, signal });
+    for (const line of advice) io.stdout(`${line}\n`);
   });
 }

@@ -1,7 +1,5 @@
 /** Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a running cluster sends. */
 
-import { open } from 'node:fs/promises';
-import { readBytes } from '../../../archives/format/file.ts';
 import { expectRevision, type Moment, momentMissing } from '../../../archives/format/moment.ts';
 import type { Keys } from '../../../archives/format/types.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
@@ -16,10 +14,11 @@ import {
   type HistoryOptions,
   type MomentPlan,
   type OpenedHistory,
+  openFileHistory,
   openHistory,
-  unpackHistory,
 } from '../../../archives/state/open-history.ts';
 import type { Keeping } from '../../../archives/state/rebuild/kept-records.ts';
+import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory, StateHistory } from '../../../archives/state/state-history.ts';
 import { readWarnings } from '../../../archives/stores/archive-facts.ts';
 import { type Store, StoreError } from '../../../archives/stores/store.ts';
@@ -56,29 +55,40 @@ export interface HistoryAtMoment extends Omit<Opened, 'close'> {
 /** Finds the key whose deletion `before-deletion` means. */
 export type FindKey = (history: ChangeHistory) => Promise<string>;
 
+/** As the user has named it, without what only opens it. */
+export type NamedSource =
+  | Exclude<HistorySource, { kind: 'cluster' }>
+  | Pick<Extract<HistorySource, { kind: 'cluster' }>, 'kind' | 'cluster' | 'clusterId'>;
+
+/** What reading a source needs. */
+export interface SourceAccess {
+  readonly store?: Store | undefined;
+  readonly keys?: Keys | undefined;
+  readonly decryption?: Decryption | undefined;
+  /** Only these keys are asked for. Others may then be wrong. */
+  readonly onlyKeys?: IsWanted | undefined;
+  /** Default: the members that the source names send their state. */
+  readonly openMembers?: () => Promise<Pick<Opened, 'history' | 'times' | 'close'>>;
+}
+
 /** The histories of a source. The archives of a cluster have several, and each moment may be in another one. */
 export class OpenedSource {
-  readonly #source: HistorySource;
+  readonly #source: NamedSource;
   readonly #io: Terminal;
   readonly #signal: AbortSignal;
   readonly #store: Store | undefined;
   readonly #keys: Keys | undefined;
-  readonly #decryption: Decryption | undefined;
+  readonly #access: SourceAccess;
   /** By the objects that they are made of. */
   readonly #opened = new Map<string, Opened>();
 
-  constructor(
-    source: HistorySource,
-    io: Terminal,
-    signal: AbortSignal,
-    access: { store?: Store; keys?: Keys; decryption?: Decryption },
-  ) {
+  constructor(source: NamedSource, io: Terminal, signal: AbortSignal, access: SourceAccess) {
     this.#source = source;
     this.#io = io;
     this.#signal = signal;
     this.#store = access.store;
     this.#keys = access.keys;
-    this.#decryption = access.decryption;
+    this.#access = access;
   }
 
   /**
@@ -109,7 +119,10 @@ export class OpenedSource {
     };
     const { found, refusals, warnings } = await tryPlans(archives, moment, async (plan, wanted) => {
       const isInUse = this.#opened.has(namePlan(plan));
-      const opened = await this.#openPlan(plan, keep && { keep, moment: locateMoment(wanted), timesFor: wanted });
+      const opened = await this.#openPlan(plan, {
+        ...(keep && { keep, moment: locateMoment(wanted) }),
+        timesFor: (keep ?? this.#access.onlyKeys) && wanted,
+      });
       try {
         return await this.#findIn(opened, wanted, findKey);
       } catch (error) {
@@ -200,6 +213,7 @@ export class OpenedSource {
     switch (source.kind) {
       case 'members':
         return this.#openOnce('', async () => {
+          if (this.#access.openMembers) return this.#access.openMembers();
           const { fetchMemberState } = await import('../ask-members.ts');
           const { reached, ...state } = await fetchMemberState(source, this.#io.env, signal);
           return { ...state, times: [reached] };
@@ -207,10 +221,7 @@ export class OpenedSource {
       case 'file':
         return this.#openOnce('', async () => {
           await refuseFolder(source);
-          // Opened here: a stream that fails to open its file before it is read ends the process.
-          const file = await open(source.path);
-          const bytes = file.createReadStream({ highWaterMark: readBytes, autoClose: false });
-          return unpackHistory(bytes, { keys: this.#keys, signal }).finally(() => file.close());
+          return openFileHistory(source.path, { keys: this.#keys, signal, onProgress: this.#io.onProgress });
         });
       case 'store':
         if (this.#opened.size === 0)
@@ -221,7 +232,7 @@ export class OpenedSource {
         const options = { clusterId: source.clusterId, keys: this.#keys, signal };
         const plan = await planSpan(store, `${source.cluster}/`, { since, until }, options);
         plan?.notes?.forEach(noteTo(this.#io));
-        if (plan !== undefined) return this.#openPlan(plan);
+        if (plan !== undefined) return this.#openPlan(plan, { timesFor: findExactMoment({ since }) });
         throw new Error(
           `${store.location} has no archive of ${source.cluster}: raftsman archive list shows what it has`,
         );
@@ -230,8 +241,10 @@ export class OpenedSource {
   }
 
   #openPlan(plan: MomentPlan, keeping?: Partial<HistoryOptions>): Promise<Opened> {
+    const { keys, onlyKeys } = this.#access;
+    const options = { ...keeping, keys, onlyKeys, signal: this.#signal, onProgress: this.#io.onProgress };
     return this.#openOnce(namePlan(plan), async () => ({
-      ...(await openHistory(this.#store!, plan, { ...keeping, keys: this.#keys, signal: this.#signal })),
+      ...(await openHistory(this.#store!, plan, options)),
       plan,
       [plan.changes === undefined ? 'key' : 'baseKey']: plan.objects[0],
     }));
@@ -241,7 +254,7 @@ export class OpenedSource {
     const known = this.#opened.get(name);
     if (known !== undefined) return known;
     const stored = await open();
-    const opened = { ...stored, decrypted: decryptHistory(stored.history, this.#decryption) };
+    const opened = { ...stored, decrypted: decryptHistory(stored.history, this.#access.decryption) };
     this.#opened.set(name, opened);
     return opened;
   }
@@ -250,6 +263,14 @@ export class OpenedSource {
 /** Plans of the same name give the same history. */
 const namePlan = ({ objects, changes, time }: MomentPlan): string =>
   [...objects, changes?.folder, changes?.until, time].join();
+
+/** A list keeps few of its times in memory, and only that of its beginning stays exact. */
+export const findExactMoment = ({ since }: Span): Moment =>
+  since === undefined
+    ? { kind: 'last' }
+    : 'time' in since
+      ? { kind: 'time', ...since }
+      : { kind: 'revision', ...since };
 
 function toMoment(when: NonNullable<When>): Moment {
   if (when === 'last') return { kind: 'last' };
@@ -261,14 +282,19 @@ function toMoment(when: NonNullable<When>): Moment {
 }
 
 export async function withSource<T>(
-  { source, keys: named, decryption }: HistoryCommand & { readonly decryption?: Decryption },
+  { source, keys: named, decryption, onlyKeys }: HistoryCommand & Pick<SourceAccess, 'decryption' | 'onlyKeys'>,
   io: Terminal,
   signal: AbortSignal,
   work: (opened: OpenedSource) => Promise<T>,
 ): Promise<T> {
   const keys = await openNamedKeys(named);
   const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
-  const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys, decryption });
+  const opened = new OpenedSource(source, io, signal, {
+    store: place?.store,
+    keys: keys ?? place?.keys,
+    decryption,
+    onlyKeys,
+  });
   try {
     return await work(opened);
   } finally {

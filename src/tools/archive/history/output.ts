@@ -40,9 +40,31 @@ export const escapeInJson = (json: string): string =>
       .join(''),
   );
 
-export function printData(io: Terminal, data: object, form: 'yaml' | 'json'): void {
-  const text = form === 'json' ? `${escapeInJson(formatJson(data, 2))}\n` : formatYaml(data);
-  io.stdout(io.writeBytes ? text : escapeControls(text));
+type DataForm = 'yaml' | 'json';
+
+const formatData = (data: object, form: DataForm): string =>
+  form === 'json' ? `${escapeInJson(formatJson(data, 2))}\n` : formatYaml(data);
+
+const printText = (io: Terminal, text: string): void => io.stdout(io.writeBytes ? text : escapeControls(text));
+
+export const printData = (io: Terminal, data: object, form: DataForm): void => printText(io, formatData(data, form));
+
+/** The same for `wrap(items)`, which has them in a field of its own. Only one item is in memory at a time. */
+export function printItems(
+  io: Terminal,
+  wrap: (items: readonly unknown[]) => object,
+  items: Iterable<object>,
+  form: DataForm,
+): void {
+  const [head = '', tail = ''] = formatData(wrap(['ITEM']), form).split(form === 'json' ? '"ITEM"' : '- ITEM\n');
+  const format = (item: object) =>
+    form === 'json' ? formatData(item, form).trimEnd().replaceAll('\n', '\n    ') : formatYaml([item]);
+  let before: string | undefined;
+  for (const item of items) {
+    printText(io, (before ?? head) + format(item));
+    before = form === 'json' ? ',\n    ' : '';
+  }
+  printText(io, before === undefined ? formatData(wrap([]), form) : tail);
 }
 
 /** A file or a pipe gets the bytes as they are. */

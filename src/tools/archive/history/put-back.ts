@@ -34,7 +34,7 @@ function toSelection({ mode, undo, until }: PutBackCommand, selected: Selected):
   }
   if (mode !== undefined && mode !== 'Missing')
     throw new UsageError(
-      `--mode ${mode} is for keys. For an object that was changed, use get --clean and kubectl replace`,
+      `--mode ${mode} is for keys. For an object that was changed, use get --for-replace and kubectl replace`,
     );
   if (undo !== undefined) throw new UsageError('--undo is for keys. To undo objects, delete them with kubectl');
   const { namespaces, kinds, names } = selected.selector;

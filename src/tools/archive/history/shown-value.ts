@@ -1,6 +1,6 @@
 /** What `get` and `diff` show of a key and its value. Pure. */
 import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
-import { isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
+import { fieldAt, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { kindOfKey, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
 import { isText, keyText } from '../change-lines.ts';
@@ -56,58 +56,31 @@ export function toTextField(name: string, bytes: Buffer): Record<string, string>
   return isText(bytes, text) ? { [name]: text } : { [`${name}Bytes`]: bytes.toString('base64') };
 }
 
-/** `kubectl apply` keeps the whole manifest in it, with the values. */
-const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
-
 const secretFields = ['data', 'stringData'];
 
 export const isSecret = ({ apiVersion, kind }: KubernetesObject): boolean => kind === 'Secret' && apiVersion === 'v1';
 
 /**
  * A Secret without its values, and any other object as it is. Values that differ from those in `earlier` are marked. The marks are not
- * Base64, so an API server refuses such a Secret. An annotation that is a copy in `earlier` or `later` is hidden too: it may be out of date here.
+ * Base64, so an API server refuses such a Secret. Tools keep copies of the values in annotations, in any form, so those are hidden too.
  */
-export function hideSecret(
-  object: KubernetesObject,
-  earlier?: KubernetesObject,
-  later?: KubernetesObject,
-): KubernetesObject {
+export function hideSecret(object: KubernetesObject, earlier?: KubernetesObject): KubernetesObject {
   if (!isSecret(object)) return object;
-  const hide = (values: unknown, before: unknown, isHidden = (_name: string) => true) => {
-    if (!isJsonObject(values)) return values && '(hidden)';
-    const mark = (name: string) =>
-      isJsonObject(before) && Object.hasOwn(before, name) && before[name] !== values[name]
-        ? '(hidden, changed)'
-        : '(hidden)';
-    return Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, isHidden(name) ? mark(name) : value]),
-    );
-  };
   const fields = secretFields.filter((field) => field in object);
-  const { annotations } = object.metadata;
-  const copies = [object, earlier, later].flatMap((version) => (version ? listCopies(version) : []));
-  const hasValue = (name: string) => name === lastApplied || copies.includes(name);
+  const annotations = hideValues(object.metadata.annotations, earlier?.metadata.annotations) as Record<string, string>;
   return {
     ...object,
-    ...Object.fromEntries(fields.map((field) => [field, hide(object[field], earlier?.[field])])),
-    metadata: {
-      ...object.metadata,
-      ...(annotations && {
-        annotations: hide(annotations, earlier?.metadata.annotations, hasValue) as typeof annotations,
-      }),
-    },
+    ...Object.fromEntries(fields.map((field) => [field, hideValues(object[field], earlier?.[field])])),
+    metadata: { ...object.metadata, ...(annotations && { annotations }) },
   };
 }
 
-/** Controllers, such as kapp and OpenShift's for tokens, copy values into annotations of their own. Those are JSON, or the value itself. */
-function listCopies(secret: KubernetesObject): string[] {
-  const values = secretFields
-    .flatMap((field) => Object.values(secret[field] ?? {}))
-    .filter((one) => typeof one === 'string');
-  const copies = values.flatMap((one) => (one === '' ? [] : [one, Buffer.from(one, 'base64').toString()]));
-  return Object.entries(secret.metadata.annotations ?? {})
-    .filter(([, text]) => /"(data|stringData)"/.test(text) || copies.includes(text))
-    .map(([name]) => name);
+function hideValues(values: unknown, before: unknown): unknown {
+  if (!isJsonObject(values)) return values && '(hidden)';
+  const isChanged = (name: string) => (fieldAt(before, name) ?? values[name]) !== values[name];
+  return Object.fromEntries(
+    Object.keys(values).map((name) => [name, isChanged(name) ? '(hidden, changed)' : '(hidden)']),
+  );
 }
 
 /** The fields of a key's entry that stand for its value. A value that may be a Secret's is never shown as bytes. */

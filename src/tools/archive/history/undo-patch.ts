@@ -1,7 +1,7 @@
 /** The `kubectl patch` that undoes one change of an object. It fails if those fields have changed again, and leaves all others alone. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { findCleaningObstacle, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
-import { fieldAt, formatJson, isJsonObject } from '../../../archives/kubernetes/object-json.ts';
+import { findCleaningObstacle, LAST_APPLIED, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
+import { fieldAt, formatJson, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { type ObjectKey, pluralOfKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { DecodedObject } from '../../../archives/kubernetes/stored-object.ts';
 import { escapeInJson } from './output.ts';
@@ -10,10 +10,13 @@ import { formatCommand, toFlags } from './typed-command.ts';
 
 /** A person would not check a longer one, and some terminals would cut it. */
 const MAX_PATCH_LENGTH = 4_000;
+const ANNOTATIONS = '/metadata/annotations';
 
 export interface ObjectChange {
   readonly before: DecodedObject;
   readonly after: DecodedObject;
+  /** The program that has made it, if that is certain. */
+  readonly author?: string | undefined;
 }
 
 export type ShownChange = ObjectChange | 'encrypted';
@@ -24,44 +27,79 @@ interface Operation {
   readonly value?: unknown;
 }
 
+/** What the rest of the history tells of a changed object. */
+export interface Aftermath {
+  /** The object at the newest revision, with its `resourceVersion`. */
+  readonly newest?: KubernetesObject | undefined;
+  /** No write has followed the change. */
+  readonly isLast: boolean;
+  /** Its CRD has a webhook that converts between versions. */
+  readonly isConverted: boolean;
+}
+
+interface UndoPatch {
+  readonly command: string;
+  /** `kubectl apply` has made the change, and the patch leaves its record as it is. */
+  readonly lacksLastApplied: boolean;
+}
+
 /** `obstacle`: why there is no such command, as the beginning of a sentence. Undefined: the change has nothing to undo. */
 export function formatUndoPatch(
-  { resource, name, namespace }: ObjectKey,
-  change: ShownChange,
-): { readonly command: string } | { readonly obstacle: string } | undefined {
-  if (change === 'encrypted') return { obstacle: 'The object is encrypted' };
+  key: ObjectKey,
+  change: ObjectChange,
+  aftermath: Aftermath,
+): UndoPatch | { readonly obstacle: string } | undefined {
+  const obstacle = findObstacle(change, aftermath);
+  if (obstacle) return { obstacle };
   const { apiVersion, metadata } = change.after.object;
-  if (isSecret(change.after.object)) return { obstacle: "A patch would show the Secret's values" };
-  if (findCleaningObstacle(change.before) ?? findCleaningObstacle(change.after))
-    return { obstacle: 'This release cannot read the object as Kubernetes serves it, so a newer one may be needed' };
-  const operations = listUndo(
-    withoutUpkeep(change.before.object),
-    withoutUpkeep(change.after.object),
-    change.after.object,
-    '',
-  );
+  // The stored version changes with a CRD, and no patch may set it.
+  const before = { ...withoutUpkeep(change.before.object), apiVersion };
+  const operations = listUndo(before, withoutUpkeep(change.after.object), change.after.object, '');
   if (operations.length === 0) return undefined;
   if (operations.some(({ op, value }) => op === 'test' && hasNullItem(value)))
     return { obstacle: 'The API server cannot test a list that has null in it' };
-  const patch = escapeInJson(formatJson([{ op: 'test', path: '/metadata/uid', value: metadata.uid }, ...operations]));
-  if (patch.length > MAX_PATCH_LENGTH) return { obstacle: 'A patch would be too long' };
+  const found = listPatches(operations, change, aftermath)
+    .map(({ all, lacksLastApplied }) => ({
+      patch: escapeInJson(formatJson([{ op: 'test', path: '/metadata/uid', value: metadata.uid }, ...all])),
+      lacksLastApplied,
+    }))
+    .find(({ patch }) => patch.length <= MAX_PATCH_LENGTH);
+  if (found === undefined) return { obstacle: 'A patch would be too long' };
   // The plugin also runs on Node.js 20, whose JSON rounds integers beyond 2^53.
-  if (!('rawJSON' in JSON) && /[:,[]-?\d{16}/.test(patch))
+  if (!('rawJSON' in JSON) && /[:,[]-?\d{16}/.test(found.patch))
     return { obstacle: 'This version of Node.js may round a large number in a patch' };
+  return { command: formatPatchCommand(key, apiVersion, found.patch), lacksLastApplied: found.lacksLastApplied };
+}
+
+function findObstacle({ before, after }: ObjectChange, { isConverted }: Aftermath): string | undefined {
+  if (isSecret(after.object)) return "A patch would show the Secret's values";
+  if (findCleaningObstacle(before) ?? findCleaningObstacle(after))
+    return 'This release cannot read the object as Kubernetes serves it, so a newer one may be needed';
+  const isOfTwoVersions = isConverted && before.object.apiVersion !== after.object.apiVersion;
+  return isOfTwoVersions ? 'A webhook has converted the object to another version' : undefined;
+}
+
+/** The best comes first. One test of the object's version is shorter than those of long values, but any later write fails it. */
+function listPatches(operations: readonly Operation[], change: ObjectChange, { newest, isLast }: Aftermath) {
+  const [old, now, last] = [change.before.object, change.after.object, newest].map(
+    (object) => object?.metadata.annotations?.[LAST_APPLIED],
+  );
+  const version = { op: 'test', path: '/metadata/resourceVersion', value: newest?.metadata.resourceVersion } as const;
+  const forms = [operations, ...(isLast ? [[version, ...operations.filter(({ op }) => op !== 'test')]] : [])];
+  // After a later apply, the old record would lack that one's fields.
+  const record = now !== undefined && now === last ? listWrites(old, now, joinPath(ANNOTATIONS, LAST_APPLIED)) : [];
+  const isWhole = old === now || record.length > 0;
+  return [
+    ...forms.map((all) => ({ all: [...all, ...record], lacksLastApplied: !isWhole })),
+    ...forms.map((all) => ({ all, lacksLastApplied: old !== now })),
+  ];
+}
+
+function formatPatchCommand({ resource, name, namespace }: ObjectKey, apiVersion: string, patch: string): string {
   const [version, group] = apiVersion.split('/').reverse();
   const kind = [pluralOfKey({ resource }), ...(group === undefined ? [] : [version, group])].join('.');
   const where = namespace === undefined ? [] : ['-n', namespace];
-  return {
-    command: formatCommand([
-      'kubectl',
-      'patch',
-      `${kind}/${name}`,
-      ...where,
-      ...toFlags({ type: 'json' }),
-      '-p',
-      patch,
-    ]),
-  };
+  return formatCommand(['kubectl', 'patch', `${kind}/${name}`, ...where, ...toFlags({ type: 'json' }), '-p', patch]);
 }
 
 /** `stored`: `after` with the fields that a diff ignores. The patch must not replace a map that has some of those. */

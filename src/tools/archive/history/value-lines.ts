@@ -19,11 +19,9 @@ export function formatBothValues(
   after: ComparedValue | undefined,
   strip: Reshape,
 ): [string[], string[]] {
-  const [earlier, later] = [before, after].map((value) =>
-    value?.stored.kind === 'object' ? value.stored.object : undefined,
-  );
+  const earlier = before?.stored.kind === 'object' ? before.stored.object : undefined;
   return [
-    formatLines(before, (object) => strip(hideSecret(object, undefined, later))),
+    formatLines(before, (object) => strip(hideSecret(object))),
     formatLines(after, (object) => strip(hideSecret(object, earlier))),
   ];
 }
@@ -33,7 +31,7 @@ function formatLines(value: ComparedValue | undefined, reshape: Reshape): string
   const { stored, plain } = value;
   if (plain !== undefined) return plain.length === 0 ? [] : escapeBytes(plain).replace(/\n$/, '').split('\n');
   if (stored.kind !== 'object') return [`(${formatState(stored)})`];
-  return escapeControls(formatYaml(reshape(stored.object)))
+  return escapeControls(formatYaml(reshape(stored.object), { splitsLines: true }))
     .trimEnd()
     .split('\n');
 }

@@ -242,7 +242,9 @@ async function expectDeleted(
     throw new PutBackError(
       'PUT_BACK_OBJECT_EXISTS',
       `${typed} exists, and was ${version > 1 ? 'last changed' : 'created'} at revision ${modRevision}. The log of the Job has the command that gives it its earlier content`,
-      { hint: `raftsman archive get ${words.filter(Boolean).join(' ')} --clean | kubectl replace -f -` },
+      {
+        hint: `raftsman archive get ${words.filter(Boolean).join(' ')} ${version > 1 ? '--for-replace' : '--clean'} | kubectl replace -f -`,
+      },
     );
   }
 }

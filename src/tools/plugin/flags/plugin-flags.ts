@@ -60,6 +60,8 @@ export const flags = {
   diff: { help: 'show each change line by line, and how to undo that of one object. Secrets stay hidden' },
   'with-status': { help: 'the same, also for the status and the other fields that Kubernetes keeps' },
   'encryption-config': { value: 'FILE', help: "the API server's EncryptionConfiguration, to read encrypted objects" },
+  clean: { help: 'print objects without what their cluster has added, for kubectl create' },
+  'for-replace': { help: 'the same for kubectl replace, but with uid, owners and what the cluster has allocated' },
   root: { help: 'sign in as root, with the password in its Secret' },
   client: { value: 'NAME', help: 'connect as this RaftClient. NAMESPACE/NAME is one of another namespace' },
   tail: { value: 'N', help: 'at most this many lines of each container (default: 200)' },
@@ -182,6 +184,24 @@ export const verbs = {
       },
     },
   },
+  get: {
+    takes: 'CLUSTER [WHAT]',
+    words: [1, Number.POSITIVE_INFINITY],
+    help: 'print keys or objects of any moment',
+    more: 'WHAT is keys, kinds or objects, such as /shop/config, configmaps or deployment/web. Lists hide the values of Secrets.',
+    flags: [
+      ...(['at', 'prefix', 'in', 'etcd-prefix', 'clean', 'for-replace'] as const),
+      ...(['encryption-config', 'member', 'store', 'cluster-id'] as const),
+    ],
+    ownFlags: {
+      at: { value: 'WHEN', help: 'a revision, a time such as 10m or 14:03, before-deletion or last (default: now)' },
+      store: {
+        value: 'NAME',
+        help: "look only in this RaftSnapshotStore (default: the members, then the cluster's store)",
+      },
+      output: { short: 'o', value: 'FORMAT', help: 'print json or yaml, or value for the bytes of one key' },
+    },
+  },
   undelete: {
     takes: 'CLUSTER [OBJECT]',
     words: [1, Number.POSITIVE_INFINITY],
@@ -282,8 +302,11 @@ export const isVerb = (word: string | undefined): word is VerbName => Object.has
 export const flagsOf = (verb: VerbName): readonly FlagName[] => [...verbs[verb].flags, ...ofAll];
 
 /** What `--output` takes. */
-export const formatsOf = (verb: VerbName): readonly string[] =>
-  'wide' in verbs[verb] ? [...dataFormats, 'wide'] : dataFormats;
+export const formatsOf = (verb: VerbName): readonly string[] => [
+  ...dataFormats,
+  ...('wide' in verbs[verb] ? ['wide'] : []),
+  ...(verb === 'get' ? ['value'] : []),
+];
 
 /** A flag as this command takes it. */
 export function describeFlag(verb: VerbName, name: FlagName): Flag {
@@ -432,7 +455,7 @@ const namedOnly: readonly string[] = Object.keys(connectionFlags).filter(
 const verbsByTask: Readonly<Record<string, readonly VerbName[]>> = {
   'Look:': ['status', 'check', 'usage', 'logs', 'ui', 'support-bundle', 'version'],
   'Back up:': ['snapshot', 'snapshots', 'verify', 'save-secrets', 'suspend', 'resume'],
-  'Restore:': ['changes', 'undelete', 'restore', 'recover'],
+  'Restore:': ['changes', 'get', 'undelete', 'restore', 'recover'],
   'Maintain:': ['connect', 'compact', 'move-leader', 'replace'],
 };
 

@@ -7,11 +7,11 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../../operator/overview/context-flag.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
+import { toKeyFilter } from '../../archive/history/key-filter.ts';
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../../archive/history/list-changes.ts';
-import { planUndo } from '../../archive/history/log-advice.ts';
+import { isMixed, planUndo, type Undoing } from '../../archive/history/object-undo.ts';
 import { HistorySelection } from '../../archive/history/selection.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
-import type { ShownChange } from '../../archive/history/undo-patch.ts';
 import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
 import { UsageError } from '../flags/flag.ts';
 import { parseBound } from '../flags/moment-words.ts';
@@ -34,7 +34,9 @@ export async function changes(session: Session, { words: [name = '', ...words], 
   const diff = parseDiffFlags(flags);
   const asksForLoss = wanted.since !== undefined && !wanted.what.includes('put') && words.length === 0;
   const drop = asksForLoss ? await findListedDrop(session, name, wanted.since) : undefined;
-  const whole = await openWholeHistory(session, name, 'changes', wanted, drop?.nextArchive);
+  // The advice on a loss also looks at other keys.
+  const onlyKeys = asksForLoss ? undefined : toKeyFilter(selection);
+  const whole = await openWholeHistory(session, name, 'changes', { ...wanted, onlyKeys }, drop?.nextArchive);
   const { cluster, close } = whole;
   try {
     const history = decryptHistory(whole.history, decryption);
@@ -47,6 +49,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
       history,
       selected,
       diffs,
+      tellHidden: flags.output ? undefined : note,
       chooseLayout: (longestKey, findObject) =>
         chooseLayout(flags, history, longestKey, room, findObject, diffs && selected),
       write: (text) => screen.write(text),
@@ -64,11 +67,8 @@ export async function changes(session: Session, { words: [name = '', ...words], 
         drop,
       });
       if (way && !isLost) screen.tell('Each of these keys exists again, or had a lease.');
-    } else if (way) {
-      const isOneObject = selected.of === 'objects' && selected.names.length === 1;
-      if (!adviseObjectUndo(session, name, whole, way, isOneObject ? diffs?.last : undefined))
-        adviseWayBack(session, name, cluster, way);
-    }
+    } else if (way && !(await adviseObjectUndo(session, name, { history, way, change: diffs?.last, signal })))
+      adviseWayBack(session, name, cluster, way);
   } finally {
     await close();
   }
@@ -101,35 +101,38 @@ async function explainList(
   return { from, to };
 }
 
-/** Returns whether it has printed the command that undoes the change of an object. Without `change`, it says how to get that. */
-function adviseObjectUndo(
+/** Resolves to false for keys and deletions, which have other ways back. */
+async function adviseObjectUndo(
   { screen, namespace, flags }: Session,
   name: string,
-  { cluster, changesStore }: WholeHistory,
-  way: WayBack,
-  change: ShownChange | undefined,
-): boolean {
-  if (way.object === undefined || way.what !== 'changed') return false;
-  const endpoints = cluster && isExternal(cluster) ? cluster.spec.external.endpoints.join(',') : 'URL';
-  const source = toFlags(
-    (flags.store ?? changesStore) === undefined
-      ? { endpoints, 'tls-dir': endpoints.startsWith('http:') ? undefined : 'FOLDER' }
-      : { store: 'STORE.yaml', cluster: `${namespace}/${name}`, 'cluster-id': flags['cluster-id'] },
-  );
-  const where = `, in the Kubernetes whose data ${name} holds`;
-  const undo = planUndo(way, change, source, flags['encryption-config'], where);
+  undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
+): Promise<boolean> {
+  const { way } = undoing;
+  const { object } = way;
+  if (object === undefined) return false;
+  const format = (verb: string, words: readonly string[]) =>
+    pluginCommand(verb, { namespace, name }, `${formatObject(object)} ${formatCommand(words)}`) +
+    formatHistoryFlags(flags);
+  const undo = await planUndo({
+    ...undoing,
+    formatGet: (words) => screen.formatCommand(format('get', words)),
+    encryptionConfig: flags['encryption-config'],
+    where: `, in the Kubernetes whose data ${name} holds`,
+  });
   if (undo?.command !== undefined) screen.tellForElsewhere(undo.words, undo.command);
   else if (undo) screen.tell(undo.words);
-  else if (change === undefined && !flags['with-status']) {
+  else if (way.what === 'changed' && !flags['with-status'] && (way.keyCount > 1 || !flags.diff))
     // The same span, since the last write alone is often one of the status, which a diff only counts.
-    const words = formatCommand([...toFlags({ since: flags.since, until: flags.until }), '--diff']);
-    const command = pluginCommand('changes', { namespace, name }, `${formatObject(way.object)} ${words}`);
     screen.tell(
       'To see what has changed in the last of these objects, and how to undo that:',
-      command + formatHistoryFlags(flags),
+      format('changes', [...toFlags({ since: flags.since, until: flags.until }), '--diff']),
     );
-  }
-  return undo !== undefined;
+  if (isMixed(way))
+    screen.tell(
+      'To list deleted objects, and bring them back:',
+      pluginCommand('undelete', { namespace, name }) + formatHistoryFlags(flags),
+    );
+  return way.what !== 'deleted' || isMixed(way);
 }
 
 /** Says why the list does not go further back. `isAsked`: the user wanted it to. */
@@ -173,12 +176,13 @@ function adviseWayBack(
     screen.tell(words);
     return;
   }
+  if (cluster && object) return;
   const restore = (more = '') => pluginCommand('restore', named, `revision ${revision}${more}${ofHistory}`);
   if (!cluster) {
     screen.tell(words, restore(' --size 10Gi'));
     return;
   }
-  if (!object && keys) {
+  if (keys) {
     const { names, prefix = '', mode } = keys;
     const some = names?.map((one) => ` --key=${quoteWord(one)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
     screen.tell(

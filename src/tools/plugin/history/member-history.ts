@@ -36,7 +36,11 @@ export interface MemberHistory {
 }
 
 /** `verb`: the command that needs it. The snapshot is in a temporary file without a name, so nothing of it stays on this machine. */
-export async function fetchHistory(session: Session, cluster: Live<AnyCluster>, verb: string): Promise<MemberHistory> {
+export async function fetchHistory(
+  session: Session,
+  cluster: Live<AnyCluster>,
+  verb: string,
+): Promise<MemberHistory & Pick<MemberState, 'history'>> {
   const { client, screen, signal } = session;
   if (productOf(cluster))
     throw new Failure(

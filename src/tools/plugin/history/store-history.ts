@@ -1,4 +1,5 @@
-/** Gets the history of a cluster from its snapshots and archived changes. This machine reads the store, with the user's own rights to its Secrets. */
+/** Gets the history of a cluster from its snapshots and archived changes. The user's own rights open the store. */
+
 import zlib from 'node:zlib';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { raftSnapshotStore } from '../../../api/kinds.ts';
@@ -8,7 +9,12 @@ import { expectEngine } from '../../../archives/format/check.ts';
 import { keysOfSecret } from '../../../archives/format/keys.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
 import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
-import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
+import {
+  type HistoryOptions,
+  type MomentPlan,
+  type OpenedHistory,
+  openHistory,
+} from '../../../archives/state/open-history.ts';
 import { openStore } from '../../../archives/stores/open-store.ts';
 import { type Environment, isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
@@ -16,7 +22,10 @@ import { parseStoreSpec } from '../../../archives/stores/store-spec.ts';
 import { configMaps, secrets } from '../../../kube/kinds.ts';
 import { trustOf } from '../../../operator/resources/stores/store-access.ts';
 import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
+import { findExactMoment } from '../../archive/history/open-source.ts';
+import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { Failure, isForbidden, type Session } from '../session.ts';
+import { execStore } from './exec-store.ts';
 import type { MemberHistory } from './member-history.ts';
 
 export interface StoreHistory extends MemberHistory, Pick<OpenedHistory, 'changes'> {
@@ -26,67 +35,123 @@ export interface StoreHistory extends MemberHistory, Pick<OpenedHistory, 'change
 /** A user waits for the answer, and can ask again. */
 const PATIENCE_SECONDS = '5';
 
-/** Throws a Failure, with another way to the same list, if this machine cannot read the store. */
-export async function readStoreHistory(
+interface Reading {
+  readonly cluster: string;
+  readonly store: string;
+  /** The command that needs it. */
+  readonly verb: string;
+}
+
+interface StoreAccess {
+  readonly store: Store;
+  readonly keys?: Keys | undefined;
+}
+
+export function readStoreHistory(
   session: Session,
-  cluster: string,
-  storeName: string,
-  wanted: Span | { readonly key: string },
-  verb: string,
+  reading: Reading,
+  wanted: (Span & Pick<HistoryOptions, 'onlyKeys'>) | { readonly key: string },
   found?: AnyCluster,
 ): Promise<StoreHistory> {
-  const { screen, signal, namespace } = session;
-  const { 'cluster-id': clusterId } = session.flags;
-  let store: Store | undefined;
-  try {
-    const access = await openWithSecrets(session, storeName);
-    store = access.store;
-    const options = { clusterId, running: describeRunning(found), keys: access.keys, signal };
-    const step = `Reading store ${storeName}`;
+  const { screen, signal, namespace, flags } = session;
+  const cluster = `${namespace}/${reading.cluster}`;
+  return withStore(session, reading, async ({ store, keys }) => {
+    const options = { clusterId: flags['cluster-id'], running: describeRunning(found), keys, signal };
+    const step = `Reading store ${reading.store}`;
     screen.progress(step, '');
     const plan: MomentPlan | undefined =
-      'key' in wanted ? { objects: [wanted.key] } : await planSpan(store, `${namespace}/${cluster}/`, wanted, options);
-    if (plan === undefined) throw new Failure(`store ${storeName} has no archive of ${namespace}/${cluster}`);
+      'key' in wanted ? { objects: [wanted.key] } : await planSpan(store, `${cluster}/`, wanted, options);
+    if (plan === undefined) throw new Failure(`store ${reading.store} has no archive of ${cluster}`);
     const onProgress = (bytes: number, total: number) => screen.progress(step, '', Math.floor((100 * bytes) / total));
-    const opened = await openHistory(store, plan, { ...options, onProgress });
-    screen.endProgress();
+    const sparing = 'key' in wanted ? {} : { onlyKeys: wanted.onlyKeys, timesFor: findExactMoment(wanted) };
+    const opened = await openHistory(store, plan, { ...options, ...sparing, onProgress });
     for (const note of plan.notes ?? []) screen.tell(`Note: ${note}.`);
     return { ...opened, clusterId: expectEngine(opened.summary.meta, 'Etcd').clusterId };
+  });
+}
+
+/**
+ * Runs `work` with the store as this machine reaches it, or else through its Job for changes. Throws a Failure, with
+ * another way to the same data, if neither can be read.
+ */
+export async function withStore<T>(
+  session: Session,
+  reading: Reading,
+  work: (access: StoreAccess) => Promise<T>,
+): Promise<T> {
+  const { screen, signal } = session;
+  const attempt = async (open: () => Promise<StoreAccess>) => {
+    const access = await open();
+    return work(access).finally(() => access.store.close());
+  };
+  const isClosed = (error: unknown) =>
+    !signal.aborted && !isColdError(error) && (error instanceof StoreError || isForbidden(error));
+  try {
+    return await attempt(() => openWithSecrets(session, reading.store)).catch((direct: unknown) => {
+      if (!isClosed(direct)) throw direct;
+      return attempt(() => openThroughJob(session, reading)).catch((error: unknown) => {
+        throw isClosed(error) ? describeClosed(session, reading, [direct, error] as Error[]) : error;
+      });
+    });
   } catch (error) {
-    screen.endProgress();
-    if (error instanceof ArchiveError || isColdError(error)) throw new Failure(`store ${storeName}: ${error.message}`);
-    if (signal.aborted || !(error instanceof StoreError || isForbidden(error))) throw error;
-    const source = `--store STORE.yaml --cluster ${namespace}/${cluster}${clusterId ? ` --cluster-id ${clusterId}` : ''}`;
-    throw new Failure(
-      `this machine cannot read store ${storeName}: ${(error as Error).message.replace(/\.$/, '')}. restore and undelete still reach its moments. For the list, run the program raftsman where the store can be read:`,
-      `raftsman archive ${verb === 'usage' ? `usage ${source}` : `log ${source} --since 1h`}`,
-    );
+    throw error instanceof ArchiveError || isColdError(error)
+      ? new Failure(`store ${reading.store}: ${error.message}`)
+      : error;
   } finally {
-    store?.close();
+    screen.endProgress();
   }
+}
+
+function describeClosed(
+  { namespace, flags }: Session,
+  { cluster, store, verb }: Reading,
+  errors: readonly Error[],
+): Failure {
+  const source = formatCommand(
+    toFlags({ store: 'STORE.yaml', cluster: `${namespace}/${cluster}`, 'cluster-id': flags['cluster-id'] }),
+  );
+  const why = [...new Set(errors.map(({ message }) => message.replace(/\.$/, '')))].join(', and ');
+  return new Failure(
+    `this machine cannot read store ${store}: ${why}. restore and undelete still reach its moments. To read them, run the program raftsman where the store can be read:`,
+    `raftsman archive ${['usage', 'get'].includes(verb) ? `${verb} ${source}` : `log ${source} --since 1h`}`,
+  );
 }
 
 const refuse = (why: string) => new StoreError('STORE_ACCESS_DENIED', why);
 
-export async function openWithSecrets(session: Session, name: string): Promise<{ store: Store; keys?: Keys }> {
+async function findStore(session: Session, name: string): Promise<RaftSnapshotStore> {
   const ref = session.ref(name);
   const live = await session.client.find(raftSnapshotStore, ref, { signal: session.signal });
   // The operator checks that a store may name its Secret. Otherwise the author of a store could have any Secret sent to a server.
   const found = storeFor('read', live && asChecked(live), ref, await session.visible(raftSnapshotStore));
   if (found.reason !== undefined) throw new Failure(found.message);
-  const { spec } = found.store;
-  if (spec.volume) throw refuse('only pods can mount its volume');
   // That version also brought the list of trusted CAs, to which a private one is added.
   if (!zlib.zstdDecompress) throw refuse('that needs Node.js 22.15 or newer');
-  const environment = { ...(await readCredentials(session, found.store)), RAFTSMAN_STORE_PATIENCE: PATIENCE_SECONDS };
+  return found.store;
+}
+
+export async function openWithSecrets(session: Session, name: string): Promise<StoreAccess> {
+  const found = await findStore(session, name);
+  const { spec } = found;
+  if (spec.volume) throw refuse('only pods can mount its volume');
+  const environment = { ...(await readCredentials(session, found)), RAFTSMAN_STORE_PATIENCE: PATIENCE_SECONDS };
   const trust = trustOf(spec);
   const authorities = trust && (await readData(session, trust.name, trust.kind))?.get(trust.key);
+  const keys = await readKeys(session, found);
+  return { store: openStore(parseStoreSpec(spec), { environment, authorities: async () => authorities }), keys };
+}
+
+/** The Job passes bytes as they are stored, so the user needs the right to the key's Secret all the same. */
+async function openThroughJob(session: Session, { cluster, store }: Reading): Promise<StoreAccess> {
+  const keys = await readKeys(session, await findStore(session, store));
+  return { store: await execStore(session, store, cluster), keys };
+}
+
+async function readKeys(session: Session, { spec }: RaftSnapshotStore): Promise<Keys | undefined> {
   const secretName = spec.encryption?.secretName;
-  const held = secretName === undefined ? undefined : await readData(session, secretName);
-  return {
-    store: openStore(parseStoreSpec(spec), { environment, authorities: async () => authorities }),
-    keys: secretName === undefined ? undefined : keysOfSecret(secretName, async () => held),
-  };
+  if (secretName === undefined) return undefined;
+  const held = await readData(session, secretName);
+  return keysOfSecret(secretName, async () => held);
 }
 
 /** Never this machine's own identity: the server is one that the author of the store has chosen. */

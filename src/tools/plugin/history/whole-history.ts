@@ -3,6 +3,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../../api/kinds.ts';
 import type { Span } from '../../../archives/moments/plan-span.ts';
+import type { HistoryOptions } from '../../../archives/state/open-history.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { joinTimes } from '../../../base/revision-times.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -40,30 +41,40 @@ export interface DropArchive {
 
 type ReadStore = (store: string, wanted: Span | DropArchive) => Promise<StoreHistory>;
 
-/**
- * `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked.
- * `archive`: has older revisions than the members, for a drop that the archived changes lack.
- */
-export async function openWholeHistory(
-  session: Session,
-  name: string,
-  verb: string,
-  span: Span,
-  archive?: DropArchive,
-): Promise<WholeHistory> {
+/** `onlyStore`: set if the members are not asked, as with `--store` or `--cluster-id`, or if they do not serve. */
+export async function chooseSources(session: Session, name: string) {
   const { flags, screen } = session;
   const storeFlag = (['store', 'cluster-id'] as const).find((flag) => flags[flag] !== undefined);
   if (storeFlag !== undefined && flags.member !== undefined)
     throw new UsageError(`use --member or --${storeFlag}, not both`);
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
-  const readStore: ReadStore = async (store, wanted) =>
-    (await import('./store-history.ts')).readStoreHistory(session, name, store, wanted, verb, found);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
-  if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
-    const store = changesStore ?? (await storeFor(session, name));
-    if (storeFlag === undefined)
-      screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${store}.`);
+  if (storeFlag === undefined && !(changesStore !== undefined && isSilent && flags.member === undefined))
+    return { found, changesStore };
+  const onlyStore = changesStore ?? (await storeFor(session, name));
+  if (storeFlag === undefined)
+    screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${onlyStore}.`);
+  return { found, changesStore, onlyStore };
+}
+
+/**
+ * `verb`: the command that needs it. Without `span.since`, the members' history is enough.
+ * `archive`: has older revisions than the members, for a drop that the archived changes lack.
+ */
+export async function openWholeHistory(
+  session: Session,
+  name: string,
+  verb: string,
+  span: Span & Pick<HistoryOptions, 'onlyKeys'>,
+  archive?: DropArchive,
+): Promise<WholeHistory> {
+  const { flags, screen } = session;
+  const { found, changesStore, onlyStore } = await chooseSources(session, name);
+  const readStore: ReadStore = async (store, wanted) =>
+    (await import('./store-history.ts')).readStoreHistory(session, { cluster: name, store, verb }, wanted, found);
+  if (onlyStore !== undefined) {
+    const store = onlyStore;
     const isOfArchive = store === archive?.store && flags['cluster-id'] === undefined;
     const stored = await readSpan(readStore, store, span, isOfArchive ? archive : undefined);
     if (span.until === undefined && verb !== 'usage')

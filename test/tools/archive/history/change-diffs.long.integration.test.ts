@@ -2,17 +2,22 @@
  * `log --diff` on the etcd of a real Kubernetes. The tests type its patches into kubectl.
  * @needs root conda go
  */
-import { writeFileSync } from 'node:fs';
+
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type Cluster, startCluster } from '../../../../hack/kubernetes/cluster.ts';
 import { run } from '../../../../hack/kubernetes/command.ts';
 import type { StartStorage } from '../../../../hack/kubernetes/control-plane-parts.ts';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
+import { oldestHelm, readyPackages } from '../../../../hack/kubernetes/parts.ts';
 import { cachedInside, inside } from '../../../../hack/kubernetes/places.ts';
+import { toStderr } from '../../../../hack/kubernetes/progress.ts';
+import { unpackPackages } from '../../../../hack/kubernetes/ready.ts';
 import { startPart } from '../../../../hack/kubernetes/sandbox.ts';
 import { raftCluster } from '../../../../src/api/kinds.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { until } from '../../../setup/until.ts';
 import { launchWith } from '../../plugin/launch.ts';
 import { archive } from '../run.ts';
 
@@ -132,10 +137,14 @@ test('writes of the status are counted, and shown on request', async () => {
 });
 
 test('a Secret stays hidden, and the printed way takes it back', async () => {
+  await type('kubectl create configmap owner');
+  const ownerReferences = [
+    { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: (await read('cm/owner')).metadata.uid },
+  ];
   const secret = (value: string) => ({
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name: 'login' },
+    metadata: { name: 'login', ownerReferences },
     stringData: { word: value },
   });
   await apply(secret('plums'));
@@ -149,7 +158,89 @@ test('a Secret stays hidden, and the printed way takes it back', async () => {
     );
   }
   await type(await findUndo('secret/login', `--encryption-config=${keyFile}`));
-  expect((await read('secret/login')).data).toEqual({ word: btoa('plums') });
+  const { data, metadata } = await read('secret/login');
+  expect([data, metadata.ownerReferences]).toEqual([{ word: btoa('plums') }, ownerReferences]);
+  expect(JSON.stringify(metadata.annotations)).toContain('plums');
+});
+
+test('after the undo of an apply, the next apply removes what the file lacks', async () => {
+  await apply(deployment('applied', { env: [{ name: 'OLD_DB', value: 'a' }] }));
+  await apply(deployment('applied'));
+  await type(await findUndo('deployment/applied'));
+  const readEnv = async () => (await read('deployment/applied')).spec.template.spec.containers[0].env;
+  expect(await readEnv()).toHaveLength(1);
+  await apply(deployment('applied'));
+  expect(await readEnv()).toBeUndefined();
+});
+
+test('after the undo of a server-side apply, the next one works as the list says', async () => {
+  for (const image of ['good', 'bad']) await apply(deployment('served', { image }), '--server-side');
+  const { out } = await log('deployment/served');
+  await type(await findUndo('deployment/served'));
+  await apply(deployment('served', { image: 'better' }), `--server-side ${/add (--force\S+)/.exec(out)![1]}`);
+});
+
+test('the undo of a cordon passes over the taint that follows it', async () => {
+  await apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' } });
+  await type('kubectl cordon n1');
+  await until(async () => JSON.stringify((await read('node/n1')).spec.taints).includes('unschedulable'));
+  await type(await findUndo('node/n1'));
+  expect((await read('node/n1')).spec.unschedulable).toBeUndefined();
+});
+
+test('an object that was replaced by force gets its content back, and a Service its chosen port', async () => {
+  await type('kubectl create service nodeport door --tcp=80 --node-port=31307');
+  await type('kubectl create service nodeport door --tcp=81 --dry-run=client -o yaml | kubectl replace --force -f -');
+  await type(await findUndo('service/door'));
+  expect((await read('service/door')).spec.ports).toMatchObject([{ port: 80, nodePort: 31307 }]);
+});
+
+describe.each([oldestHelm, readyPackages['kubernetes-helm'].version])('Helm %s', (version) => {
+  const name = `cart${version[0]}`;
+  const keys = `--encryption-config=${keyFile}`;
+  let helm: (line: string) => Promise<string>;
+  const upgrade = (image: string) => helm(`helm upgrade --install ${name} ./${name} --set image=${image}`);
+  const readImage = async () => (await read(`deployment/${name}`)).spec.template.spec.containers[0].image;
+
+  beforeAll(async () => {
+    const folder = await unpackPackages([`kubernetes-helm=${version}`], toStderr(), ['helm']);
+    helm = (line) => type(`PATH=${folder}:$PATH; ${line}`);
+    mkdirSync(join(cwd, name, 'templates'), { recursive: true });
+    writeFileSync(join(cwd, name, 'Chart.yaml'), JSON.stringify({ apiVersion: 'v2', name, version: '1.0.0' }));
+    writeFileSync(
+      join(cwd, name, 'templates/a.yaml'),
+      JSON.stringify(deployment(name, { image: '{{ .Values.image }}' })),
+    );
+  }, 15 * 60_000);
+
+  test('a bad upgrade is rolled back, and the next one works', async () => {
+    for (const image of ['first', 'good', 'bad']) await upgrade(image);
+    // Without the keys, the states of the release cannot be read.
+    expect(await findUndo(`deployment/${name}`)).toBe(`  helm history ${name} -n default`);
+    const undo = await findUndo(`deployment/${name}`, keys);
+    expect(undo).toBe(`  helm rollback ${name} 2 -n default`);
+    await helm(undo);
+    expect(await readImage()).toBe('good');
+    await upgrade('better');
+    expect(await readImage()).toBe('better');
+  });
+
+  test('an uninstalled release is put back, and can be upgraded', async () => {
+    const plain = (line: string) => helm(`HELM_DRIVER=configmap helm ${line} -n ${name}`);
+    await plain(`install ${name} ./${name} --set image=good --create-namespace`);
+    await plain(`uninstall ${name}`);
+    const { changes, newestRevision } = JSON.parse(
+      (await archive('log', '--endpoints', url, `--in=${name}`, '-ojson')).out,
+    );
+    const { revision } = changes.findLast(
+      ({ key, what }: Record<string, string>) => key!.includes('sh.helm') && what === 'put',
+    );
+    const span = [`--at=${revision - 1}`, `--until=${newestRevision}`];
+    const putBack = await archive('put-back', '--endpoints', url, '--into', url, `--in=${name}`, ...span, '--yes');
+    expect(putBack).toMatchObject({ status: 0 });
+    await until(() => plain(`status ${name}`), { withinMs: 20_000 });
+    expect(await plain(`upgrade ${name} ./${name} --set image=better`)).toContain('REVISION: 2');
+  });
 });
 
 test('the plugin selects and compares in the same way, and its patch has no --context', async () => {
@@ -175,6 +266,8 @@ test('the plugin selects and compares in the same way, and its patch has no --co
   await type('kubectl scale deployment/hinted --replicas=3');
   await type('kubectl wait deployment/hinted --for=jsonpath={.status.replicas}=3 --timeout=2m');
   expect((await followHint('changes theirs deployment/hinted --in default')).stdout).toContain('+  replicas: 3');
+  const earlier = await plugin(`get theirs configmap/app --in default --at ${resourceVersion} -o json`);
+  expect(JSON.parse(earlier.stdout).data).toEqual({ a: '2' });
   expect(await plugin('changes theirs configmap/apq --in default')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('Did you mean configmap/app'),

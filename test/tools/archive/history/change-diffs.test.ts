@@ -11,6 +11,7 @@ import { type Single, startSingle } from '../../../etcd/single.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archive } from '../run.ts';
 
+const later = { isLast: false, isConverted: false };
 let member: Single;
 let client: EtcdClient;
 const file = join(newFolder(), 'etcd.db');
@@ -203,9 +204,9 @@ test.each([
       unknownFields,
       isKindKnown: true,
     }) as never;
-  expect(formatUndoPatch({ resource: 'configmaps', name: 'a' }, { before: decoded({}), after: decoded(more) })).toEqual(
-    { obstacle: expect.stringContaining(obstacle) },
-  );
+  expect(
+    formatUndoPatch({ resource: 'configmaps', name: 'a' }, { before: decoded({}), after: decoded(more) }, later),
+  ).toEqual({ obstacle: expect.stringContaining(obstacle) });
 });
 
 test('a large integer is exact in a patch, and Node.js 20, which rounds it, prints no patch', () => {
@@ -215,11 +216,15 @@ test('a large integer is exact in a patch, and Node.js 20, which rounds it, prin
     isKindKnown: true,
   });
   const undo = (size: number | bigint) =>
-    formatUndoPatch({ resource: 'shop.test/widgets', name: 'a' }, {
-      before: decoded(size),
-      after: decoded(1),
-    } as never);
-  expect(undo(9007199254740993n)).toEqual({ command: expect.stringContaining(':9007199254740993}') });
+    formatUndoPatch(
+      { resource: 'shop.test/widgets', name: 'a' },
+      {
+        before: decoded(size),
+        after: decoded(1),
+      } as never,
+      later,
+    );
+  expect(undo(9007199254740993n)).toMatchObject({ command: expect.stringContaining(':9007199254740993}') });
   const rawJSON = Object.getOwnPropertyDescriptor(JSON, 'rawJSON')!;
   Reflect.deleteProperty(JSON, 'rawJSON');
   try {

@@ -79,6 +79,10 @@ test('changes and undelete list what the members have compacted, up to their las
   ).toHaveLength(4);
   expect((await plugin('undelete live')).stdout.match(/Deployment +shop +\w+/g)).toHaveLength(2);
 
+  const getOld = (at: string) => plugin(`get live /registry/deployments/shop/old --at ${at}`);
+  for (const at of [`${compacted - 1}`, 'before-deletion'])
+    expect(await getOld(at)).toMatchObject({ code: 0, stdout: expect.stringContaining('shop/old') });
+
   expect((await plugin('usage live --store bucket')).stdout).toMatch(/include archived changes.*\nDeployment /s);
 
   const old = await plugin('changes live --since 3', asNode20());

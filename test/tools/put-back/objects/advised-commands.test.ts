@@ -22,7 +22,7 @@ function passThroughLog(objects: readonly ObjectFacts[]) {
 
 function adviseAfter(what: WayBack['what'], facts: ObjectFacts): string {
   const command = { source: { kind: 'file', path: 'a.db' } } as LogCommand;
-  const object: WayBack['object'] = { ...facts, etcdPrefix: undefined };
+  const object: WayBack['object'] = { ...facts, prefix: '/registry/', etcdPrefix: undefined };
   return adviseCommands(command, undefined, { what, object } as WayBack, 7).join('\n');
 }
 

@@ -1,0 +1,34 @@
+/** Tells from the typed words alone which keys a question can be about. The history that would tell exactly is not read yet. Pure. */
+import { crdResource, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
+import type { IsWanted } from '../../../archives/state/records-at.ts';
+import type { TypedSelection } from '../history-flags.ts';
+import { RELEASE_MARK } from './helm-release.ts';
+
+const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
+
+/** Passes all that is selected, and what tells of a Kubernetes and its kinds. Undefined if any key may be meant. */
+export function toNameFilter(typed: TypedSelection): IsWanted | undefined {
+  const isSelected = guessSelected(typed);
+  return isSelected && ((key) => isSelected(key) || isLandmarkKey(key) || key.includes(crdResource));
+}
+
+/** The same, with Helm's releases for an undo. */
+export function toKeyFilter(typed: TypedSelection): IsWanted | undefined {
+  const isNamed = toNameFilter(typed);
+  return isNamed && ((key) => isNamed(key) || key.includes(RELEASE_MARK));
+}
+
+function guessSelected({ words: typed, prefix, namespaces }: TypedSelection): IsWanted | undefined {
+  if (prefix) {
+    const beginning = toLatin1(prefix);
+    return (key) => key.startsWith(beginning);
+  }
+  const words = typed.map(toLatin1);
+  // A single word without a slash may be a kind.
+  if (words.length > 1 || words[0]?.includes('/')) {
+    const endings = words.map((word) => `/${word.slice(word.lastIndexOf('/') + 1)}`);
+    return (key) => words.includes(key) || endings.some((ending) => key.endsWith(ending));
+  }
+  const parts = namespaces.map((namespace) => `/${toLatin1(namespace)}`);
+  return parts.length === 0 ? undefined : (key) => parts.some((part) => key.includes(part));
+}

@@ -1,0 +1,118 @@
+/** How to undo the last listed change of one object, so that its next deploy works as if that had not happened. */
+import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
+import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
+import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
+import { readKeysAt } from '../../../archives/state/records-at.ts';
+import type { ChangeHistory } from '../../../archives/state/state-history.ts';
+import type { ChangedObject } from '../change-lines.ts';
+import { listAppliers } from './change-author.ts';
+import { findHelmRelease, type HelmRelease } from './helm-release.ts';
+import type { WayBack } from './list-changes.ts';
+import { formatText } from './shown-value.ts';
+import { formatCommand, toFlags } from './typed-command.ts';
+import { type Aftermath, formatUndoPatch, type ObjectChange, type ShownChange } from './undo-patch.ts';
+
+export interface Undo {
+  readonly words: string;
+  readonly command?: string;
+}
+
+export interface Undoing {
+  readonly history: ChangeHistory;
+  readonly way: WayBack;
+  /** Absent without `--diff`. */
+  readonly change: ShownChange | undefined;
+  /** The command that prints the object from this history, with these flags. */
+  formatGet(flags: readonly string[]): string;
+  readonly encryptionConfig: string | undefined;
+  /** In which Kubernetes, as the end of a clause. */
+  readonly where?: string;
+  readonly signal: AbortSignal;
+}
+
+/** Undefined unless the list is of one object, which was changed or created again, and for a change its lines were shown. */
+export async function planUndo(undoing: Undoing): Promise<Undo | undefined> {
+  const { history, way, change, where = '', signal } = undoing;
+  const { object, what, lastRevision: at, deletedAt } = way;
+  if (object === undefined || way.keyCount > 1 || what === 'deleted') return undefined;
+  if (what === 'created') return deletedAt === undefined ? undefined : planAfterDeletion(undoing, deletedAt);
+  if (change === undefined) return undefined;
+  if (change === 'encrypted')
+    return planReplace({ ...undoing, encryptionConfig: 'FILE' }, 'The object is encrypted', '');
+  const release = await findHelmRelease(history, { prefix: object.prefix, at }, change, signal);
+  if (release) return planRollback(release, at, where);
+  const patch = formatUndoPatch(object, change, await readAftermath(history, object, at, signal));
+  if (patch === undefined)
+    return {
+      words:
+        'The last write has changed only what Kubernetes keeps. To undo the last other change, leave out --with-status.',
+    };
+  const next = adviseNextApply(change, 'command' in patch && patch.lacksLastApplied);
+  if ('obstacle' in patch) return planReplace(undoing, patch.obstacle, next);
+  return { words: `${adviseEarlier(way)}${next}To undo the change of revision ${at}${where}:`, command: patch.command };
+}
+
+const adviseEarlier = ({ changeCount }: WayBack): string =>
+  changeCount > 1 ? 'To undo an earlier change, add --until with its revision. ' : '';
+
+function planRollback({ name, namespace, revision }: HelmRelease, at: number, where: string): Undo {
+  const made = `Helm has made the change of revision ${at}.`;
+  if (revision === undefined)
+    return {
+      words: `${made} Undo it with helm rollback, which reverts the whole release. To find the release's revision before it${where}:`,
+      command: formatCommand(['helm', 'history', name, '-n', namespace]),
+    };
+  return {
+    words: `${made} This reverts the whole release${where}, with all later upgrades:`,
+    command: formatCommand(['helm', 'rollback', name, `${revision}`, '-n', namespace]),
+  };
+}
+
+function planReplace({ way, formatGet, encryptionConfig, where = '' }: Undoing, obstacle: string, next: string): Undo {
+  const flags = toFlags({ at: way.revision, 'encryption-config': encryptionConfig });
+  return {
+    words: `${adviseEarlier(way)}${next}${obstacle}. This replaces the whole object${where}, so it takes back revision ${way.lastRevision} and all later changes:`,
+    command: `${formatGet([...flags, '--for-replace'])} | kubectl replace -f -`,
+  };
+}
+
+/** As after `kubectl replace --force`. The object has another uid now. */
+function planAfterDeletion({ way, formatGet, encryptionConfig, where = '' }: Undoing, deletedAt: number): Undo {
+  const at = way.isLastDeletion ? 'before-deletion' : deletedAt - 1;
+  return {
+    words: `The object was deleted at revision ${deletedAt}, and created again. This gives it its earlier content${where}, without owners:`,
+    command: `${formatGet([...toFlags({ at, 'encryption-config': encryptionConfig }), '--clean'])} | kubectl replace -f -`,
+  };
+}
+
+/** Whole sentences, each with a blank behind it. */
+function adviseNextApply({ before, after }: ObjectChange, lacksLastApplied: boolean): string {
+  const appliers = listAppliers(before.object, after.object).map(formatText).join(' and ');
+  const record = "The patch leaves kubectl's record of the last apply as it is, so apply the corrected file after it. ";
+  const conflicts = `This object is applied on the server side, by ${appliers}. Correct the file too, and add --force-conflicts to the next apply. `;
+  return `${lacksLastApplied ? record : ''}${appliers && conflicts}`;
+}
+
+async function readAftermath(
+  history: ChangeHistory,
+  object: ChangedObject,
+  at: number,
+  signal: AbortSignal,
+): Promise<Aftermath> {
+  const keys = [object, crdKeyOf(object)].map((named) => named && formatObjectKey(object.prefix, named));
+  const found = await readKeysAt(history, history.newest, (key) => keys.includes(key), signal);
+  const [newest, crd] = keys.map((key): KubernetesObject | undefined => {
+    const last = found.get(key ?? '');
+    const stored = last && decodeObject(last.value, last);
+    return stored?.kind === 'object' ? stored.object : undefined;
+  });
+  return {
+    newest,
+    isLast: newest?.metadata.resourceVersion === `${at}`,
+    isConverted: fieldAt(crd, 'spec', 'conversion', 'strategy') === 'Webhook',
+  };
+}
+
+/** A list with changes of several objects has no last change that is surely the mistake. One of deletions has its ways back. */
+export const isMixed = ({ object, keyCount, hasOnlyDeletions }: WayBack): boolean =>
+  object !== undefined && keyCount > 1 && !hasOnlyDeletions;
