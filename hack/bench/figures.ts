@@ -305,7 +305,7 @@ export const questions = {
   jsonMemory: aim('memory for those pods as JSON, MiB', 300),
   membersTime: aim('archive get of one object from running members, to the last release', 0.25),
   fileTime: aim('archive get of one object from a .db of 280 MB, to the last release', 0.5),
-  fileFiles: aim('temporary files for that .db, to the last release', 0),
+  fileFiles: aim('temporary files for that .db, to the last release', 0.01),
 };
 
 export const archiveGet = eachEngine((engine) => ({

@@ -418,7 +418,7 @@ const programs: Readonly<Record<string, (words: readonly string[], variables: re
   },
   helm: (words) => {
     const [verb] = words;
-    if (!['install', 'upgrade', 'rollback', 'uninstall', 'template', 'package', 'registry'].includes(verb!))
+    if (!['install', 'upgrade', 'rollback', 'history', 'uninstall', 'template', 'package', 'registry'].includes(verb!))
       return [`no verb ${verb}`];
     const set = words.flatMap((word, i) => (words[i - 1] === '--set' ? word.split(',') : []));
     return set

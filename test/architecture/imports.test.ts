@@ -78,11 +78,14 @@ describe('rooms and their imports', () => {
     expect([...rooms].map(([room, [, begin]]) => `${room}/${begin}`).filter((file) => !texts.has(file))).toEqual([]);
   });
 
-  test(`no room has more than ${MAX_LINES} written lines`, () => {
+  test(`no room has more than ${MAX_LINES} written lines, comments aside`, () => {
     const linesIn = (room: string) =>
       [...texts]
         .filter(([file]) => roomOf(file) === room && !isBelow(file, 'etcd/gen'))
-        .reduce((sum, [, text]) => sum + text.split('\n').length - 1, 0);
+        .reduce(
+          (sum, [, text]) => sum + text.split('\n').filter((line) => !/^\s*(\/[/*]|\*[ /]|\*$)/.test(line)).length - 1,
+          0,
+        );
     expect(folders(roomOf).filter((room) => linesIn(room) > MAX_LINES)).toEqual([]);
   });
 

@@ -174,6 +174,7 @@ async function readSnapshots(
       if (candidate !== undefined) snapshots.push({ ...candidate, ...(moments !== 'Yes' && { isDamaged: true }) });
     } catch (error) {
       if (isColdError(error)) cold.push({ key: known.held.key, time: known.held.takenAt.getTime() });
+      if (isBadArchive(error) && snapshots.length === 0) notes.push(`${known.held.key}: ${error.message}`);
       if (isColdError(error) || isBadArchive(error)) continue;
       // An older archive would hide that the key of the newest one is missing.
       if (!isSealed(error) || (snapshots.length === 0 && !skipsEncrypted)) throw error;

@@ -15,7 +15,7 @@ const keysOf = (...held: readonly { readonly id: string; readonly key: Uint8Arra
 });
 const keys = keysOf(another, key);
 const forms: readonly (readonly [string, Packing])[] = [
-  ['gzip', { key }],
+  ['gzip', { key, compression: 'Gzip' }],
   ['zstd', { key, compression: 'Zstd' }],
 ];
 
@@ -34,7 +34,7 @@ describe('an encrypted archive', () => {
     expect(bytes.toString('latin1', 0, 29)).toBe('raftsman-encrypted 1 2026-12 ');
     // The encryption contains a complete archive.
     expect(await verdict(verify(Buffer.concat(plain)))).toBe('good');
-    if (packing.compression === undefined) expect(gunzipSync(Buffer.concat(plain)).includes('meta.json')).toBe(true);
+    if (packing.compression === 'Gzip') expect(gunzipSync(Buffer.concat(plain)).includes('meta.json')).toBe(true);
   });
 
   test('a state about as long as a chunk is read unchanged, in chunks of any size', async () => {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import tarStream from 'tar-stream';
 import type { ArchiveMeta, ArchiveSummary, Packing, VerifyOptions } from '../../../src/archives/format/types.ts';
+import { unpacked } from '../../../src/archives/format/unpack.ts';
 import { verifyArchive } from '../../../src/archives/format/verify.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
 
@@ -119,12 +120,16 @@ export async function collect(source: AsyncIterable<Uint8Array>): Promise<Buffer
   return Buffer.concat(chunks);
 }
 
+/** In gzip unless `packing` says otherwise, so that other programs can read it. */
 export async function written(
   state: Uint8Array,
   change: Partial<ArchiveMeta> = {},
   packing: Packing = {},
 ): Promise<Buffer> {
-  return collect(writeArchive(sampleMeta(state.length, change), stream(state), { modifiedAt, ...packing }).chunks);
+  return collect(
+    writeArchive(sampleMeta(state.length, change), stream(state), { modifiedAt, compression: 'Gzip', ...packing })
+      .chunks,
+  );
 }
 
 export function verify(bytes: Uint8Array, options: VerifyOptions = {}, chunk?: number): Promise<ArchiveSummary> {
@@ -141,3 +146,6 @@ export async function verdict(result: Promise<unknown>): Promise<string> {
     return typeof code === 'string' ? code : `no code: ${String(error)}`;
   }
 }
+
+/** The tar of an archive, in either compression. */
+export const unpack = (archive: Uint8Array): Promise<Buffer> => collect(unpacked(stream(archive)));

@@ -42,6 +42,21 @@ describe('writing an archive', () => {
     });
   });
 
+  test.each([
+    ['Embedded', '28b5'],
+    ['Etcd', '28b5'],
+    ['Vault', '1f8b'],
+    [undefined, '1f8b'],
+  ])('the default compression for data of %s begins with %s', async (engine, magic) => {
+    const meta = sampleMeta(0);
+    const { chunks } = writeArchive(
+      { ...meta, raftsman: (engine && { ...meta.raftsman, engine }) as never },
+      stream(sampleState(0)),
+      { modifiedAt },
+    );
+    expect((await collect(chunks)).toString('hex', 0, 2)).toBe(magic);
+  });
+
   test('NS-16 SHA256SUMS has one line per file, as sha256sum writes it', async () => {
     const [meta, state, sums] = await entries(await written(sampleState(3000)));
     expect(sums?.bytes.toString()).toBe(

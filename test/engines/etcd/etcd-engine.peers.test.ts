@@ -14,7 +14,7 @@ import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { runArchive } from '../../../src/tools/archive/archive.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
-import { collect, verdict } from '../../archives/format/samples.ts';
+import { collect, unpack, verdict } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
 import { startSingle } from '../../etcd/single.ts';
@@ -266,7 +266,9 @@ describe('etcd as an engine', () => {
       expect(saved).toMatchObject({ engine: 'Etcd', engineVersion: versions.etcd, revision, keys: 80 });
       const { meta } = await verifyArchiveFile(join(store, 'a.snap'));
       expect(meta.configuration.servers).toHaveLength(3);
-      execFileSync('tar', ['-xzf', join(store, 'a.snap'), '-C', store, 'state.bin']);
+      execFileSync('tar', ['-x', '-C', store, 'state.bin'], {
+        input: await unpack(readFileSync(join(store, 'a.snap'))),
+      });
       expect(statusOfFile(join(store, 'state.bin'))).toMatchObject({ revision });
       expect(await job('verify', '--key=a.snap', '--engine=Etcd')).toEqual({ status: 0, outcome: saved });
       expect(await job('verify', '--key=a.snap', '--engine=Embedded')).toEqual({ status: 0, outcome: saved });

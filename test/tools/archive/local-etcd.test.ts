@@ -33,6 +33,8 @@ test.each([
 test.each(['k3s', 'RKE2'])('the etcd of %s', async (distribution) => {
   const folder = `var/lib/rancher/${distribution.toLowerCase()}/server/tls/etcd`;
   const root = machineWith(`${folder}/client.crt`);
+  await expect(findLocalEtcd(root)).rejects.toThrow('runs no etcd: it keeps its data in SQLite');
+  mkdirSync(join(root, folder, '../../db/etcd'), { recursive: true });
   expect(await findLocalEtcd(root)).toEqual({
     distribution,
     endpoints: 'https://127.0.0.1:2379',

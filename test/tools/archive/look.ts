@@ -89,7 +89,7 @@ export function testLooking(member: () => { readonly url: string; readonly clien
     [1, 'get --at=2h', 'Name a revision, or before-deletion'],
     [1, 'get --in=shop', 'these data hold no Kubernetes'],
     [0, 'get --prefix=/shop/b', '1 was deleted at revision 5'],
-    [2, 'get -n shop', 'use --in'],
+    [1, 'get -n shop', 'these data hold no Kubernetes'],
     [2, 'get --prefix=/shop/ --at=before-deletion', 'needs exactly one KEY'],
     [2, 'diff --since=5 --until=3', 'swap them'],
     [2, 'put-back --into=URL', 'needs to know what to put back'],

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import {
   type ArchiveResult,
@@ -18,7 +18,7 @@ import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { version } from '../../../src/base/version.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
-import { archiveOf, goodPieces, hex, sampleState, written } from '../../archives/format/samples.ts';
+import { archiveOf, goodPieces, hex, sampleState, unpack, written } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -66,8 +66,8 @@ async function saved(): Promise<ArchiveResult> {
  * An archive as a machine with bad memory may write it: the data are damaged before they are compressed, so the checksum of the archive is
  * right.
  */
-function damagedInside(archive: Uint8Array): Buffer {
-  const files = gunzipSync(archive);
+async function damagedInside(archive: Uint8Array): Promise<Buffer> {
+  const files = await unpack(archive);
   files[files.indexOf('state.bin') + 512 + 2000]! ^= 1;
   return gzipSync(files);
 }
@@ -127,7 +127,7 @@ describe('a job', () => {
     damaged[good.length - 5]! ^= 1;
     for (const [bytes, code] of [
       [good.subarray(0, good.length - 1), 'ARCHIVE_TRUNCATED'],
-      [damaged, 'ARCHIVE_GZIP_CORRUPT'],
+      [damaged, 'ARCHIVE_ZSTD_CORRUPT'],
       [await archiveOf(goodPieces()), 'ARCHIVE_CHANGED'],
     ] as const) {
       await writeFile(path, bytes);
@@ -139,7 +139,7 @@ describe('a job', () => {
   test('verify only compares the recorded checksum if it matches, and unpacks any other archive', async () => {
     await saved();
     const path = join(folder, 'prod/ns/a.tar.gz');
-    const other = damagedInside(await readFile(path));
+    const other = await damagedInside(await readFile(path));
     await writeFile(path, other);
     const checksum = hex(other);
     const verify = (...more: string[]) => job('verify', '--key=ns/a.tar.gz', ...more);
@@ -343,7 +343,7 @@ describe('a job', () => {
     const [older, newer] = ['ns/demo/a-0badcafe.snap', 'ns/demo/b-0badcafe.snap'];
     for (const key of [older, newer]) await job('save', `--endpoints=${member.url}`, `--key=${key}`);
     const path = join(folder, 'prod', newer);
-    const bytes = damagedInside(await readFile(path));
+    const bytes = await damagedInside(await readFile(path));
     await writeFile(path, bytes);
     const note = (more: object) => {
       const facts = { version: 1, sizeBytes: bytes.length, checksum: hex(bytes), ...more };

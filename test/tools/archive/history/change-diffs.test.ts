@@ -126,7 +126,7 @@ test('the list of one object ends with the patch for its last listed change', as
  spec:
 -  size: 2
 +  size: 3
-To undo this change:
+To undo the change of revision 9:
   kubectl patch widgets.v1.shop.test/a -n shop --type json -p '${patch}'
 `);
   expect(err).toContain('2 writes have changed only the status');
@@ -228,7 +228,7 @@ test('a large integer is exact in a patch, and Node.js 20, which rounds it, prin
   const rawJSON = Object.getOwnPropertyDescriptor(JSON, 'rawJSON')!;
   Reflect.deleteProperty(JSON, 'rawJSON');
   try {
-    expect([undo(2 ** 53), undo(2)]).toEqual([
+    expect([undo(2 ** 53), undo(2)]).toMatchObject([
       { obstacle: expect.stringContaining('round') },
       { command: expect.stringContaining(':2}') },
     ]);

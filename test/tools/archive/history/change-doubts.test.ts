@@ -65,7 +65,9 @@ test('a time that cannot narrow the list is not ignored silently', async () => {
 
 test('there is no patch that tests a list with null, which the API server cannot compare', async () => {
   for (const first of [1, 2]) await putWidget({ spec: { list: [first, null] } });
-  expect((await log('widget/a --diff')).out).toMatch(/takes back all later changes:\n.* --at 3 --clean \| kubectl/);
+  expect((await log('widget/a --diff')).out).toMatch(
+    /takes back revision 4 and all later changes:\n.* --at 3 --for-replace \| kubectl/,
+  );
 });
 
 test('a write of the status is not undone by replacing the object', async () => {
@@ -78,6 +80,6 @@ test('a write of the status is not undone by replacing the object', async () => 
 test('the way back for an encrypted object asks for the keys, and names its cost', async () => {
   for (const one of 'ab') await put('secrets/shop/login', `k8s:enc:aescbc:v1:one:${one.repeat(32)}`);
   expect((await log('secret/login --diff')).out).toMatch(
-    /takes back all later changes:\n.* --at 3 --encryption-config FILE --clean \| kubectl/,
+    /takes back revision 4 and all later changes:\n.* --at 3 --encryption-config FILE --for-replace \| kubectl/,
   );
 });

@@ -1,14 +1,16 @@
 /** A restore leaves out each pass that another check makes needless. A bit that flips there must still be refused. */
+
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { ArchiveResult } from '../../../../src/archives/contract/job-result.ts';
 import { keyOfFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import { crc32c } from '../../../../src/base/crc/crc32c.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
 import { headerIn } from '../../../../src/member/mvcc/snapshot.ts';
+import { unpack } from '../../../archives/format/samples.ts';
 import { volumeStore } from '../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
@@ -53,9 +55,10 @@ function flip(bytes: Buffer, text: string): Buffer {
   bytes[bytes.indexOf(text)]! ^= 1;
   return bytes;
 }
-const change = (path: string, how: (bytes: Buffer) => Buffer) => writeFileSync(path, how(readFileSync(path)));
+const change = async (path: string, how: (bytes: Buffer) => Buffer | Promise<Buffer>) =>
+  writeFileSync(path, await how(readFileSync(path)));
 /** The CRC of gzip is right again afterwards. */
-const repack = (how: (tar: Buffer) => Buffer) => (bytes: Buffer) => gzipSync(how(gunzipSync(bytes)));
+const repack = (how: (tar: Buffer) => Buffer) => async (bytes: Buffer) => gzipSync(how(await unpack(bytes)));
 
 /** As in a member's pod. */
 async function fetch(...flags: string[]) {
@@ -131,7 +134,7 @@ describe('a flipped bit', () => {
     ['the leases', '3600'],
   ])('in %s is refused, and the file is not renamed', async (_, text) => {
     const { folder, path, start } = await fetchMoment();
-    change(path, (bytes) => flip(bytes, text));
+    await change(path, (bytes) => flip(bytes, text));
     await expect(start()).rejects.toThrow('the checksum is not that of the bytes');
     expect(existsSync(join(folder, 'member'))).toBe(false);
     expect(existsSync(path)).toBe(true);
@@ -139,7 +142,7 @@ describe('a flipped bit', () => {
 
   test('that the CRC covers shows in the sum, for which no value is sorted', async () => {
     const { path, start } = await fetchMoment();
-    change(path, (bytes) => {
+    await change(path, (bytes) => {
       const end = Number(flip(bytes, 'old 30;').readBigUInt64LE(9)) - 4;
       bytes.writeUInt32LE(crc32c(0, bytes, 0, end), end);
       return bytes;
@@ -153,7 +156,7 @@ describe('a flipped bit', () => {
   ])('in the %s archive is refused by a member that computes no SHA-256', async (_, damage) => {
     const { path, start } = await fetch();
     const whole = readFileSync(path);
-    change(path, damage);
+    await change(path, damage);
     await expect(start()).rejects.toMatchObject({ code: 'NODE_ARCHIVE_UNUSABLE' });
     writeFileSync(path, whole);
     expect((await (await start()).sumKeys()).sum).toBe(base.sum);
@@ -161,16 +164,16 @@ describe('a flipped bit', () => {
 });
 
 describe('an archive that was verified before', () => {
-  async function findAfter(damage: (bytes: Buffer) => Buffer, facts = (_checksum: string) => ({})) {
+  async function findAfter(damage: (bytes: Buffer) => Promise<Buffer>, facts = (_checksum: string) => ({})) {
     const copy = newFolder();
     cpSync(followed.folder, copy, { recursive: true });
     const job = jobsOf({ volume: { claimName: 'claim' } }, volumeStore(copy).env, newFolder());
     await job('verify', `--key=${base.key}`, '--note=Checksum');
-    change(join(copy, base.key), damage);
+    await change(join(copy, base.key), damage);
     const checksum = createHash('sha256')
       .update(readFileSync(join(copy, base.key)))
       .digest('hex');
-    change(join(copy, keyOfFacts(base.key)!), (text) =>
+    await change(join(copy, keyOfFacts(base.key)!), (text) =>
       Buffer.from(JSON.stringify({ ...JSON.parse(`${text}`), ...facts(checksum) })),
     );
     return (await job(...moment, roomy)).outcome;

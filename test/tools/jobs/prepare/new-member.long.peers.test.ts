@@ -189,8 +189,8 @@ describe('a cluster that starts from an archive', () => {
     const bad = Buffer.from(good);
     bad[bad.length >> 1]! ^= 1;
     const refused: (readonly [Buffer, string | undefined, RegExp])[] = [
-      [bad, undefined, /^ARCHIVE_(GZIP_CORRUPT|HASH_MISMATCH): /],
-      [bad, saved.checksum, /^ARCHIVE_(GZIP_CORRUPT|CHANGED): /],
+      [bad, undefined, /^ARCHIVE_(ZSTD_CORRUPT|HASH_MISMATCH): /],
+      [bad, saved.checksum, /^ARCHIVE_(ZSTD_CORRUPT|CHANGED): /],
       [good, encrypted.checksum, /^ARCHIVE_CHANGED: /],
       [good.subarray(0, -100), saved.checksum, /^ARCHIVE_TRUNCATED: /],
     ];

@@ -43,8 +43,8 @@ test('an object that was not written does not hide its namesake of another group
   expect(listWritten(preview, written)['comes back']).toEqual([toNamed(custom)]);
 });
 
-test('a changed object is replaced, since kubectl apply would keep the fields that were added', () => {
-  expect(adviseAfter('changed', builtIn)).toContain('--clean | kubectl replace -f -');
+test('a changed object gets no put-back, which would leave it as it is', () => {
+  expect(adviseAfter('changed', builtIn)).not.toMatch(/put-back|take all data back/);
   expect(explainPutBackReason('Exists')).toContain('kubectl replace');
 });
 
