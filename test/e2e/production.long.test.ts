@@ -227,7 +227,7 @@ describe('under an admission rule that demands the label team', () => {
   const edits = {
     'metadata:\n': 'metadata:\n  labels: {team: shop}\n',
     'replicas: 3\n': `replicas: 3\n  ${inherited}\n`,
-    'compression: Zstd\n': `compression: Zstd\n  ${inherited}\n`,
+    '  s3:\n': `  ${inherited}\n  s3:\n`,
   };
   const expectData = async (where: Kubectl, cluster: string) =>
     expect(

@@ -29,7 +29,10 @@ export async function openTarget(
     if (isEncrypted && keys === undefined)
       throw new Error('--key-id needs --keys, the folder or file that has the key');
     const key = isEncrypted && keys ? await keyForNew(keyId ?? opened?.keyId, keys) : undefined;
-    return { store: opened?.store, packing: { compression: command.compression ?? opened?.compression, key }, keys };
+    // Whoever chooses such a name will unpack it with gzip.
+    const byName = /\.t?gz$/.test(nameOf(place)) ? 'Gzip' : undefined;
+    const compression = command.compression ?? opened?.compression ?? byName;
+    return { store: opened?.store, packing: { compression, key }, keys };
   } catch (error) {
     opened?.store.close();
     throw error;

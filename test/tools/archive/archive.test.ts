@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
@@ -9,6 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { selfSigned } from '../../../src/member/peers/self-signed.ts';
 import { archiveOf, goodPieces, sampleState } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from './run.ts';
@@ -135,6 +137,34 @@ describe('raftsman archive', () => {
     expect(await archive(...save, ...place)).toMatchObject({ status: 0, err: '' });
     expect(await readFile(join(folder, 'ns/a.snap'), 'latin1')).toMatch(/^raftsman-encrypted 1 only /);
     expect(await archive('verify', ...place)).toMatchObject({ status: 0, err: '' });
+  });
+
+  test.each([
+    ['a.snap', '28b5'],
+    ['a.tar.gz', '1f8b'],
+    ['a.tgz', '1f8b'],
+    ['a.tar.gz --compression=zstd', '28b5'],
+  ])('compresses with zstd, unless the name promises gzip: %s', async (line, mark) => {
+    const [name = '', ...flags] = line.split(' ');
+    await archive('save', '--endpoints', member.url, join(folder, name), ...flags);
+    expect((await readFile(join(folder, name))).toString('hex', 0, 2)).toBe(mark);
+  });
+
+  test('says that a tar with a snapshot in it must be unpacked', async () => {
+    const file = join(folder, 'backup.tar.gz');
+    await writeFile(file, await archiveOf([{ name: 'snapshot.db', bytes: 'x' }]));
+    expect((await archive('get', file)).err).toMatch(/unexpected file "snapshot.db".*unpack it first/);
+  });
+
+  test('reads a snapshot with a wrong seal after the advised command', async () => {
+    await saveAs('etcdctl', member.url, join(folder, 'FILE'));
+    const bytes = await readFile(join(folder, 'FILE'));
+    bytes[bytes.length - 1]! ^= 1;
+    await writeFile(join(folder, 'FILE'), bytes);
+    const { status, err } = await archive('get', join(folder, 'FILE'));
+    expect(status).toBe(1);
+    execSync(/etcdutl.*: (head .* COPY)/.exec(err)![1]!, { cwd: folder });
+    expect(await archive('get', join(folder, 'COPY'), 'k4', '-ovalue')).toMatchObject({ status: 0, out: 'v\n' });
   });
 
   test('gives status 1 for a bad archive, with the reason in one line', async () => {
