@@ -27,7 +27,8 @@ export function translateVolume(cause: unknown, { verb, key, location, volume }:
   if (cause instanceof StoreError) return cause;
   const { code = '', message } = cause as { code?: string; message: string };
   const known = codes[code] ?? 'STORE_FAILED';
-  const what = key === '' ? `cannot ${verb} to ${location}` : `cannot ${verb} "${key}" in ${location}`;
+  const folder = verb === 'write' ? `to ${location}` : location;
+  const what = `cannot ${verb} ${key === '' ? folder : `"${key}" in ${location}`}`;
   const text =
     known === 'STORE_KEY_MISSING' && verb !== 'write'
       ? `there is no "${key}" in ${location}`

@@ -111,7 +111,9 @@ describe('a volume store', () => {
       await expect(named.check({ write: true })).rejects.toMatchObject({
         code: 'STORE_NOT_WRITABLE',
         message: expect.stringMatching(
-          new RegExp(`PersistentVolumeClaim "archives" does not let user ${user} in: .*chown ${user}.*fsGroup.*EACCES`),
+          new RegExp(
+            `PersistentVolumeClaim "archives" does not let user ${user} in: .*chown -R ${user}.*fsGroup.*EACCES`,
+          ),
         ),
       });
       await expect(named.put('new', stream(Buffer.from('x')))).rejects.toMatchObject({ code: 'STORE_ACCESS_DENIED' });
@@ -120,6 +122,23 @@ describe('a volume store', () => {
       process.seteuid!(process.getuid!());
       await chmod(mount, 0o755);
       await chmod(join(mount, 'ours'), 0o755);
+    }
+  });
+
+  test.each(['ours', 'ours/ns'])("takes the unreadable folder %s for no other program's", async (closed) => {
+    const named = new VolumeStore(mount, 'ours', undefined, 'archives');
+    await named.put('ns/demo/first-1f3c9a20.snap', stream(Buffer.from('x')));
+    for (const path of [mount, join(mount, 'ours')]) await chmod(path, 0o755);
+    await chmod(join(mount, closed), 0);
+    process.seteuid!(process.getuid!() || 65532);
+    try {
+      await expect(named.check({ first: true })).rejects.toMatchObject({
+        code: 'STORE_ACCESS_DENIED',
+        message: expect.stringMatching(/^cannot list ("ns" in )?\/.*chown -R/),
+      });
+    } finally {
+      process.seteuid!(process.getuid!());
+      await chmod(join(mount, closed), 0o755);
     }
   });
 
@@ -199,14 +218,15 @@ describe('a volume store', () => {
     await store.check();
   });
 
-  test('removes the remains of a killed put after a day, not before', async () => {
+  test('removes the remains of a killed put after an hour, not before', async () => {
     const folder = join(mount, 'backups/prod');
     await mkdir(folder, { recursive: true });
     const old = join(folder, '.partial-aa-x');
     await writeFile(old, 'x');
     await writeFile(join(folder, '.partial-bb-y'), 'y');
-    const before = new Date(Date.now() - 25 * 60 * 60 * 1000);
-    await utimes(old, before, before);
+    const ago = (minutes: number) => new Date(Date.now() - minutes * 60_000);
+    await utimes(old, ago(61), ago(61));
+    await utimes(join(folder, '.partial-bb-y'), ago(59), ago(59));
     await store.put('z', stream(Buffer.from('z')));
     expect((await files()).sort()).toEqual(['.partial-bb-y', 'z']);
     expect(await keys()).toEqual(['z']);
