@@ -1,7 +1,7 @@
 /** Makes a manifest of a stored object, for `kubectl apply`: without what the cluster has given to this one object. Pure. */
 import { ArchiveError } from '../format/types.ts';
 import { coveredVersions, isUnserved } from './kind-table.ts';
-import { fieldAt, isJsonObject, type Json, type JsonObject, type KubernetesObject } from './object-json.ts';
+import { fieldAt, isJsonObject, type Json, type JsonObject, type KubernetesObject, parseJson } from './object-json.ts';
 import type { DecodedObject } from './stored-object.ts';
 
 const givenMetadata = [
@@ -86,6 +86,17 @@ export function toReplacement(decoded: DecodedObject): KubernetesObject {
   const { status: _, ...object } = structuredClone(expectCleanable(decoded)) as JsonObject;
   drop(object.metadata, ...givenMetadata, 'managedFields', 'generation');
   return object as KubernetesObject;
+}
+
+/** Undefined unless `kubectl apply` has left its record in the object. */
+export function readLastApplied({ metadata }: KubernetesObject): KubernetesObject | undefined {
+  try {
+    const record = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '');
+    return isJsonObject(record) ? (record as KubernetesObject) : undefined;
+  } catch {
+    // Anybody can write that annotation.
+    return undefined;
+  }
 }
 
 /** A manifest for a new object, also in another cluster. */

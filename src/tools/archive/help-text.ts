@@ -35,7 +35,7 @@ const verbs: Readonly<Record<Verb, { readonly usage: readonly string[]; readonly
             --diff shows the changed lines, and for one object the command that undoes the last change`,
   },
   get: {
-    usage: ['raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean]'],
+    usage: ['raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean|--for-replace]'],
     help: `  get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets`,
   },
   diff: {
@@ -110,7 +110,7 @@ const flags = {
                              (/etc/kubernetes/pki/etcd), k3s or RKE2 (server/tls/etcd)`,
   user: `  --user NAME[:PASSWORD]     the user of the members. The password may be in ETCDCTL_PASSWORD instead`,
   compression: `  --compression FORM         save, convert: zstd, or gzip, which HashiCorp's programs can read too (default: that of the store,
-                             or zstd for etcd's keys and gzip for other data)`,
+                             or gzip for a name with .gz. Otherwise zstd for etcd's keys, and gzip for other data)`,
   keys: `  --keys PATH                the keys of encrypted archives: a folder with one file for each key, named after the key's ID, a
                              single key file, or the manifest of their Secret. save encrypts with them. (default: the Secret that
                              the store names, if --store has it too)`,
@@ -141,6 +141,7 @@ const flags = {
                              restore-kubeadm: the file that you saved (default: the file that kube-apiserver names)`,
   clean: `  --clean                    get: leave out what a cluster has added to an object, for kubectl create`,
   'for-replace': `  --for-replace              get: the same for kubectl replace, but with uid, owners and what the cluster has allocated`,
+  'last-applied': `  --last-applied             get: the file that kubectl had last applied, for kubectl apply set-last-applied`,
   into: `  --into URL[,URL...]        put-back: the members to write to, or local`,
   'into-tls-dir': `  --into-tls-dir FOLDER, --into-user NAME[:PASSWORD]   put-back: for those members (default: --tls-dir and --user)`,
   mode: `  --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.

@@ -41,12 +41,14 @@ export interface SelectingCommand extends HistoryCommand {
   readonly encryptionConfig: string | undefined;
 }
 
+const manifestFlags = ['last-applied', 'for-replace', 'clean'] as const;
+
 /** Which moment `get` prints, and how. */
 export interface Printing {
   readonly at: When;
   readonly output: 'yaml' | 'json' | 'value' | undefined;
   /** The flag that asks for objects as manifests. */
-  readonly manifest: 'clean' | 'for-replace' | undefined;
+  readonly manifest: (typeof manifestFlags)[number] | undefined;
 }
 
 export interface GetCommand extends SelectingCommand, Printing {
@@ -152,10 +154,11 @@ export const parseGet = (values: FlagValues, words: readonly string[], now: numb
 });
 
 export function parsePrinting(
-  values: Pick<FlagValues, 'at' | 'output' | 'clean' | 'for-replace'>,
+  values: Pick<FlagValues, 'at' | 'output' | (typeof manifestFlags)[number]>,
   now: number,
 ): Printing {
-  const manifest = (['for-replace', 'clean'] as const).find((flag) => values[flag]);
+  const [manifest, another] = manifestFlags.filter((flag) => values[flag]);
+  if (another) throw new UsageError(`use --${manifest} or --${another}, not both`);
   const output = parseOutput(values.output, ['yaml', 'json', 'value']) ?? (manifest && 'yaml');
   if (manifest && output === 'value') throw new UsageError(`--${manifest} prints yaml or json: leave out -o value`);
   return { at: parseWhen('at', values, now), output, manifest };

@@ -1,6 +1,6 @@
 /** `raftsman archive get`: the keys, or the objects of Kubernetes, that a cluster had at a moment. */
 import { ArchiveError } from '../../../archives/format/types.ts';
-import { cleanObject, toReplacement } from '../../../archives/kubernetes/clean-object.ts';
+import { cleanObject, readLastApplied, toReplacement } from '../../../archives/kubernetes/clean-object.ts';
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import {
   type ListedKey,
@@ -148,6 +148,12 @@ function* toObjects(
       return [isNamed ? stored.object : hideSecret(stored.object)];
     }
     if (!isNamed && isSecret(stored.object)) return leaveOut('is printed only if you name it');
+    if (manifest === 'last-applied') {
+      const record = readLastApplied(stored.object);
+      // No failure: the undo of an encrypted object asks without knowing.
+      if (record === undefined) note(`${name} has no record of kubectl apply`);
+      return record ? [record] : [];
+    }
     try {
       return [manifest === 'clean' ? cleanObject(stored) : toReplacement(stored)];
     } catch (error) {

@@ -1,4 +1,5 @@
 /** How to undo the last listed change of one object, so that its next deploy works as if that had not happened. */
+import { readLastApplied } from '../../../archives/kubernetes/clean-object.ts';
 import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
@@ -68,21 +69,39 @@ function planRollback({ name, namespace, revision }: HelmRelease, at: number, wh
   };
 }
 
-function planReplace({ way, formatGet, encryptionConfig, where = '' }: Undoing, obstacle: string, next: string): Undo {
-  const flags = toFlags({ at: way.revision, 'encryption-config': encryptionConfig });
+async function planReplace(undoing: Undoing, obstacle: string, next: string): Promise<Undo> {
+  const { way, where = '' } = undoing;
   return {
     words: `${adviseEarlier(way)}${next}${obstacle}. This replaces the whole object${where}, so it takes back revision ${way.lastRevision} and all later changes:`,
-    command: `${formatGet([...flags, '--for-replace'])} | kubectl replace -f -`,
+    command: await formatReplace(undoing, '--for-replace', way.lastRevision - 1),
   };
 }
 
 /** As after `kubectl replace --force`. The object has another uid now. */
-function planAfterDeletion({ way, formatGet, encryptionConfig, where = '' }: Undoing, deletedAt: number): Undo {
-  const at = way.isLastDeletion ? 'before-deletion' : deletedAt - 1;
+async function planAfterDeletion(undoing: Undoing, deletedAt: number): Promise<Undo> {
+  const { way, where = '' } = undoing;
   return {
     words: `The object was deleted at revision ${deletedAt}, and created again. This gives it its earlier content${where}, without owners:`,
-    command: `${formatGet([...toFlags({ at, 'encryption-config': encryptionConfig }), '--clean'])} | kubectl replace -f -`,
+    command: await formatReplace(undoing, '--clean', deletedAt - 1, way.isLastDeletion ? 'before-deletion' : undefined),
   };
+}
+
+/**
+ * `kubectl replace` writes the whole manifest into the record of the last apply, so the next apply would remove the
+ * owners, and all that other programs have added. Without a record, it would remove nothing. So the old one follows.
+ */
+async function formatReplace(
+  { history, way, formatGet, encryptionConfig, signal }: Undoing,
+  manifest: string,
+  revision: number,
+  at: string | number = revision,
+): Promise<string> {
+  const get = (flag: string) => formatGet([...toFlags({ at, 'encryption-config': encryptionConfig }), flag]);
+  const replace = `${get(manifest)} | kubectl replace -f -`;
+  const [old] = await readObjects(history, revision, [formatObjectKey(way.object!.prefix, way.object!)], signal);
+  // An encrypted object may have one.
+  if (old && readLastApplied(old) === undefined) return replace;
+  return `${replace} && ${get('--last-applied')} | kubectl apply set-last-applied --create-annotation -f -`;
 }
 
 /** Whole sentences, each with a blank behind it. */
@@ -100,17 +119,27 @@ async function readAftermath(
   signal: AbortSignal,
 ): Promise<Aftermath> {
   const keys = [object, crdKeyOf(object)].map((named) => named && formatObjectKey(object.prefix, named));
-  const found = await readKeysAt(history, history.newest, (key) => keys.includes(key), signal);
-  const [newest, crd] = keys.map((key): KubernetesObject | undefined => {
-    const last = found.get(key ?? '');
-    const stored = last && decodeObject(last.value, last);
-    return stored?.kind === 'object' ? stored.object : undefined;
-  });
+  const [newest, crd] = await readObjects(history, history.newest, keys, signal);
   return {
     newest,
     isLast: newest?.metadata.resourceVersion === `${at}`,
     isConverted: fieldAt(crd, 'spec', 'conversion', 'strategy') === 'Webhook',
   };
+}
+
+/** Undefined for each that is absent or cannot be read. */
+async function readObjects(
+  history: ChangeHistory,
+  revision: number,
+  keys: readonly (string | undefined)[],
+  signal: AbortSignal,
+): Promise<(KubernetesObject | undefined)[]> {
+  const found = await readKeysAt(history, revision, (key) => keys.includes(key), signal);
+  return keys.map((key) => {
+    const last = found.get(key ?? '');
+    const stored = last && decodeObject(last.value, last);
+    return stored?.kind === 'object' ? stored.object : undefined;
+  });
 }
 
 /** A list with changes of several objects has no last change that is surely the mistake. One of deletions has its ways back. */

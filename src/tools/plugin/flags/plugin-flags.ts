@@ -62,6 +62,7 @@ export const flags = {
   'encryption-config': { value: 'FILE', help: "the API server's EncryptionConfiguration, to read encrypted objects" },
   clean: { help: 'print objects without what their cluster has added, for kubectl create' },
   'for-replace': { help: 'the same for kubectl replace, but with uid, owners and what the cluster has allocated' },
+  'last-applied': { help: 'print the file that kubectl had last applied, for kubectl apply set-last-applied' },
   root: { help: 'sign in as root, with the password in its Secret' },
   client: { value: 'NAME', help: 'connect as this RaftClient. NAMESPACE/NAME is one of another namespace' },
   tail: { value: 'N', help: 'at most this many lines of each container (default: 200)' },
@@ -190,7 +191,7 @@ export const verbs = {
     help: 'print keys or objects of any moment',
     more: 'WHAT is keys, kinds or objects, such as /shop/config, configmaps or deployment/web. Lists hide the values of Secrets.',
     flags: [
-      ...(['at', 'prefix', 'in', 'etcd-prefix', 'clean', 'for-replace'] as const),
+      ...(['at', 'prefix', 'in', 'etcd-prefix', 'clean', 'for-replace', 'last-applied'] as const),
       ...(['encryption-config', 'member', 'store', 'cluster-id'] as const),
     ],
     ownFlags: {

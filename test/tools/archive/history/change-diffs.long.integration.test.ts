@@ -18,7 +18,7 @@ import { startPart } from '../../../../hack/kubernetes/sandbox.ts';
 import { raftCluster } from '../../../../src/api/kinds.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
-import { launchWith } from '../../plugin/launch.ts';
+import { launchWith, oneFile } from '../../plugin/launch.ts';
 import { archive } from '../run.ts';
 
 const keys = [{ name: 'one', secret: Buffer.alloc(32, 1).toString('base64') }];
@@ -46,7 +46,10 @@ const keyFile = join(cwd, 'encryption.json');
 beforeAll(async () => {
   cluster = await startCluster(`diffs-${process.pid}`, { depth: 'control-plane', ephemeral: true, storage });
   url = `http://${cluster.addresses.node}:2379`;
-  const PATH = [dirname(await cluster.programs.path('kubectl')), join(root, 'bin'), process.env['PATH']].join(':');
+  const PATH = [dirname(await cluster.programs.path('kubectl')), join(root, 'bin'), cwd, process.env['PATH']].join(':');
+  writeFileSync(join(cwd, 'kubectl-raftsman'), `#!/bin/sh\nexec '${process.execPath}' '${oneFile}' "$@"\n`, {
+    mode: 0o700,
+  });
   type = (line) =>
     run('bash', ['-euo', 'pipefail', '-c', line], { cwd, env: { PATH, HOME: cwd, KUBECONFIG: cluster.kubeconfig } });
   writeFileSync(keyFile, encryption);
@@ -144,10 +147,13 @@ test('a Secret stays hidden, and the printed way takes it back', async () => {
   const secret = (value: string) => ({
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name: 'login', ownerReferences },
+    metadata: { name: 'login' },
     stringData: { word: value },
   });
   await apply(secret('plums'));
+  // As a controller does.
+  await type(`kubectl patch secret/login -p '${JSON.stringify({ metadata: { ownerReferences } })}'`);
+  const { annotations } = (await read('secret/login')).metadata;
   await apply(secret('pears'));
   expect((await log('secret/login')).err).toContain('no EncryptionConfiguration was given');
   for (const flags of [[], ['-ojson'], ['--with-status']]) {
@@ -160,7 +166,27 @@ test('a Secret stays hidden, and the printed way takes it back', async () => {
   await type(await findUndo('secret/login', `--encryption-config=${keyFile}`));
   const { data, metadata } = await read('secret/login');
   expect([data, metadata.ownerReferences]).toEqual([{ word: btoa('plums') }, ownerReferences]);
-  expect(JSON.stringify(metadata.annotations)).toContain('plums');
+  expect(metadata.annotations).toEqual(annotations);
+  await apply(secret('figs'));
+  expect((await read('secret/login')).metadata.ownerReferences).toEqual(ownerReferences);
+});
+
+test('the undo of a Secret that nobody has applied works, although the list could not read it', async () => {
+  await type('kubectl create secret generic made --from-literal=a=1');
+  await type(`kubectl patch secret/made -p '{"stringData":{"a":"2"}}'`);
+  await type((await findUndo('secret/made')).replaceAll('FILE', keyFile));
+  const { data, metadata } = await read('secret/made');
+  expect([data, metadata.annotations]).toEqual([{ a: btoa('1') }, undefined]);
+});
+
+test('after the undo of a forced replace, the next apply removes what the file lacks', async () => {
+  const map = (data: object) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'forced' }, data });
+  await apply(map({ a: '1', old: '1' }));
+  await type('kubectl delete configmap forced; kubectl create configmap forced');
+  await type(await findUndo('configmap/forced'));
+  expect((await read('configmap/forced')).data).toEqual({ a: '1', old: '1' });
+  await apply(map({ a: '2' }));
+  expect((await read('configmap/forced')).data).toEqual({ a: '2' });
 });
 
 test('after the undo of an apply, the next apply removes what the file lacks', async () => {
@@ -268,6 +294,11 @@ test('the plugin selects and compares in the same way, and its patch has no --co
   expect((await followHint('changes theirs deployment/hinted --in default')).stdout).toContain('+  replicas: 3');
   const earlier = await plugin(`get theirs configmap/app --in default --at ${resourceVersion} -o json`);
   expect(JSON.parse(earlier.stdout).data).toEqual({ a: '2' });
+  for (const word of ['right', 'wrong'])
+    await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'piped' }, stringData: { word } });
+  const listed = await plugin(`changes theirs secret/piped --in default --diff --encryption-config ${keyFile}`);
+  await type(listed.stderr.trimEnd().split('\n').at(-1)!);
+  expect((await read('secret/piped')).data).toEqual({ word: btoa('right') });
   expect(await plugin('changes theirs configmap/apq --in default')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('Did you mean configmap/app'),

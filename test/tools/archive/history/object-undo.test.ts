@@ -67,6 +67,20 @@ test('only a list of one object, with its lines, has an undo', async () => {
   expect(await commandsOf('log -n mixed --what delete')).toEqual([' archive get', ' archive put-back']);
 });
 
+test("a replace is followed by kubectl's record, if the object has one", async () => {
+  const file = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'applied' }, data: { a: 'MQ==' } };
+  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(file) };
+  for (const a of ['MQ==', 'Mg==']) {
+    await put('secrets/kept/applied', 'Secret', { metadata: { annotations }, data: { a } });
+    await put('secrets/kept/made', 'Secret', { data: { a } });
+  }
+  expect((await type('log secret/made -n kept --diff')).out).toMatch(/kubectl replace -f -\n$/);
+  const { out } = await type('log secret/applied -n kept --diff');
+  const [, get = ''] = /replace -f - && raftsman archive (.*) \| kubectl apply set-last-applied/.exec(out)!;
+  expect(JSON.parse((await archive(...get.split(' '), '-ojson')).out)).toEqual(file);
+  expect((await type('get secrets -n kept --last-applied')).out).not.toContain('MQ==');
+});
+
 test('a new stored version is no change, and a patch leaves it alone unless a webhook converts', async () => {
   const widget = (version: string, size: number) =>
     put('shop.test/widgets/shop/w', 'Widget', { apiVersion: `shop.test/${version}`, spec: { size } });
