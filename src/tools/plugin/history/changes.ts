@@ -67,7 +67,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
         drop,
       });
       if (way && !isLost) screen.tell('Each of these keys exists again, or had a lease.');
-    } else if (way && !(await adviseObjectUndo(session, name, { history, way, change: diffs?.last, signal })))
+    } else if (way && !(await adviseObjectUndo(session, name, cluster, { history, way, change: diffs?.last, signal })))
       adviseWayBack(session, name, cluster, way);
   } finally {
     await close();
@@ -101,10 +101,11 @@ async function explainList(
   return { from, to };
 }
 
-/** Resolves to false for keys and deletions, which have other ways back. */
+/** Resolves to false for keys, deletions and a deleted cluster, which have other ways back. */
 async function adviseObjectUndo(
   { screen, namespace, flags }: Session,
   name: string,
+  cluster: WholeHistory['cluster'],
   undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
 ): Promise<boolean> {
   const { way } = undoing;
@@ -127,6 +128,8 @@ async function adviseObjectUndo(
       'To see what has changed in the last of these objects, and how to undo that:',
       format('changes', [...toFlags({ since: flags.since, until: flags.until }), '--diff']),
     );
+  // Nothing can be put back into a cluster that is gone. It needs a restore.
+  if (!cluster) return undo !== undefined;
   if (isMixed(way))
     screen.tell(
       'To list deleted objects, and bring them back:',
