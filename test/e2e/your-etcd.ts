@@ -28,7 +28,10 @@ const widget = {
 
 /** Times and revisions differ in each run, and the pages cut the patch short. */
 const generalize = (text: string) =>
-  text.replace(/after \S+ {2}revision \d+/g, 'after TIME').replace(/-p '\[.*\]'/, '-p PATCH');
+  text
+    .replace(/after \S+ {2}revision \d+/g, 'after TIME')
+    .replace(/^(To undo an earlier .*\. )?To undo the change of revision \d+/m, 'To undo')
+    .replace(/-p '\[.*\]'/, '-p PATCH');
 
 export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   const run = (commands: string) => type(machine, kubeconfig + commands);
@@ -37,7 +40,7 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   const edit = (object: string, script: string) => run(`KUBE_EDITOR="sed -i ${script}" kubectl edit ${object} -n shop`);
   const [ofObject, ofNamespace] = commandsOf(page, '2. See what changed') as [string, string];
   const findPatch = async (object: string) =>
-    printedAfter(await run(ofObject.replace('deployment/web', object)), 'To undo this change:');
+    printedAfter(await run(ofObject.replace('deployment/web', object)), 'To undo the change of revision');
 
   await run('kubectl create namespace shop');
   // The times come from the Lease of kube-controller-manager, which starts late in a new control plane.
@@ -68,7 +71,7 @@ export async function followYourEtcd(machine: KubeadmMachine): Promise<void> {
   const listed = await run(`${ofObject.trim()} 2>/dev/null`);
   for (const shown of [page, pageOf('README.md')])
     expect(generalize(listed)).toContain(generalize(/^after 20.*?^ {2}kubectl patch.*?\n/ms.exec(shown)![0]));
-  await run(printedAfter(listed, 'To undo this change:'));
+  await run(printedAfter(listed, 'To undo the change of revision'));
 
   await edit('deployment/web', "'s/value: safe/value: wild/'");
   await edit('widget/blue', "'s/size: 1/size: 2/'");

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { NAMESPACE_LEASE } from '../../../src/api/operator-leases.ts';
 import { version } from '../../../src/base/version.ts';
-import { configMaps, leases, pods, secrets, services } from '../../../src/kube/kinds.ts';
+import { configMaps, leases, persistentVolumeClaims, pods, secrets, services } from '../../../src/kube/kinds.ts';
 import { CLUSTER } from '../../../src/operator/resources/labels.ts';
 import { clusterNames } from '../../../src/operator/resources/names.ts';
 import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
@@ -72,6 +72,13 @@ describe('the program', () => {
     ['connect orders -n HERE', 1, /^raftsman: connect needs kubectl on the PATH\n$/],
   ])('%s ends with status %i and a sentence, and prints no result', async (line, code, words) => {
     expect(await plugin(line)).toEqual({ code, stdout: '', stderr: expect.stringMatching(words) });
+  });
+
+  test('names what a deleted cluster has left', async () => {
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    await here.put(persistentVolumeClaims, 'data-pruned-0', claim, undefined, { labels: { [CLUSTER]: 'pruned' } });
+    for (const name of ['a', 'b']) await here.put(kinds.snapshot, name, { clusterName: 'pruned', storeName: 's' });
+    expect((await plugin('status pruned -n HERE')).stderr).toMatch(/1 disk and 2 snapshots.*apply it again/s);
   });
 
   test("tells a wrong token from a missing right, and takes the namespace of the kubeconfig's context", async () => {

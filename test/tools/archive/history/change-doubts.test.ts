@@ -63,6 +63,11 @@ test('a time that cannot narrow the list is not ignored silently', async () => {
   expect((await log('widget/a --since 2')).err).toBe('');
 });
 
+test('a diff without times says why it has none', async () => {
+  await putWidget({});
+  expect((await log('widget/a --diff')).err).toMatch(/no times.*Lease.*minikube/);
+});
+
 test('there is no patch that tests a list with null, which the API server cannot compare', async () => {
   for (const first of [1, 2]) await putWidget({ spec: { list: [first, null] } });
   expect((await log('widget/a --diff')).out).toMatch(

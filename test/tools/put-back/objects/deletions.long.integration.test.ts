@@ -224,7 +224,7 @@ test.concurrent(
     const exists = type(ground, 'undelete c cm/app --in answers --name exists');
     await expect(exists.ended).rejects.toThrow('cm/app exists');
     expect((await ground.get(kinds.restore, 'exists'))?.status?.putBack?.job).toBe('exists-put-1');
-    const [get = '', replace = ''] = findLine(exists.screen.told.join('\n'), /--clean/).split(' | ');
+    const [get = '', replace = ''] = findLine(exists.screen.told.join('\n'), /--for-replace/).split(' | ');
     await paste(replace, (await archive(...get.split(' ').slice(2))).out);
     await expectBack(app);
     expect((await kubernetes.get(app)).data).toEqual({ mode: 'good' });
