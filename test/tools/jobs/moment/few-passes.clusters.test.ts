@@ -151,7 +151,7 @@ describe('a flipped bit', () => {
   });
 
   test.each([
-    ['packed', (bytes: Buffer) => bytes.fill(bytes[9_000]! ^ 1, 9_000, 9_001)],
+    ['packed', (bytes: Buffer) => bytes.fill(bytes[2_000]! ^ 1, 2_000, 2_001)],
     ['unpacked', repack((tar) => flip(tar, 'old 30;'))],
   ])('in the %s archive is refused by a member that computes no SHA-256', async (_, damage) => {
     const { path, start } = await fetch();
