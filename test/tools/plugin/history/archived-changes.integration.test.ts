@@ -86,12 +86,12 @@ test.each<[string, object]>([
   await server.client.apply(kinds.restore, manifest, { dryRun: true });
 });
 
-test('restore says before it asks that the data may come from the store, with other users', async () => {
+test('restore says before it asks that the data may come from the store, and that users stay', async () => {
   const { screen, ended } = start(here, restore, 'restore demo 3h', { answer: 'n' });
   await expect(ended).rejects.toThrow('nothing was changed');
   const told = screen.told.join('\n');
   expect(told).toContain("from the members' old revisions, or else from the archived changes in store far");
-  expect(told).toContain('those of the snapshot before the moment replace the present ones');
+  expect(told).toMatch(/Users +stay as they are now, unless the backup is of an earlier cluster/);
 });
 
 test('snapshots points from the last snapshot of a deleted cluster to its changes', async () => {
