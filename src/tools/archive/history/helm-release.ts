@@ -26,20 +26,27 @@ export async function findHelmRelease(
   if (!name || !namespace || (author ?? 'helm') !== 'helm') return undefined;
   const beginning = `${prefix}secrets/${namespace}${RELEASE_MARK}${name}.v`;
   const isOfRelease = (key: string) => key.startsWith(beginning) && /^\d+$/.test(key.slice(beginning.length));
-  const readStates = (revision: number) =>
-    mapKeysAt(history, revision, isOfRelease, (_, read) => readState(read()), signal);
-  const then = [...(await readStates(at))];
+  const readRecords = (revision: number) =>
+    mapKeysAt(
+      history,
+      revision,
+      isOfRelease,
+      ({ key, version }, read) => ({ number: Number(key.slice(beginning.length)), version, state: readState(read()) }),
+      signal,
+    );
+  const then = [...(await readRecords(at)).values()].sort((a, b) => b.number - a.number);
+  const [newest] = then;
+  // Helm creates the Secret before its first change, and writes it again after its last. That shows without the keys too.
+  const isUnderway = newest?.state === undefined ? newest?.version === 1 : newest.state.startsWith('pending-');
   // A change that only removes fields has no author.
-  const isUnderway = then.some(([, state]) => state.startsWith('pending-'));
   if (author === undefined && !isUnderway) return undefined;
-  const kept = await readStates(history.newest);
-  const [deployed, another] = then.filter(([key, state]) => state === 'deployed' && kept.has(key));
-  const isKnown = isUnderway && deployed !== undefined && another === undefined;
-  return { name, namespace, revision: isKnown ? Number(deployed[0].slice(beginning.length)) : undefined };
+  const kept = await readRecords(history.newest);
+  const [deployed, another] = then.filter(({ number, state }) => state === 'deployed' && kept.has(beginning + number));
+  return { name, namespace, revision: isUnderway && another === undefined ? deployed?.number : undefined };
 }
 
-/** Empty if the Secret is encrypted. */
-function readState(value: Buffer): string {
+/** Undefined if the Secret is encrypted. */
+function readState(value: Buffer): string | undefined {
   const stored = decodeObject(value);
-  return (stored.kind === 'object' && stored.object.metadata.labels?.['status']) || '';
+  return stored.kind === 'object' ? (stored.object.metadata.labels?.['status'] ?? '') : undefined;
 }

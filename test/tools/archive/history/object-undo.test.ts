@@ -81,6 +81,21 @@ test("a replace is followed by kubectl's record, if the object has one", async (
   expect((await type('get secrets -n kept --last-applied')).out).not.toContain('MQ==');
 });
 
+test("a change without an author is Helm's while an encrypted release is new, and not afterwards", async () => {
+  const annotations = { 'meta.helm.sh/release-name': 'cart', 'meta.helm.sh/release-namespace': 'sealed' };
+  const change = (data: object) => put('configmaps/sealed/a', 'ConfigMap', { metadata: { annotations }, data });
+  const record = (revision: number) =>
+    putBytes(`secrets/sealed/sh.helm.release.v1.cart.v${revision}`, Buffer.from('k8s:enc:kms:v2:one:x'));
+  await record(9);
+  await change({ a: '1', b: '1', c: '1' });
+  await record(10);
+  await change({ a: '1', b: '1' });
+  await record(10);
+  expect((await type('log cm/a -n sealed --diff')).out).toMatch(/ helm history cart -n sealed\n$/);
+  await change({ a: '1' });
+  expect((await type('log cm/a -n sealed --diff')).out).toMatch(/ kubectl patch .*\n$/);
+});
+
 test('a new stored version is no change, and a patch leaves it alone unless a webhook converts', async () => {
   const widget = (version: string, size: number) =>
     put('shop.test/widgets/shop/w', 'Widget', { apiVersion: `shop.test/${version}`, spec: { size } });
