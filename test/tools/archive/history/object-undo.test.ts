@@ -1,7 +1,7 @@
 /** What lists of objects show and advise, with values that the tests write into a member. */
 import { deflateRawSync, gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import type { EtcdClient } from '../../../../src/etcd/client.ts';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
+import { EtcdClient } from '../../../../src/etcd/client.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
 import { archive } from '../run.ts';
@@ -147,14 +147,13 @@ test.each([0, 1])('an object in a frame of compression with algorithm %i is read
 test('one object that exists comes without a snapshot, and is the same', async () => {
   const revision = await put('configmaps/live/a', 'ConfigMap', { data: { a: '1' } });
   const withSnapshot = await type(`get cm/a -n live -oyaml --at ${revision}`);
-  const { TMPDIR } = process.env;
-  process.env['TMPDIR'] = '/absent';
-  const direct = await type('get cm/a -n live -oyaml').finally(() =>
-    Object.assign(process.env, { TMPDIR: TMPDIR ?? '/tmp' }),
-  );
-  expect(direct).toEqual(withSnapshot);
+  const snapshots = jest.spyOn(EtcdClient.prototype, 'snapshot');
+  expect(await type('get cm/a -n live -oyaml')).toEqual(withSnapshot);
+  expect(snapshots).not.toHaveBeenCalled();
   await remove('configmaps/live/a');
   expect((await type('get cm/a -n live')).err).toContain('Use --at before-deletion');
+  expect(snapshots).toHaveBeenCalled();
+  snapshots.mockRestore();
 });
 
 test('--help after a verb shows only that verb', async () => {
