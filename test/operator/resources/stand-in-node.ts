@@ -314,7 +314,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       const { exitCode, statuses } = await asJob(pod, init, state, 'init');
       if (state.stopped) return false;
       if (exitCode === 0) {
-        if (restartCount > 0) await report(pod, { initContainerStatuses: statuses['init'] } as Pod['status']);
+        await report(pod, { initContainerStatuses: statuses['init'] } as Pod['status']);
         return true;
       }
       earlier = { lastState: statuses['init']![0]!.state, restartCount };
