@@ -88,6 +88,8 @@ test('with a volume as the store, the printed commands alone cure a compacted ma
   const own = await newNamespace('e2e-compacted-volume');
   await own.apply(example('store-volume.yaml'));
   const [cluster, user] = await Promise.all([newCluster(own, 'demo', 'Embedded'), newPluginUser(own)]);
+  // Reading a store needs a newer Node.js than the machine may have.
+  await user.reader.type(`ln -s '${process.execPath}' bin/node`);
   await own.apply(policyWithChanges('demo', 2));
   await untilArchived(own, 'demo');
   const target = { url: (await cluster.urls())[0]!, ...cluster.connection() };
