@@ -142,7 +142,7 @@ export function describeRisk(atRiskSeconds: number): string {
   return `${Math.floor(atRiskSeconds / size)}${unit}`;
 }
 
-const series = {
+export const series = {
   firstTime: time('The time of the first snapshot in the present series.'),
   lastTime: time('The time of the last one.'),
 };

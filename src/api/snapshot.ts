@@ -147,7 +147,7 @@ export const snapshotStatus = Type.Object(
     ),
     keptFor: Type.Optional(
       text(
-        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly, yearly and maxAgeDays are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short. held: most keys were gone in the next one. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.',
+        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly, yearly and maxAgeDays are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short, or shows a drop in the number of keys. held: most keys were gone in the next one. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.',
         128,
       ),
     ),

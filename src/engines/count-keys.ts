@@ -1,6 +1,7 @@
 /** Counts keys in any member that speaks etcd's protocol. The member sends neither keys nor values. */
 import { EtcdClient } from '../etcd/client.ts';
-import type { CallOptions, Endpoint } from './engine.ts';
+import { hexId } from '../etcd/ids.ts';
+import type { AllKeys, CallOptions, Endpoint } from './engine.ts';
 
 /** One key, or all that begin with a prefix. */
 export type KeyOrPrefix = { readonly key: string } | { readonly prefix: string };
@@ -21,6 +22,15 @@ export async function countKeys(
   } finally {
     client.close();
   }
+}
+
+/** As one member has them, which need not ask its leader for that. */
+export async function countAllKeys(client: EtcdClient, limits: Parameters<EtcdClient['range']>[1]): Promise<AllKeys> {
+  const { header, count } = await client.range(
+    { ...rangeOf({ prefix: '' }), countOnly: true, serializable: true },
+    limits,
+  );
+  return { clusterId: hexId(header!.clusterId), revision: Number(header!.revision), keys: Number(count) };
 }
 
 export function rangeOf(wanted: KeyOrPrefix): { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array } {

@@ -15,10 +15,11 @@ import {
 import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
 import type { ChangeFeed } from './change-feed.ts';
-import { countKeys } from './count-keys.ts';
+import { countAllKeys } from './count-keys.ts';
 import { digestKeys } from './digest-member.ts';
 import type {
   Alarm,
+  AllKeys,
   CallOptions,
   DowngradeAction,
   Endpoint,
@@ -129,9 +130,12 @@ export abstract class EtcdProtocol implements Engine {
     );
   }
 
+  countKeys(endpoint: Endpoint, options: CallOptions = {}): Promise<AllKeys> {
+    return this.call([endpoint], options, countAllKeys);
+  }
+
   async countVersions(endpoint: Endpoint, options: CallOptions = {}): Promise<number> {
-    const [keys] = await countKeys(endpoint, [{ prefix: '' }], options);
-    return keys!;
+    return (await this.countKeys(endpoint, options)).keys;
   }
 
   status(endpoint: Endpoint, options: CallOptions = {}): Promise<MemberStatus> {

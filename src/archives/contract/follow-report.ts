@@ -58,6 +58,10 @@ const copySchema = Type.Object({
 });
 export type ReportedCopy = Type.Static<typeof copySchema>;
 
+/** From `revision` on, `keys` more were deleted than created. The times are milliseconds by the pod's clock. */
+const deletionRunSchema = Type.Object({ revision: count, time: count, endTime: count, keys: count });
+export type DeletionRun = Type.Static<typeof deletionRunSchema>;
+
 const clusterSchema = Type.Object({
   name,
   /** Of several that apply, the later one counts. */
@@ -95,6 +99,8 @@ const clusterSchema = Type.Object({
    * reads their facts again. Absent until the pod was asked with one.
    */
   snapshotsStamp: Type.Optional(Type.String()),
+  /** The largest of the last hour, the oldest first. */
+  deletionRuns: Type.Optional(Type.Array(deletionRunSchema)),
   /** Received, and not in the store yet. */
   waitingBytes: count,
   /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. */

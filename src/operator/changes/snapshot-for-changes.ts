@@ -1,21 +1,18 @@
 /** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. Pure. */
+
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
-import { timestamp } from '../../api/timestamp.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { BASE } from '../resources/labels.ts';
 import { isSound } from '../resources/restorable.ts';
+import { continueSeries, elapsed, MAX_PAUSE_MS } from './snapshot-series.ts';
 
-const MIN_PAUSE_MS = MINUTE_MS;
-const MAX_PAUSE_MS = 60 * MINUTE_MS;
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
 /** The same for a pod that is told of it, or whose need is younger than the archive. */
 const TOLD_MS = 15_000;
-/** A series has ended if no snapshot was needed for this long after its pause. */
-const CALM_MS = 30 * MINUTE_MS;
 /** Between any snapshot and an interim one. */
 const INTERIM_PAUSE_MS = 5 * MINUTE_MS;
 
@@ -84,25 +81,5 @@ function planInterim(
     why: 'the changes since the last snapshot are larger than the data',
     isInterim: true,
     status: {},
-  };
-}
-
-interface Series {
-  readonly firstTime: string;
-  readonly lastTime: string;
-}
-
-const elapsed = (time: string | undefined, now: Date): number =>
-  time ? Math.abs(now.getTime() - Date.parse(time)) : Number.POSITIVE_INFINITY;
-
-function continueSeries(series: Series | undefined, waitsMs: readonly number[], now: Date) {
-  // As long as the series has lasted, so that the pauses double.
-  const lastedMs = series ? Date.parse(series.lastTime) - Date.parse(series.firstTime) : 0;
-  const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, lastedMs));
-  const sinceMs = elapsed(series?.lastTime, now);
-  const continues = series !== undefined && sinceMs < pauseMs + CALM_MS;
-  return {
-    notBefore: new Date(now.getTime() + Math.max(0, pauseMs - sinceMs, ...waitsMs)),
-    next: { firstTime: continues ? series.firstTime : timestamp(now), lastTime: timestamp(now) },
   };
 }

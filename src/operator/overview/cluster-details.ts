@@ -15,10 +15,12 @@ import { apiVersion } from '../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
 import { findAdvice } from '../resources/advice.ts';
 import { secretsOf } from '../resources/certificates.ts';
+import type { CountedKeys } from '../resources/key-counts.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { listOddMembers } from '../resources/odd-members.ts';
 import { holdsData } from '../resources/replacement/kept-aside.ts';
@@ -48,7 +50,7 @@ import type {
   SnapshotRow,
   TimeSpan,
 } from './shown.ts';
-import { findingsAt, isAbout, type ShownFinding } from './shown.ts';
+import { findingsAt, isAbout, MAX_SNAPSHOTS, type ShownFinding } from './shown.ts';
 import { weigh } from './weights.ts';
 
 export interface Surroundings extends Related {
@@ -57,10 +59,9 @@ export interface Surroundings extends Related {
   readonly answers?: ReadonlyMap<string, MemberStatus>;
   /** The last reports on its archived changes. Only the active operator has them. */
   readonly archived?: readonly Archived[];
+  readonly counted?: CountedKeys | undefined;
 }
 
-/** A retention may keep ten thousand. */
-const MAX_SNAPSHOTS = 500;
 const MAX_RESTORES = 3;
 
 /** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
@@ -107,6 +108,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   });
   const restorableSpans = changes && listRestorableSpans(changes);
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
+  const drops = archiving.flatMap(({ status }) => status?.keyDrops ?? []).sort((a, b) => a.time.localeCompare(b.time));
   const findings = health.findings.map(showFinding);
   const otherWriters = findings.filter(({ id }) => id === 'SecondWriter').map(({ message }) => message);
   const isKubernetes = areOfKubernetes(taken);
@@ -119,6 +121,8 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     lastSnapshotName: status?.lastSnapshot?.name,
     changes,
     ...(keyDrops.length > 0 && { keyDrops }),
+    ...(drops.length > 0 && { drops }),
+    ...(around.counted && { keyCount: showCount(around.counted) }),
     ...describeRecentStart(cluster, now, restored !== undefined),
     restored,
     ...(otherWriters.length > 0 && { otherWriters }),
@@ -180,6 +184,17 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     policies,
     stores: stores.map(storeRow),
   };
+}
+
+/** Only a step of a tenth of the keys is worth its own two points in a curve. */
+function showCount({ counts }: CountedKeys): ClusterDetails['keyCount'] {
+  const show = (time: number, keys: number) => ({ time: timestamp(new Date(time)), keys });
+  const changes = counts.slice(1).flatMap((count, at) => {
+    const { time, keys } = counts[at]!;
+    const isLarge = Math.abs(count.keys - keys) * 10 > Math.max(count.keys, keys);
+    return isLarge ? [show(time, keys), show(count.countedTime, count.keys)] : [];
+  });
+  return { keys: counts.at(-1)!.keys, changes };
 }
 
 /** A majority may take writes while the last member still waits for a node. */

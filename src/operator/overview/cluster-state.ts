@@ -1,6 +1,6 @@
 /** How clusters are named in commands and ordered in lists. Pure. */
 import { type KubeObject, keyOf } from '../../kube/objects.ts';
-import { type ClusterRow, type Named, states } from './shown.ts';
+import { type ClusterRow, findGroup, groups, type Named } from './shown.ts';
 
 export const namedAs = ({ metadata: { namespace = '', name } }: KubeObject): Named => ({ namespace, name });
 
@@ -17,7 +17,7 @@ export const describeStoreCommand = (store: Named): string => kubectlCommand('de
 
 /** The order of a list: what matters most comes first. */
 export function byUrgency(a: ClusterRow, b: ClusterRow): number {
-  return states.indexOf(a.state) - states.indexOf(b.state) || (keyOf(a) < keyOf(b) ? -1 : 1);
+  return groups.indexOf(findGroup(a)) - groups.indexOf(findGroup(b)) || (keyOf(a) < keyOf(b) ? -1 : 1);
 }
 
 /** `MembersStarting` becomes `Members starting`. */

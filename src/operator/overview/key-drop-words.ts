@@ -1,12 +1,15 @@
 /** What people are told of a drop in the number of keys, and what they can type. Pure. */
+
 import type { KeyDrop } from '../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
-import { endOfHold, findAroundDrop, isBeforeDrop, listReportedDrops } from '../resources/holds.ts';
+import { capitalize } from '../../base/capitalize.ts';
+import { endOfHold, findAroundDrop, findLastBefore, isBeforeDrop, listReportedDrops } from '../resources/holds.ts';
 import { ACCEPT_KEY_DROP, CLUSTER } from '../resources/labels.ts';
 import { pluginCommand } from './cluster-state.ts';
 import type { Step } from './finding.ts';
+import { describeMissing } from './missing-keys.ts';
 import { formatCure } from './outage-cures.ts';
 import type { Named } from './shown.ts';
 
@@ -28,17 +31,31 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   const acceptCommand = formatAcceptance(policy, newest);
   const mistake = describeBadAcceptance(policy);
   const hold = `${fate}${more}${mistake ? `. ${mistake}` : ''}`;
+  const { missingKeys } = policy.status ?? {};
+  const missing = missingKeys === undefined ? '' : `. ${capitalize(describeMissing(missingKeys))}`;
+  const story =
+    newest.began &&
+    `the number of keys fell from ${newest.began.keys} to ${keysAfter} ${describeWhen(newest.began)}${missing}. The last snapshot before that is ${snapshotName}`;
   return {
     isOverridden,
-    message: `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${hold}`,
+    message: story
+      ? `${story}. ${hold}`
+      : `RaftSnapshot "${snapshotName}" has ${keysBefore} keys, and the next had ${keysAfter}. ${hold}${missing}`,
     snapshotName,
     time: newest.time,
+    began: newest.began,
+    missingKeys,
     hold,
     diffCommand: ways[0]!.command,
     acceptCommand,
     withoutList,
     steps: [...ways, { words: 'To accept it:', command: acceptCommand }],
   };
+}
+
+/** The end is rounded up, so one second has two times. */
+function describeWhen({ time, endTime }: NonNullable<KeyDrop['began']>): string {
+  return Date.parse(endTime) - Date.parse(time) <= 1000 ? `at ${time}` : `between ${time} and ${endTime}`;
 }
 
 function describeLimits({ spec }: RaftSnapshotPolicy): string {
@@ -83,7 +100,8 @@ function listWaysBack(
 ): { readonly ways: Step[]; readonly withoutList?: string } {
   const look = (command: string) => ({ words: 'To see what is gone:', command });
   // Vault, Nomad and Consul have no revisions, but their snapshots count the entries of each kind.
-  if (drop.revision === undefined)
+  const lastBefore = findLastBefore(drop);
+  if (lastBefore === undefined)
     return {
       ways: [
         look(
@@ -91,8 +109,10 @@ function listWaysBack(
         ),
       ],
     };
-  const { before, next } = findAroundDrop(drop, snapshots);
-  const span = `--since ${drop.revision + 1}${next ? ` --until ${next.revision}` : ''}`;
+  const { before, next, later } = findAroundDrop(drop, snapshots);
+  // A loop may have gone on after the snapshot that its first deletions caused.
+  const end = drop.began === undefined ? next : later?.clusterId === next?.clusterId ? later : undefined;
+  const span = `--since ${lastBefore + 1}${end ? ` --until ${end.revision}` : ''}`;
   const list = pluginCommand('changes', cluster, `--what delete ${span}`);
   // Revisions of two histories cannot be compared. The preview counts the keys that the cluster lacks.
   const areTwoHistories = before && next && next.clusterId !== before.clusterId;

@@ -1,5 +1,5 @@
 /** What the operator answers to the page in the browser. */
-import type { ClusterRow, Named, PolicyRow, RunRow, State, StoreRow } from './shown.ts';
+import type { ClusterDetails, ClusterRow, Group, Named, PolicyRow, RunRow, StoreRow } from './shown.ts';
 
 /** The header for a reader's token. The API server removes `Authorization` from what it passes to a Service. */
 export const TOKEN_HEADER = 'x-raftsman-token';
@@ -15,6 +15,8 @@ export interface PageAnswer<T> {
   readonly context?: string;
   /** Those in which the list has rows, also if only one is asked for. */
   readonly namespaces: readonly string[];
+  /** The kinds that the answer lacks in some namespace, since the reader may not list them. */
+  readonly forbidden: readonly string[];
   readonly data: T;
 }
 
@@ -26,7 +28,7 @@ export interface Listed<T> {
 
 export interface Clusters extends Listed<ClusterRow> {
   /** Of all clusters, also if only those in one state are listed. */
-  readonly counts: Readonly<Record<State, number>>;
+  readonly counts: Readonly<Record<Group, number>>;
   /** Restores and recoveries that have not ended. */
   readonly runs: readonly RunRow[];
 }
@@ -38,16 +40,27 @@ export interface Backups {
 
 export interface Hit extends Named {
   readonly kind: string;
-  /** The cluster that it belongs to, if that exists. */
+  /** The cluster that it belongs to, if that has a page. */
   readonly cluster?: string;
   /** What its status says. */
   readonly says: string;
+  /** Only for a cluster. */
+  readonly health?: Pick<ClusterRow, 'state' | 'summary'>;
+}
+
+export interface DeletedCluster extends Named, Pick<ClusterDetails, 'snapshots' | 'snapshotCount' | 'runs'> {
+  readonly isDeleted: true;
+  /** Vault, Nomad or Consul, whose servers Raftsman cannot create. */
+  readonly product?: string | undefined;
+  /** It creates the cluster again, with the newest data. Absent if no archive restores. */
+  readonly restoreCommand?: string | undefined;
 }
 
 /** The values of a cluster from this time until that of the next sample. A value is absent while it is unknown. */
 export interface Sample {
   readonly time: number;
   readonly sizeBytes?: number | undefined;
+  readonly keys?: number | undefined;
   readonly lag?: number | undefined;
   readonly leader?: string | undefined;
 }

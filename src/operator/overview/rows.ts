@@ -9,11 +9,13 @@ import { fillRetention, periodFields } from '../../api/retention.ts';
 import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
+import { hadNoData } from '../resources/replacement/restore-state.ts';
+import { describeUndoManifest } from '../resources/replacement/undo-words.ts';
 import { findRestorable, judgeArchive } from '../resources/restorable.ts';
 import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
 import { findPause } from './changes-row.ts';
-import { namedAs, spelledOut } from './cluster-state.ts';
+import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
 import { formatUndo, listPlanFacts } from './put-back-words.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
@@ -47,9 +49,19 @@ export function runRow(run: Run, now = 0): RunRow {
     source: run.kind === 'RaftRestore' ? describeSource(run) : undefined,
     part: run.kind === 'RaftRestore' ? describePart(run) : undefined,
     plan: run.kind === 'RaftRestore' && reason === 'NeedsAcknowledgement' ? listPlanFacts(run) : undefined,
-    undoCommand: run.kind === 'RaftRestore' && outcome !== 'Running' ? formatUndo(run) : undefined,
+    ...(run.kind === 'RaftRestore' && outcome !== 'Running' && showUndo(run, now)),
     isWaiting: outcome === 'Running' && isWaiting,
     ...(outcome === 'Running' && need),
+  };
+}
+
+function showUndo(run: RaftRestore, now: number): Pick<RunRow, 'undoCommand' | 'undoWords'> {
+  const { replacement } = run.status ?? {};
+  if (replacement?.undoUntil === undefined || hadNoData(replacement)) return { undoCommand: formatUndo(run) };
+  const command = pluginCommand('restore', { ...namedAs(run), name: clusterOf(run) }, `undo ${run.metadata.name}`);
+  return {
+    undoCommand: Date.parse(replacement.undoUntil) > now ? command : undefined,
+    undoWords: describeUndoManifest(run),
   };
 }
 

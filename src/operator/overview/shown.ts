@@ -3,17 +3,30 @@
  */
 
 import type { ClientList } from '../../api/client.ts';
+import type { KeyDrop } from '../../api/key-drop.ts';
 import type { ArchiveState } from '../resources/restorable.ts';
 import type { Finding, Step } from './finding.ts';
 import { fromNow } from './time-words.ts';
 import type { Place, Weight } from './weights.ts';
 
-/** The states of a cluster, the one that matters most first. */
-export const states = ['Down', 'Warning', 'Changing', 'Healthy', 'Hibernated'] as const;
-export type State = (typeof states)[number];
+export type State = Exclude<Group, 'KeysGone'>;
 
 /** `Warning` is the value in JSON. */
 export const describeState = (state: State): string => (state === 'Warning' ? 'Needs you' : state);
+
+/** HEALTH does not change, since the deletion may be intended. A healthy cluster has no other summary. */
+export const lacksKeys = ({ state, summary }: Pick<ClusterRow, 'state' | 'summary'>): boolean =>
+  state === 'Healthy' && summary !== undefined;
+
+/** The groups of a list, the one that matters most first. */
+export const groups = ['Down', 'Warning', 'KeysGone', 'Changing', 'Healthy', 'Hibernated'] as const;
+export type Group = (typeof groups)[number];
+
+export const findGroup = (row: Pick<ClusterRow, 'state' | 'summary'>): Group =>
+  lacksKeys(row) ? 'KeysGone' : row.state;
+
+/** A retention may keep ten thousand. */
+export const MAX_SNAPSHOTS = 500;
 
 export interface Named {
   readonly namespace: string;
@@ -195,6 +208,8 @@ export interface RunRow extends Named {
   readonly plan?: readonly Fact[];
   /** The command that takes it back, once it has ended. */
   readonly undoCommand?: string;
+  /** The end of `message` that tells the same as a manifest. */
+  readonly undoWords?: string;
   /** It has not ended, and does no work now. */
   readonly isWaiting: boolean;
   /** Why it needs a person, such as `waits: volumes too small`. */
@@ -313,6 +328,8 @@ export function describeRestoreTest({ lastPassed, next, every }: RestoreTestRow,
   ];
 }
 
+export type DropRow = Pick<KeyDrop, 'snapshotName' | 'time' | 'keysAfter' | 'began'>;
+
 export interface ClusterDetails extends ClusterRow {
   /** The RaftSnapshot of `lastSnapshot`. */
   readonly lastSnapshotName?: string;
@@ -355,6 +372,9 @@ export interface ClusterDetails extends ClusterRow {
     /** The snapshot before the drop, and the time of the one after it. */
     readonly snapshotName: string;
     readonly time: string;
+    readonly began?: KeyDrop['began'];
+    /** Set after a put-back that has brought back only a part. */
+    readonly missingKeys?: number | undefined;
     /** The end of `message`: what becomes of that snapshot. */
     readonly hold: string;
     readonly diffCommand: string;
@@ -364,6 +384,13 @@ export interface ClusterDetails extends ClusterRow {
     /** All commands, each with the words that introduce it. */
     readonly steps: readonly Step[];
   }[];
+  /** All drops whose snapshots are held, also if their keys are back. The oldest first. */
+  readonly drops?: readonly DropRow[];
+  /** Known only to the active operator, and only if a policy takes snapshots. `changes`: its last large steps, the oldest first. */
+  readonly keyCount?: {
+    readonly keys: number;
+    readonly changes: readonly { readonly time: string; readonly keys: number }[];
+  };
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;
   /** Which data the operator has started it with, and where it looked. */

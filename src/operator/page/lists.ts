@@ -1,26 +1,29 @@
 /** The lists of the page, out of the operator's caches. They have only what one reader may see. */
+
 import { findCondition } from '../../api/conditions.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { locationOf } from '../../api/store.ts';
-import type { MemberStatus } from '../../engines/engine.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
 import { chooseChanges } from '../overview/changes-row.ts';
-import { clusterDetails, clusterLine } from '../overview/cluster-details.ts';
+import { clusterDetails, clusterLine, type Surroundings } from '../overview/cluster-details.ts';
 import { byUrgency, namedAs } from '../overview/cluster-state.ts';
+import { describeDeletedCluster } from '../overview/deleted-cluster.ts';
 import { eventRows, selectEvents } from '../overview/event-rows.ts';
-import type { Backups, Clusters, Events, Hit, Listed } from '../overview/page-answers.ts';
+import type { Backups, Clusters, DeletedCluster, Events, Hit, Listed } from '../overview/page-answers.ts';
 import { nameWithKind } from '../overview/related.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, storeRow } from '../overview/rows.ts';
 import {
   type ClusterDetails,
   type ClusterRow,
+  describeState,
+  findGroup,
+  type Group,
+  groups,
   type Named,
   type RunRow,
-  type State,
-  states,
 } from '../overview/shown.ts';
-import { anyCluster, type Views } from '../resources/dependencies.ts';
+import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
 import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import type { Latest } from '../runtime/latest.ts';
@@ -40,6 +43,8 @@ export class Lists {
   readonly #namespace: string;
   /** All in which the reader may see something of what was listed. */
   readonly namespaces = new Set<string>();
+  /** The kinds that were wanted, and that the reader may not list. */
+  readonly forbidden = new Set<string>();
 
   constructor(views: Views, reader: Reader, now: number, limit: number, namespace: string) {
     this.#namespace = namespace;
@@ -49,7 +54,7 @@ export class Lists {
     this.#limit = limit;
   }
 
-  async clusters(only: State | undefined, archived: (cluster: Key) => readonly Archived[]): Promise<Clusters> {
+  async clusters(only: Group | undefined, archived: (cluster: Key) => readonly Archived[]): Promise<Clusters> {
     const { clusters, external, snapshots, policies } = this.#views;
     const all = [...(await this.#seen(clusters)), ...(await this.#seen(external))];
     const withSnapshots = await this.#reader.among(snapshots.cache.type, namespacesOf(all));
@@ -73,8 +78,10 @@ export class Lists {
       const changes = chooseChanges(asking, this.#now, { cluster, reported: archived(keyOf(cluster)) });
       rows.push({ ...clusterLine(cluster, [...own, ...taken], this.#now), changes });
     }
-    const counts = Object.fromEntries(states.map((one) => [one, rows.filter(({ state }) => state === one).length]));
-    const wanted = rows.filter(({ state }) => state === (only ?? state));
+    const counts = Object.fromEntries(
+      groups.map((group) => [group, rows.filter((row) => findGroup(row) === group).length]),
+    );
+    const wanted = rows.filter((row) => only === undefined || findGroup(row) === only);
     return {
       ...this.#listed(wanted.sort(byUrgency)),
       counts: counts as Clusters['counts'],
@@ -88,19 +95,12 @@ export class Lists {
   /** Undefined if it does not exist, or the reader may not see it: the answer does not tell which. */
   async cluster(
     named: Named,
-    answers: ReadonlyMap<string, MemberStatus>,
-    archived: readonly Archived[],
+    measured: Pick<Surroundings, 'answers' | 'archived' | 'counted'>,
   ): Promise<ClusterDetails | undefined> {
     const views = this.#views;
-    const key = keyOf(named);
-    const cluster = anyCluster(views, key);
+    const cluster = anyCluster(views, keyOf(named));
     if (cluster === undefined || !(await this.#reader.mayList(raftCluster, named.namespace))) return undefined;
-    const of = async <T extends KubeObject>({ cache }: Latest<T>, index?: string): Promise<readonly Live<T>[]> => {
-      if (!(await this.#reader.mayList(cache.type, named.namespace))) return [];
-      return index
-        ? cache.byIndex(index, key)
-        : cache.list().filter((one) => one.metadata.namespace === named.namespace);
-    };
+    const of = <T extends KubeObject>(view: Latest<T>, index?: string) => this.#ofCluster(named, view, index);
     const [snapshots, restores, recoveries, compactions, policies, compactionPolicies, fleets, stores] =
       await Promise.all([
         of(views.snapshots, 'cluster'),
@@ -115,9 +115,33 @@ export class Lists {
     const runs = [...recoveries, ...restores, ...compactions, ...snapshots];
     return clusterDetails(
       cluster,
-      { runs, policies: [...policies, ...compactionPolicies, ...fleets], stores, answers, archived },
+      { runs, policies: [...policies, ...compactionPolicies, ...fleets], stores, ...measured },
       this.#now,
     );
+  }
+
+  /** Undefined if it exists, or the reader may see no backup of it. */
+  async deletedCluster(named: Named): Promise<DeletedCluster | undefined> {
+    const views = this.#views;
+    if (anyCluster(views, keyOf(named)) || !(await this.#reader.mayList(raftCluster, named.namespace)))
+      return undefined;
+    const snapshots = await this.#ofCluster(named, views.snapshots, 'cluster');
+    return describeDeletedCluster(named, snapshots, await this.#ofCluster(named, views.restores, 'target'), this.#now);
+  }
+
+  /** Without `index`: all in the cluster's namespace. */
+  async #ofCluster<T extends KubeObject>(
+    named: Named,
+    { cache }: Latest<T>,
+    index?: string,
+  ): Promise<readonly Live<T>[]> {
+    if (!(await this.#reader.mayList(cache.type, named.namespace))) {
+      this.forbidden.add(cache.type.kind);
+      return [];
+    }
+    return index
+      ? cache.byIndex(index, keyOf(named))
+      : cache.list().filter(({ metadata }) => metadata.namespace === named.namespace);
   }
 
   async events({ namespace, name }: Named): Promise<Events> {
@@ -149,7 +173,7 @@ export class Lists {
     return this.#listed(rows.sort((a, b) => hasEnded(a) - hasEnded(b) || Date.parse(b.time) - Date.parse(a.time)));
   }
 
-  /** Objects in whose kind, name, labels, place or conditions all the words occur. */
+  /** Objects in whose kind, name, labels, place, health or conditions all the words occur. */
   async search(text: string): Promise<Listed<Hit>> {
     const views = this.#views;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -170,7 +194,10 @@ export class Lists {
       await othersTurn();
       const { kind, metadata, status } = object;
       const owner = ownerOf(object);
+      const line = object.kind === 'RaftCluster' ? clusterLine(object, [], this.#now) : undefined;
+      const health = line && { state: line.state, summary: line.summary };
       const searched = [
+        health && `${describeState(health.state)} ${health.summary ?? ''}`,
         kind,
         keyOf(object),
         owner,
@@ -183,8 +210,14 @@ export class Lists {
         .toLowerCase();
       if (!words.every((word) => searched.includes(word)) || ++total > this.#limit) continue;
       const condition = findCondition(status?.conditions, 'Complete') ?? findCondition(status?.conditions, 'Ready');
-      const exists = owner !== undefined && anyCluster(views, keyBeside(object, owner)) !== undefined;
-      rows.push({ ...namedAs(object), kind, cluster: exists ? owner : undefined, says: condition?.message ?? '' });
+      const hasPage = kind === 'RaftSnapshot' || anyCluster(views, keyBeside(object, owner ?? '')) !== undefined;
+      rows.push({
+        ...namedAs(object),
+        kind,
+        cluster: hasPage ? owner : undefined,
+        says: condition?.message ?? '',
+        health,
+      });
     }
     return { rows, total };
 
@@ -210,8 +243,13 @@ export class Lists {
   /** Most readers have rights in few namespaces. So other kinds are only asked for where they may list clusters. */
   async #seen<T extends KubeObject>({ cache }: Latest<T>): Promise<readonly Live<T>[]> {
     const all = cache.list().filter(isLasting);
-    if (all.length === 0) return all;
-    const allowed = await this.#reader.among(cache.type, await this.#reader.among(raftCluster, namespacesOf(all)));
+    // Also where the kind has no objects: `forbidden` must not tell whether it has any.
+    const wanted = namespacesOf([...all, ...allClusters(this.#views)]);
+    const visible = await this.#reader.among(raftCluster, wanted);
+    const allowed = await this.#reader.among(cache.type, visible);
+    const isLeftOut = (namespace: string) => visible.has(namespace) && !allowed.has(namespace);
+    const asked = this.#namespace === '' ? [...namespacesOf(allClusters(this.#views))] : [this.#namespace];
+    if (asked.some(isLeftOut)) this.forbidden.add(cache.type.kind);
     const seen = all.filter(({ metadata }) => allowed.has(metadata.namespace ?? ''));
     for (const namespace of namespacesOf(seen)) this.namespaces.add(namespace);
     return seen.filter(({ metadata }) => this.#namespace === '' || metadata.namespace === this.#namespace);

@@ -12,6 +12,7 @@ import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
 import type { Sample } from '../overview/page-answers.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
+import type { KeyCounts } from '../resources/key-counts.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import type { Manager } from '../runtime/runtime-types.ts';
 import { RecentSamples, SAMPLE_MS } from './recent-samples.ts';
@@ -31,6 +32,7 @@ export interface PageOptions extends PageSettings {
   /** The last answers of a cluster's members that still count, by name. */
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
   archived(cluster: Key): readonly Archived[];
+  readonly keys: Pick<KeyCounts, 'of'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -50,6 +52,7 @@ export function openPage(options: PageOptions): WebPage {
     return {
       time: clock.now(),
       sizeBytes: largest(answers, 'sizeBytes') ?? sizeBytes,
+      keys: options.keys.of(key)?.counts.at(-1)?.keys,
       lag: findLargestLag(answers),
       leader,
     };

@@ -1,4 +1,5 @@
 /** A visit is one request for a list: who asks, and what that reader may see. */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape as decode } from 'node:querystring';
 import { raftCluster } from '../../api/kinds.ts';
@@ -14,8 +15,9 @@ import {
   type SampleHistory,
   TOKEN_HEADER,
 } from '../overview/page-answers.ts';
-import { type Named, states } from '../overview/shown.ts';
+import { groups, type Named } from '../overview/shown.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
+import type { KeyCounts } from '../resources/key-counts.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import { HttpError } from './http-error.ts';
 import { Lists } from './lists.ts';
@@ -31,6 +33,7 @@ export interface Sources {
   readonly views: Views;
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
   archived(cluster: Key): readonly Archived[];
+  readonly keys: Pick<KeyCounts, 'of'>;
   samples(cluster: Key): readonly Sample[];
   readonly clock: Clock;
   readonly log: Log;
@@ -89,12 +92,13 @@ export class Visit {
 
   /** The body for `data`. The namespaces are known only after a list was read. */
   answer<T>(data: T): PageAnswer<T> {
-    return { ...this.#about, namespaces: [...this.lists.namespaces].sort(), data };
+    const { namespaces, forbidden } = this.lists;
+    return { ...this.#about, namespaces: [...namespaces].sort(), forbidden: [...forbidden], data };
   }
 
   listClusters(state: string | undefined) {
     return this.lists.clusters(
-      states.find((known) => known === state),
+      groups.find((known) => known === state),
       this.#sources.archived,
     );
   }
@@ -104,8 +108,11 @@ export class Visit {
   }
 
   async readCluster(cluster: Named) {
-    const { members, archived } = this.#sources;
-    const details = await this.lists.cluster(cluster, members(keyOf(cluster)), archived(keyOf(cluster)));
+    const { members, archived, keys } = this.#sources;
+    const key = keyOf(cluster);
+    const details =
+      (await this.lists.cluster(cluster, { answers: members(key), archived: archived(key), counted: keys.of(key) })) ??
+      (await this.lists.deletedCluster(cluster));
     if (details === undefined) throw new HttpError(404, NO_CLUSTER);
     return details;
   }
@@ -123,16 +130,27 @@ export class Visit {
     const problems: string[] = [];
     if (prometheus !== undefined)
       try {
-        return { from, to, source: 'Prometheus', samples: await samplesFrom(prometheus, cluster, from, to) };
+        const measured = await samplesFrom(prometheus, cluster, from, to);
+        return { from, to, source: 'Prometheus', samples: addKeys(measured, samples(keyOf(cluster))) };
       } catch (error) {
         problems.push(`Prometheus is not used: ${(error as Error).message}.`);
       }
-    if (!manager.leading) problems.push('This operator pod is on standby, so it does not measure the lag.');
+    if (!manager.leading) problems.push('This operator pod is on standby, so it does not measure keys or lag.');
     return { from, to, source: 'memory', problem: problems.join(' ') || undefined, samples: samples(keyOf(cluster)) };
   }
 
   async #checkVisible(cluster: Named): Promise<void> {
     const exists = anyCluster(this.#sources.views, keyOf(cluster)) !== undefined;
-    if (!exists || !(await this.#reader.mayList(raftCluster, cluster.namespace))) throw new HttpError(404, NO_CLUSTER);
+    const isVisible = exists
+      ? await this.#reader.mayList(raftCluster, cluster.namespace)
+      : (await this.lists.deletedCluster(cluster)) !== undefined;
+    if (!isVisible) throw new HttpError(404, NO_CLUSTER);
   }
 }
+
+/** Only the operator's memory has the number of keys. Its last sample is of now. */
+const addKeys = (measured: readonly Sample[], remembered: readonly Sample[]): Sample[] =>
+  measured.map((sample, at) => ({
+    ...sample,
+    keys: remembered.findLast(({ time }) => time <= sample.time || at === measured.length - 1)?.keys,
+  }));

@@ -76,6 +76,7 @@ import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
 import { asDeletedIfExpired } from './expired-snapshots.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
+import type { KeyCounts } from './key-counts.ts';
 import {
   CHANGES,
   CLUSTER,
@@ -106,6 +107,7 @@ export interface Dependencies {
   readonly certificates: TlsStates;
   readonly users: UsersState;
   readonly changes: ArchivedChanges;
+  readonly keys: KeyCounts;
   /** The members of external clusters. */
   readonly external: ExternalPolls;
   /** Whether this operator watches a namespace, and no other one acts there. */

@@ -38,6 +38,10 @@ export const buildHoldPatch = (drop: KeyDrop | undefined) => ({
 
 export const endOfHold = ({ time }: KeyDrop): Date => new Date(Date.parse(time) + HOLD_DAYS * DAY_MS);
 
+/** The last revision that is known to have the keys. */
+export const findLastBefore = ({ began, revision }: KeyDrop): number | undefined =>
+  began ? began.revision - 1 : revision;
+
 /** The oldest first. */
 export const listReportedDrops = ({ status }: RaftSnapshotPolicy): readonly KeyDrop[] =>
   (status?.keyDrops ?? []).filter(
@@ -45,12 +49,12 @@ export const listReportedDrops = ({ status }: RaftSnapshotPolicy): readonly KeyD
       !byRestore && !status?.returnedKeyDrops?.some((one) => one.snapshotName === snapshotName),
   );
 
-/** The statuses of the snapshots on both sides of a drop, as far as they still exist. `snapshots`: those of one cluster in one store. */
+/** The statuses of the snapshot before a drop and the two after it, as far as they still exist. `snapshots`: those of one cluster in one store. */
 export function findAroundDrop(drop: KeyDrop, snapshots: readonly RaftSnapshot[]) {
-  const [next] = snapshots
+  const [next, later] = snapshots
     .flatMap(({ status }) => (status?.revision && (status.completionTime ?? '') >= drop.time ? status : []))
     .sort((a, b) => a.completionTime!.localeCompare(b.completionTime!));
-  return { before: snapshots.find((snapshot) => isBeforeDrop(snapshot, drop))?.status, next };
+  return { before: snapshots.find((snapshot) => isBeforeDrop(snapshot, drop))?.status, next, later };
 }
 
 /** Whether this is the snapshot from before the drop, or one of its copies. */

@@ -33,10 +33,12 @@ export interface Kept {
   readonly proven?: boolean | undefined;
   /** Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap. */
   readonly isBase?: boolean | undefined;
-  /** Whether it was taken only to make restores shorter. The others are judged as if it did not exist. */
+  /** Whether it was taken only to make restores shorter, or to judge a fall in the number of keys. The others are judged as if it did not exist. */
   readonly isInterim?: boolean | undefined;
   /** Whether most keys were gone in the next snapshot. Only the limits delete it. */
   readonly isHeld?: boolean | undefined;
+  /** Whether it is from just after a drop. Its old revisions may be all that has the last values of the lost keys. */
+  readonly showsDrop?: boolean | undefined;
   /** Whether it must not be deleted now, as when a restore reads it. */
   readonly inUse?: boolean | undefined;
   /** Until when its store lets no client delete it. */
@@ -267,7 +269,7 @@ function keepInterim(all: readonly Kept[], roomBytes: number, retention: Retenti
   let leftBytes = roomBytes;
   for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = one;
-    const isWanted = isBase(one) || one.isHeld || (place < MAX_INTERIM && at.getTime() > start);
+    const isWanted = isBase(one) || one.isHeld || one.showsDrop || (place < MAX_INTERIM && at.getTime() > start);
     if (one !== all[0] && (!isWanted || isOlder(one, maxAgeDays, now) || sizeBytes > leftBytes)) continue;
     reasons.set(one, [one.isHeld ? 'held' : isBase(one) && momentDays !== undefined ? 'moments' : 'interim']);
     leftBytes -= sizeBytes;

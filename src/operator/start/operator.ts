@@ -19,7 +19,8 @@ import { secrets } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf } from '../../kube/objects.ts';
 import { COMPACTION_POLICY_CONTROLLER, compactionPolicyController } from '../backups/policy/compaction-policy.ts';
 import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
-import { snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
+import { KeyCounter } from '../backups/policy/key-counter.ts';
+import { POLICY_CONTROLLER, snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
 import { leftoversController } from '../backups/proof/leftovers-controller.ts';
 import { proofController } from '../backups/proof/proof-controller.ts';
 import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
@@ -38,6 +39,7 @@ import { heartbeatController } from '../heartbeat/heartbeat-controller.ts';
 import { openPage, type PageSettings, type WebPage } from '../page/page.ts';
 import { createViews, type Dependencies } from '../resources/dependencies.ts';
 import { ExternalPolls } from '../resources/external-members/external-polls.ts';
+import { KeyCounts } from '../resources/key-counts.ts';
 import { MANAGED_BY } from '../resources/labels.ts';
 import type { PodSettings } from '../resources/pods/restricted.ts';
 import { ArchivedChanges } from '../resources/stores/archived-changes.ts';
@@ -204,6 +206,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     certificates: new TlsStates(),
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
+    keys: new KeyCounts(),
     external: new ExternalPolls(
       {
         clock,
@@ -288,7 +291,10 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   manager.run('quotas', (signal) => watchQuotas(deps, known, wakeGuard, signal));
   registerMetrics(manager.metrics, known);
   manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
-  const page: WebPage | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });
+  const wakePolicy = (key: Key) => manager.enqueue(POLICY_CONTROLLER, key);
+  manager.run('keys', (signal) => new KeyCounter(deps, known, wakePolicy, log).run(signal));
+  const page: WebPage | undefined =
+    options.page && openPage({ ...options.page, ...known, keys: deps.keys, manager, clock, log });
   if (responsibility) manager.run('responsibility', responsibility.run);
   return {
     manager,

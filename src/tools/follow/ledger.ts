@@ -1,6 +1,8 @@
 /** What a follower has received of one history, and until when that is known to be all. Pure: times are arguments. */
+
 import type { ChangeBatch, ChangeEntry } from '../../archives/changes/change-object.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
+import { DeletionRuns } from './deletion-runs.ts';
 import { addPortion } from './growth.ts';
 import { type HistoryNotes, MAX_LATE_MS, withUndated } from './history-notes.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
@@ -48,6 +50,7 @@ export class Ledger {
   safe: Reading | undefined;
   /** The memory of the changes since the last cut. */
   bytes = 0;
+  readonly deletionRuns = new DeletionRuns();
   readonly #earlierSafeUntil: number;
   #changes: ChangeEntry[] = [];
   #times: RevisionTime[] = [];
@@ -68,7 +71,9 @@ export class Ledger {
   /** `changes` are whole revisions, and follow `revision`. */
   add(changes: readonly ChangeEntry[], time: number): void {
     const from = this.safe?.time ?? this.#earlierSafeUntil;
-    if (from > 0 && time - from > MAX_LATE_MS) this.notes = withUndated(this.notes, { from, until: time });
+    const isLate = from > 0 && time - from > MAX_LATE_MS;
+    if (isLate) this.notes = withUndated(this.notes, { from, until: time });
+    this.deletionRuns.add(changes, Math.floor(isLate ? from : time), Math.floor(time));
     const wasQuiet = this.safe?.revision === this.revision;
     if (wasQuiet) this.#noteTime(from);
     let bytes = 0;

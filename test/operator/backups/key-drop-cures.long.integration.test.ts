@@ -2,20 +2,18 @@
  * After a mass deletion, the test types what the screens print, and compares all values. Real members, Jobs and an S3 server.
  * @needs root conda go
  */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
-import { pipeline } from 'node:stream';
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { methods } from '../../../src/etcd/methods.ts';
-import { pods, secrets } from '../../../src/kube/kinds.ts';
+import { pods } from '../../../src/kube/kinds.ts';
 import { CHANGES, POLICY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
-import { s3Server, useStore } from '../../tools/follow/following.ts';
-import { forwardingTo, launchWith } from '../../tools/plugin/launch.ts';
+import { useStore } from '../../tools/follow/following.ts';
 import { createCluster, waitForRevision } from '../changes/archiving.ts';
 import { clientOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { createBucket, openShell, readValues } from './lost-keys.ts';
 
 let server: Plane;
 useStore();
@@ -26,20 +24,6 @@ afterAll(() => server?.stop());
 
 const place = { clusterName: 'c', storeName: 'archives' };
 const shop = (count: number) => Array.from({ length: count }, (_, at) => `/shop/${at}`);
-
-async function createBucket(on: Ground): Promise<void> {
-  const { endpoint, bucket, credentials } = s3Server();
-  const stringData = { AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey };
-  await on.client.create(secrets, {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name: 'keys', namespace: on.namespace },
-    stringData,
-  });
-  await on.create(kinds.store, 'archives', {
-    s3: { endpoint, bucket, forcePathStyle: true, credentialsSecret: { name: 'keys' } },
-  });
-}
 
 async function take(on: Ground, name: string): Promise<void> {
   await on.create(kinds.snapshot, name, place, { labels: { [POLICY]: 'p' } });
@@ -130,35 +114,11 @@ async function loseKeys(on: Ground, { engine, by, store, changes, gap, compacts 
   return { ...last, '/config': 'new' };
 }
 
-/** Types the plugin's commands, as the user of this namespace. */
-async function openShell(on: Ground) {
-  // A forwarded port is on 127.0.0.1, and the member has an address of its own.
-  const { hostname, port } = new URL(on.node.endpoint('c-0'));
-  const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => {}));
-  await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
-  const PATH = forwardingTo(`http://127.0.0.1:${(relay.address() as AddressInfo).port}`);
-  return async (line: string) => {
-    const { code, stdout, stderr } = await launchWith(server.kubeconfig, line.split(' '), { PATH }).ended;
-    expect(code === 0 ? '' : stderr).toBe('');
-    const said = stdout + stderr;
-    const find = (verb: string) =>
-      [...said.matchAll(new RegExp(`kubectl raftsman (${verb} .*)`, 'g'))].map(([, words]) => words!);
-    return { said: said.replace(/\s+/g, ' '), find };
-  };
-}
-
 async function listLoss(on: Ground) {
-  const type = await openShell(on);
+  const type = await openShell(server, on);
   const status = await type(`status c -n ${on.namespace}`);
   expect(status.find('restore')).toEqual([]);
   return { type, ...(await type(status.find('changes')[0]!)) };
-}
-
-async function readValues(on: Ground): Promise<Record<string, string>> {
-  const client = clientOf(on, 'c', 1);
-  const { kvs } = await client.range({ key: Buffer.from('/'), rangeEnd: Buffer.from('0') });
-  client.close();
-  return Object.fromEntries(kvs.map(({ key, value }) => [`${key}`, `${value}`]));
 }
 
 const withoutQueue = (values: object) =>
@@ -232,7 +192,7 @@ test.concurrent('the command of the alert finds the last values after more work,
     await put(client, '/config', 'newer');
     await client.compact(await configure(client, 'new'), true);
     client.close();
-    const type = await openShell(on);
+    const type = await openShell(server, on);
     const since = (await on.get(kinds.snapshot, 'full'))!.status!.revision;
     const ofAlert = async () =>
       (await type(`changes c -n ${on.namespace} --what delete --since ${since}`)).find('restore');

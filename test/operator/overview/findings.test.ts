@@ -1,9 +1,11 @@
 /** For every finding, a cluster that has it, and what each of the five readers does with it. */
+
 import { expect, jest, test } from '@jest/globals';
 import type { Condition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesProblem } from '../../../src/operator/overview/health.ts';
 import { type FindingId, weights } from '../../../src/operator/overview/weights.ts';
+import { formatTimes } from '../../../src/operator/page/browser/message-words.ts';
 import { ACCEPT_KEY_DROP, FLEET, LEADER, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { differing } from '../clusters/comparison/verdicts.ts';
@@ -181,7 +183,7 @@ const { clusterView } = await import(view);
 Object.assign(globalThis, { document: { documentElement: { clientWidth: 1280 } } });
 const showPage = (details: object) =>
   ['overview', 'snapshots', 'policies', 'clients']
-    .map((tab) => flatten(clusterView(details, tab, { now: now.getTime(), choice: {} })))
+    .map((tab) => flatten(clusterView(details, tab, { now: now.getTime(), choice: {}, forbidden: [] })))
     .join('');
 
 test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
@@ -192,9 +194,13 @@ test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
   const isState = finding!.health !== 'none';
   const words = (isState ? finding!.title : finding!.message || finding!.title).replace(/^not sent by /, '');
   // The web UI may give a sentence a paragraph of its own.
-  const sentences = words.toLowerCase().split('. ');
   const shows = (name: string, text: string) =>
-    sentences.every((part) => text.toLowerCase().includes(part)) ? name : '-';
+    formatTimes(words)
+      .toLowerCase()
+      .split('. ')
+      .every((part) => formatTimes(text).toLowerCase().includes(part))
+      ? name
+      : '-';
   const line = finding!.check === 'none' ? undefined : finding!.check;
   const ofCheck = line ? `${line}:${check.lines[line]?.result}` : '-';
   const readers = [

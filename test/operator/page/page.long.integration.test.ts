@@ -334,29 +334,28 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
   await tab.page.context().close();
 });
 
-test('the timeline shows a mass deletion, and a click before it gives the command that puts the keys back', async () => {
+test('the timeline shows the second of a mass deletion, long before the next snapshot', async () => {
   const etcd = patientClient({ endpoints: [0, 1, 2].map((ordinal) => node.endpoint(`orders-${ordinal}`)) });
+  const verification = { mode: 'Checksum', schedule: null } as const;
+  await server.client.patch(kinds.policy, shop('hourly'), { spec: { verification } });
+  await until('a count', async () => (await history()).samples.at(-1)!.keys === 1400);
   await until('the deletion', () =>
     etcd.deleteRange({ key: Buffer.from('order/1'), rangeEnd: Buffer.from('order/7/9') }),
   );
   etcd.close();
-  const verification = { mode: 'Checksum', schedule: null } as const;
-  await server.client.patch(kinds.policy, shop('hourly'), { spec: { verification } });
-  for (let step = 0; step < 4; step++) await passHalfAnHour();
+  await once(kinds.policy, 'hourly', ({ status }) => status?.keyDrops);
+  await passHalfAnHour();
   const tab = await open('#/cluster/shop/orders/snapshots', {
     viewport: { width: 900, height: 1400 },
     deviceScaleFactor: 2,
   });
   const { page } = tab;
-  await page.locator('.timeline').getByText('−1,189 keys').waitFor();
-  await page.getByRole('img', { name: /It had 1,200 keys at .* UTC, and only 11 at / }).waitFor();
-  await page.locator('.timeline').getByText('1,200').click();
-  const [name] = (await tab.rows('Snapshots')).find(([, , keys]) => keys === '1,200')![0]!.split(' ');
-  await page.locator('.chosen').getByText(`snapshot ${name} --prefix`).waitFor();
-  await page.getByRole('slider').blur();
-  const [top, end] = await Promise.all(['.timeline', '.chosen'].map((part) => page.locator(part).boundingBox()));
-  const height = end!.y + end!.height - top!.y + 24;
-  await photograph(tab, 'timeline', { x: 4, y: top!.y - 12, width: 892, height });
+  await page.locator('.timeline').getByText('−1,389 keys').waitFor();
+  await page.getByRole('img', { name: /It had 1,400 keys at .* UTC, and only 11 at / }).waitFor();
+  const [top, end] = await Promise.all(
+    ['.notice', '.timeline'].map((part) => page.locator(part).first().boundingBox()),
+  );
+  await photograph(tab, 'timeline', { x: 4, y: top!.y - 44, width: 892, height: end!.y + end!.height - top!.y + 56 });
   expect([...(await tab.inaccessible()), ...tab.faults]).toEqual([]);
   await page.context().close();
 });
@@ -382,6 +381,8 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
       ['typo shop', expect.stringContaining(markup)],
     ]),
   );
+  await list.page.locator('code', { hasText: 'restore orders -n shop undo rehearsal' }).waitFor();
+  expect(await list.page.locator('main').textContent()).not.toMatch(/undoOf|\d\dT\d\d/);
   await one.page.getByText('Last chance to undo restore rehearsal').waitFor();
   await one.turnTo('Snapshots');
   expect((await one.rows('Kept for undo')).map((row) => row.slice(0, 3))).toEqual([
@@ -428,7 +429,8 @@ test('can be used with a keyboard alone, from signing in to a search', async () 
   await keyboard.press('Enter');
   await shows('the stores', async () =>
     expect((await tab.rows('Stores')).map((row) => row.slice(0, 2))).toEqual([
-      ['vault-of-billing billing', expect.stringMatching(/^Problem .*absent/)],
+      ['vault-of-billing billing', 'Problem'],
+      [expect.stringContaining('absent')],
       ['far-away shop', 'Ready'],
       ['nearby shop', 'Ready'],
     ]),
@@ -445,6 +447,38 @@ test('can be used with a keyboard alone, from signing in to a search', async () 
   // The browser itself reports each refusal.
   expect(tab.faults.filter((fault) => !fault.includes('status of 401'))).toEqual([]);
   await tab.page.context().close();
+});
+
+test.each([390, 1024, 1280])('long names and long errors fit %i pixels', async (width) => {
+  const name = 'payments-ledger-of-europe-west-4-primary';
+  if (width === 390) {
+    await create(kinds.cluster, name, { ...small, replicas: 0 }, 'billing');
+    await create(kinds.policy, name, { clusterName: name, storeName: name, schedule: '@daily' }, 'billing');
+    await create(kinds.store, name, { volume: { claimName: name } }, 'billing');
+  }
+  const tab = await open('', { viewport: { width, height: 800 } });
+  const tabs = ['overview', 'snapshots', 'policies', 'clients', 'events'];
+  const views = ['clusters', 'backups', 'restores', 'search?for=ledger', `cluster/billing/${name}/policies`];
+  for (const [at, hash] of [...views, ...tabs.map((part) => `cluster/shop/orders/${part}`)].entries()) {
+    await tab.page.goto(url(`#/${hash}`));
+    await tab.page.reload();
+    await tab.page.locator('main h1').waitFor();
+    if (hash === 'backups')
+      await tab.page
+        .getByRole('cell', { name: /^Last success.*ago|ago$/ })
+        .first()
+        .waitFor();
+    if (hash.endsWith('overview')) await tab.page.getByRole('img', { name: /^Keys/ }).hover();
+    const folder = process.env['SCREENSHOTS'];
+    if (folder) await tab.page.screenshot({ path: join(folder, `${width}-${at}.png`), fullPage: true });
+    expect([hash, await tab.page.evaluate('document.documentElement.scrollWidth')]).toEqual([hash, width]);
+  }
+  await tab.page.context().close();
+  if (width === 1280)
+    for (const type of [kinds.policy, kinds.store, kinds.cluster]) {
+      await server.client.delete(type, { namespace: 'billing', name });
+      await until(async () => !(await server.client.find(type as ResourceType, { namespace: 'billing', name })));
+    }
 });
 
 test('fits a phone, in the dark', async () => {
@@ -523,11 +557,11 @@ test('says so while the operator restarts, and then takes the hours from a Prome
   );
   try {
     await stopOperator();
-    await tab.page.getByText(/This is what it said at/).waitFor();
+    await tab.page.getByText(/This is what the operator said at/).waitFor();
     expect(await tab.rows('Members')).toHaveLength(3);
     clock.aheadMs = 0;
     await startOperator(prometheus.url);
-    await tab.page.getByText(/This is what it said at/).waitFor({ state: 'detached' });
+    await tab.page.getByText(/This is what the operator said at/).waitFor({ state: 'detached' });
     await tab.page.getByText('From Prometheus.').waitFor();
     await shows('the same leader', async () => {
       const { leader } = (await server.client.get(kinds.cluster, shop('orders'))).status!;
@@ -562,7 +596,7 @@ test('an operator pod on standby shows the clusters too, with size and leader of
     ]);
   });
   const tab = await open('#/cluster/shop/orders');
-  await tab.page.getByText('This operator pod is on standby, so it does not measure the lag.').waitFor();
+  await tab.page.getByText('This operator pod is on standby, so it does not measure keys or lag.').waitFor();
   expect(await tab.rows('Members')).toHaveLength(3);
   expect(tab.faults).toEqual([]);
 });

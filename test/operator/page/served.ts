@@ -33,6 +33,7 @@ export async function servePage(connection: KubeConnection, namespaces: readonly
     views,
     members: () => new Map(),
     archived: () => [],
+    keys: { of: () => undefined },
     clock,
     log,
   });

@@ -79,7 +79,8 @@ let answers: Record<string, unknown> = {};
 const types: Readonly<Record<string, string>> = { html: 'text/html', js: 'text/javascript', css: 'text/css' };
 const server = createServer(({ url = '' }, response) => {
   const [, file, list = ''] = url.split('/');
-  if (file === 'api') return void response.end(JSON.stringify({ data: answers[list], now, reader: 'on-call' }));
+  if (file === 'api')
+    return void response.end(JSON.stringify({ data: answers[list], now, reader: 'on-call', forbidden: [] }));
   const name = file || 'index.html';
   response.setHeader('content-type', types[name.split('.')[1]!]!);
   response.end(readFileSync(join(process.env['RAFTSMAN_TEST_BUNDLE']!, 'page', name)));
@@ -228,13 +229,27 @@ test('a phone shows the keys of a snapshot before why it is kept', async () => {
 });
 
 test.each([
-  [9_728, 0],
-  [2 ** 30, 0.4],
-  [2 ** 31, 0.9],
-])('the plot of %i bytes in a quota of 2 GiB is filled to %d', async (sizeBytes, share) => {
-  await open([], { part: 'overview', sizeBytes });
-  const plot = tab.page.getByRole('img', { name: /^Size/ });
-  const [frame, area] = await Promise.all([plot.boundingBox(), plot.locator('.area').boundingBox()]);
-  await photograph('.charts', `size-${share}`);
-  expect(area!.height / frame!.height).toBeCloseTo(share, 1);
-});
+  [9_728, 0.7, ['10.0 KiB', '5.0 KiB', '0'], 0],
+  [2 ** 30, 0.4, ['2.0 GiB', '1.0 GiB', '0'], 1],
+  [2 ** 31, 0.8, ['2.0 GiB', '1.0 GiB', '0'], 1],
+])(
+  'the plot of %i bytes in a quota of 2 GiB is filled to %d, and has values',
+  async (sizeBytes, share, axis, limits) => {
+    await open([], { part: 'overview', sizeBytes });
+    const plot = tab.page.getByRole('img', { name: /^Size/ });
+    const [frame, area] = await Promise.all([plot.boundingBox(), plot.locator('.area').boundingBox()]);
+    await photograph('.charts', `size-${share}`);
+    expect(area!.height / frame!.height).toBeCloseTo(share, 1);
+    expect([await plot.locator('.level').allTextContents(), await plot.locator('.limit').count()]).toEqual([
+      axis,
+      limits,
+    ]);
+    const readOpacity = () => tab.page.evaluate('getComputedStyle(document.querySelector(".reading")).opacity');
+    expect(await readOpacity()).toBe('0');
+    await plot.hover();
+    expect([await readOpacity(), await plot.locator('.reading').textContent()]).toEqual([
+      '1',
+      expect.stringMatching(/iB from 13:20$/),
+    ]);
+  },
+);

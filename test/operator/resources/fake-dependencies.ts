@@ -8,6 +8,7 @@ import type { Engine } from '../../../src/engines/engine.ts';
 import type { Applier } from '../../../src/kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../../src/kube/contract.ts';
 import type { Dependencies, Views } from '../../../src/operator/resources/dependencies.ts';
+import { KeyCounts } from '../../../src/operator/resources/key-counts.ts';
 import { ArchivedChanges } from '../../../src/operator/resources/stores/archived-changes.ts';
 import { TlsStates } from '../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../src/operator/resources/users-state.ts';
@@ -43,6 +44,7 @@ export function fakeDependencies(given: Given = {}): Dependencies {
     certificates: new TlsStates(),
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
+    keys: new KeyCounts(),
     manages: () => true,
     isReadable: () => true,
     engine: () => engine,

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "173"
+    raftsman.dev/extent: "183"
 spec:
   group: raftsman.dev
   names:
@@ -879,6 +879,38 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
+                      began:
+                        description: When the drop began. Absent if nothing but the two snapshots tells.
+                        type: object
+                        required:
+                          - revision
+                          - time
+                          - endTime
+                          - keys
+                        properties:
+                          revision:
+                            description: No key of this drop was deleted before this revision.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          time:
+                            description: No key of this drop was deleted before this time.
+                            type: string
+                            format: date-time
+                          endTime:
+                            description: By this time, the keys were gone.
+                            type: string
+                            format: date-time
+                          keys:
+                            description: The number of keys just before, without those that are known to have a lease.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          isExact:
+                            description: Whether the Job for changes saw the deletions. Otherwise these are bounds, from the operator's counts.
+                            type: boolean
                       byRestore:
                         description: Whether a restore that a person asked for explains the drop. It then raises no alert.
                         type: boolean
@@ -901,6 +933,28 @@ spec:
                       counted:
                         description: Whether a later snapshot has the keys. Otherwise a RaftRestore has put them back since the last one.
                         type: boolean
+                missingKeys:
+                  description: How many keys of the newest reported drop are still missing, after a put-back of others.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                snapshotsForFalls:
+                  description: The interim snapshots that the policy took because the number of keys fell. While it keeps falling, the
+                    pauses between them grow, up to an hour.
+                  type: object
+                  required:
+                    - firstTime
+                    - lastTime
+                  properties:
+                    firstTime:
+                      description: The time of the first snapshot in the present series.
+                      type: string
+                      format: date-time
+                    lastTime:
+                      description: The time of the last one.
+                      type: string
+                      format: date-time
                 keysComparedTime:
                   description: The snapshots up to this time were compared with the ones before them.
                   type: string

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "85"
+    raftsman.dev/extent: "91"
 spec:
   group: raftsman.dev
   names:
@@ -431,18 +431,50 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    began:
+                      description: When the drop began. Absent if nothing but the two snapshots tells.
+                      type: object
+                      required:
+                        - revision
+                        - time
+                        - endTime
+                        - keys
+                      properties:
+                        revision:
+                          description: No key of this drop was deleted before this revision.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        time:
+                          description: No key of this drop was deleted before this time.
+                          type: string
+                          format: date-time
+                        endTime:
+                          description: By this time, the keys were gone.
+                          type: string
+                          format: date-time
+                        keys:
+                          description: The number of keys just before, without those that are known to have a lease.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        isExact:
+                          description: Whether the Job for changes saw the deletions. Otherwise these are bounds, from the operator's counts.
+                          type: boolean
                     byRestore:
                       description: Whether a restore that a person asked for explains the drop. It then raises no alert.
                       type: boolean
                 keptFor:
                   description: 'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly, yearly and
                     maxAgeDays are fields of the retention. moments: archived changes build on it. interim: it keeps the
-                    restores of a busy cluster short. held: most keys were gone in the next one. proven: it was the last
-                    one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it
-                    is being restored or copied. locked: the store has locked it. undated: its time is in the future.
-                    missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold
-                    storage, and has not expired. outvoted: it comes from a member whose data differ, and has not
-                    expired. dry-run: only retention.dryRun keeps it.'
+                    restores of a busy cluster short, or shows a drop in the number of keys. held: most keys were gone
+                    in the next one. proven: it was the last one to be verified. earlier: it is the last one of an
+                    earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has
+                    locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you
+                    delete it. cold: its archive is in cold storage, and has not expired. outvoted: it comes from a
+                    member whose data differ, and has not expired. dry-run: only retention.dryRun keeps it.'
                   type: string
                   maxLength: 128
                 givenUpBy:

@@ -1,4 +1,5 @@
 /** Records on snapshots and copies that they are held after a drop in the number of keys, and reports that drop. Pure. */
+
 import { type Condition, findCondition, setCondition } from '../../../api/conditions.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -21,8 +22,9 @@ import {
 } from '../../resources/holds.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
-import { findComparedTime, listKeyDrops, listReturnedDrops, listWithCopies } from './key-drops.ts';
+import { findComparedTime, listKeyDrops, listWithCopies } from './key-drops.ts';
 import type { PolicyAction, PolicyObserved, Step } from './policy-types.ts';
+import { findReturn } from './returned-keys.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
 
@@ -42,8 +44,8 @@ export function planHolds(observed: Observed, expired: ReadonlySet<string>, copy
     expired.has(name) ||
     copying.actions?.some((one) => one.kind === 'delete' && one.why === 'expired' && one.name === name);
   const keyDrops = drops.length === 0 ? undefined : [...drops];
-  const returned = listReturnedDrops(observed, drops, now);
-  const ofDrops = { keyDrops, returnedKeyDrops: returned.length === 0 ? undefined : returned };
+  const { returned, missingKeys } = findReturn(observed, drops, now);
+  const ofDrops = { keyDrops, returnedKeyDrops: returned.length === 0 ? undefined : [...returned], missingKeys };
   const policy = { ...observed.policy, status: { ...observed.policy.status, ...copying.status, ...ofDrops } };
   const { conditions, message } = reportDrops(policy, all, now);
   const known = listReportedDrops(observed.policy).map(({ time }) => time);

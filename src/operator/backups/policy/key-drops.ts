@@ -1,24 +1,21 @@
 /** Finds the snapshots of a policy after which most keys were gone. Pure. */
-import {
-  DEFAULT_HOLD_PERCENT,
-  type KeyDrop,
-  MAX_HOLDS,
-  MIN_DROPPED_KEYS,
-  type ReturnedKeyDrop,
-} from '../../../api/key-drop.ts';
+
+import { DEFAULT_HOLD_PERCENT, type KeyDrop, MAX_HOLDS, MIN_DROPPED_KEYS } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { endOfHold, hasHoldEnded, isBeforeDrop, readHold } from '../../resources/holds.ts';
+import type { KeyCount } from '../../resources/key-counts.ts';
 import { ACCEPT_KEY_DROP, INTERIM } from '../../resources/labels.ts';
 import { findRestorable, isOutvoted, judgeArchive, newestFirst, usesWithKey } from '../../resources/restorable.ts';
 import { isAhead } from '../../schedule/index.ts';
+import { type Fall, findBeginning, findFall } from './key-falls.ts';
 import type { PolicyObserved } from './policy-types.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
 type Snapshot = Live<RaftSnapshot>;
 
-const completedAt = ({ status }: RaftSnapshot): string => status?.completionTime ?? '';
+export const completedAt = ({ status }: RaftSnapshot): string => status?.completionTime ?? '';
 const isRegular = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[INTERIM] === undefined;
 
 export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] => [...runs, ...(copies?.made ?? [])];
@@ -52,7 +49,7 @@ function thinDrops(drops: readonly KeyDrop[]): readonly KeyDrop[] {
 }
 
 /** The snapshots that tell how many keys the cluster had, the newest first. */
-function listCounted({ policy, runs }: Observed, now: Date): readonly Snapshot[] {
+export function listCounted({ policy, runs }: Observed, now: Date): readonly Snapshot[] {
   return runs
     .filter(({ spec, status }) => spec.clusterName === policy.spec.clusterName && status?.keys !== undefined)
     .filter((one) => judgeArchive(one) !== undefined && !isOutvoted(one) && !isAhead(new Date(completedAt(one)), now))
@@ -79,20 +76,72 @@ function findNewDrops(observed: Observed, recorded: readonly KeyDrop[], now: Dat
 /** `earlier`: the newest first. */
 function findDrop(observed: Observed, after: Snapshot, earlier: readonly Snapshot[]): KeyDrop | undefined {
   const hadMore = (before: Snapshot) => isDrop(observed, countKeys(before, after));
-  const previous = listPrevious(after, earlier).find(hadMore);
+  const fall = findFallUntil(observed, after.status, earlier);
+  const previous = [...listBeforeFall(fall, earlier), ...listPrevious(after, earlier)].find(hadMore);
   if (previous === undefined || hasHoldEnded(previous)) return undefined;
   const restorable = findRestorable(listWithCopies(observed), usesWithKey);
   const readable = earlier
     .slice(earlier.indexOf(previous))
     .find((one) => restorable.has(one) || usesWithKey(one).isBase);
   const held = readable && hadMore(readable) ? readable : previous;
+  const began = dateDrop(observed, held, after, fall);
   return {
     snapshotName: held.metadata.name,
     time: completedAt(after),
     ...countKeys(held, after),
     revision: held.status?.revision,
+    ...(began && { began }),
     ...(isByRestore(observed, previous, after) && { byRestore: true }),
   };
+}
+
+/** The fall that went on after the newest of the `earlier` snapshots, and began by the revision of `later`. */
+function findFallUntil(
+  { counted }: Observed,
+  later: Snapshot['status'],
+  [newest]: readonly Snapshot[],
+): Fall | undefined {
+  if (counted === undefined || counted.clusterId !== later?.clusterId) return undefined;
+  return findFall(counted.counts, newest?.status?.revision ?? 0, later.revision ?? 0);
+}
+
+/** A snapshot in the middle of a fall splits it into steps, of which none need be a drop. A later step also extends a drop. */
+function listBeforeFall(fall: Fall | undefined, earlier: readonly Snapshot[]): readonly Snapshot[] {
+  if (fall === undefined || fall.lowest.keys >= (earlier[0]?.status?.keys ?? 0)) return [];
+  const isBefore = ({ status = {} }: Snapshot) =>
+    status.revision! <= fall.highest.revision || status.keys! >= fall.highest.keys;
+  const before = earlier.find(isBefore);
+  return before && !hasHoldEnded(before) && before.status?.clusterId === earlier[0]?.status?.clusterId ? [before] : [];
+}
+
+/** The revisions of two histories cannot be compared, and Vault, Nomad and Consul have none. */
+function dateDrop({ deletionRuns = [] }: Observed, before: Snapshot, next: Snapshot, fall: Fall | undefined) {
+  const { clusterId, revision: after, leasedKeys = 0 } = before.status ?? {};
+  const { revision: until } = next.status ?? {};
+  if (after === undefined || until === undefined || clusterId !== next.status?.clusterId) return undefined;
+  return findBeginning({ ...countKeys(before, next), after, until, leasedKeys }, fall, deletionRuns);
+}
+
+/** Whether a snapshot at this count would show a drop, or extend one, if the keys with a lease are all still there. */
+export function mayBeDrop(observed: Observed, { keys, revision }: KeyCount, now: Date): boolean {
+  const earlier = listCounted(observed, now);
+  const { clusterId, leasedKeys, ...newest } = earlier[0]?.status ?? {};
+  const isLater = clusterId === observed.counted?.clusterId && revision > (newest.revision ?? revision);
+  if (!isLater || (newest.keys ?? 0) - keys < MIN_DROPPED_KEYS) return false;
+  const status = { clusterId, revision, keys, leasedKeys };
+  return [...listBeforeFall(findFallUntil(observed, status, earlier), earlier), earlier[0]!].some((before) =>
+    isDrop(observed, countKeys(before, { status })),
+  );
+}
+
+/** For each drop, the first snapshot after its beginning, and the one that has its count. */
+export function listAfterDrops(observed: Observed, now: Date): readonly Snapshot[] {
+  const snapshots = listCounted(observed, now);
+  return listKeyDrops(observed, now).flatMap(({ time, began }) => {
+    const upToDrop = snapshots.filter((snapshot) => completedAt(snapshot) <= time);
+    const first = began && upToDrop.findLast(({ status }) => status!.revision! >= began.revision);
+    return upToDrop.filter((snapshot) => snapshot === first || completedAt(snapshot) === time);
+  });
 }
 
 function isDrop({ policy }: Observed, { keysBefore, keysAfter }: Pick<KeyDrop, 'keysBefore' | 'keysAfter'>): boolean {
@@ -127,36 +176,10 @@ function listPrevious(after: Snapshot, earlier: readonly Snapshot[]): readonly S
 }
 
 /** If the earlier archive does not count its leased keys, leaving out those of the later one would look like a drop. */
-function countKeys({ status: before = {} }: Snapshot, { status: after = {} }: Snapshot) {
+function countKeys({ status: before = {} }: Snapshot, { status: after = {} }: Pick<Snapshot, 'status'>) {
   const leasedAfter = before.leasedKeys === undefined ? 0 : (after.leasedKeys ?? 0);
   return {
     keysBefore: (before.keys ?? 0) - (before.leasedKeys ?? 0),
     keysAfter: Math.max(0, (after.keys ?? 0) - leasedAfter),
   };
-}
-
-/** A cluster that serves never has exactly the number of keys that it had. */
-const BACK_PERCENT = 90;
-
-/** The drops whose keys are back. A count cannot tell whether these are the same keys, so their holds stay. */
-export function listReturnedDrops(observed: Observed, drops: readonly KeyDrop[], now: Date): ReturnedKeyDrop[] {
-  const { keyDrops = [], returnedKeyDrops = [], keysComparedTime } = observed.policy.status ?? {};
-  const snapshots = listCounted(observed, now);
-  const [newest] = snapshots;
-  const countLasting = ({ status }: Snapshot) => (status?.keys ?? 0) - (status?.leasedKeys ?? 0);
-  const putBack = (observed.restoreTimes ?? [])
-    .filter(({ startTime = '' }) => newest !== undefined && startTime >= completedAt(newest))
-    .reduce((sum, { created = 0, deleted = 0 }) => sum + created - deleted, 0);
-  return drops.flatMap(({ snapshotName, time, keysBefore, keysAfter }) => {
-    const isBack = (keys: number) => (keys - keysAfter) * 100 >= (keysBefore - keysAfter) * BACK_PERCENT;
-    const isRecorded = keyDrops.some((one) => one.snapshotName === snapshotName && one.time === time);
-    const known = returnedKeyDrops.find((one) => isRecorded && one.snapshotName === snapshotName);
-    const counted = known?.counted || snapshots.some((one) => completedAt(one) > time && isBack(countLasting(one)));
-    // Keys that were put back may be deleted again, which the next snapshot would not show as a drop. So that one decides.
-    const isPutBack =
-      newest !== undefined &&
-      ((putBack > 0 && isBack(countLasting(newest) + putBack)) ||
-        (known !== undefined && completedAt(newest) === keysComparedTime));
-    return counted || isPutBack ? [{ snapshotName, counted }] : [];
-  });
 }

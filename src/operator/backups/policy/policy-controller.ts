@@ -45,7 +45,17 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     made: readonly Live<R>[],
   ): Pick<
     PolicyObserved<P, R>,
-    'obstacle' | 'ofCluster' | 'needed' | 'shared' | 'full' | 'copies' | 'restoredClusterId' | 'restoreTimes' | 'space'
+    | 'obstacle'
+    | 'ofCluster'
+    | 'needed'
+    | 'shared'
+    | 'full'
+    | 'copies'
+    | 'restoredClusterId'
+    | 'restoreTimes'
+    | 'space'
+    | 'counted'
+    | 'deletionRuns'
   >;
   /** Called before a run is deleted, so that what belongs to the run is deleted too. Resolves to the run if another controller deletes it. */
   hold?(run: Live<R>): Promise<Live<R> | undefined>;

@@ -220,7 +220,7 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
         const text = `${counted(decision.missed, `earlier ${run}`)} ${decision.missed === 1 ? 'was' : 'were'} due while none could be started: the operator makes up for the latest only`;
         actions.push({ kind: 'event', event: warning('MissedSchedule', 'Schedule', text) });
       }
-      const text = `${name} of ${timestamp(scheduled)}${look.extra ? `, because ${look.extra.why}` : ''}`;
+      const text = `${name}${look.extra ? `, because ${look.extra.why}` : ''}`;
       actions.push({ kind: 'event', event: note(kind.scheduledReason, 'Schedule', text) });
       const ran = { name, scheduled, replaces: decision.replaces };
       return completePlan(look, inForce(next), { ...nextOf(next), ran }, actions);

@@ -3,10 +3,12 @@
 import type { Explanation } from '../../../api/conditions.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import type { RunStatus, ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
+import type { DeletionRun } from '../../../archives/contract/follow-report.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import type { SpaceObserved } from '../../compaction/near-quota-plan.ts';
+import type { CountedKeys } from '../../resources/key-counts.ts';
 import type { Kept, Retention } from '../../schedule/index.ts';
 import type { Failures } from './policy-failures.ts';
 import type { PolicyVerdict } from './policy-status.ts';
@@ -95,6 +97,10 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly restoredClusterId?: string | undefined;
   /** The restores that people asked for, which may have changed the number of keys. */
   readonly restoreTimes?: readonly RestoreTime[];
+  /** Absent until the operator has counted the cluster's keys. */
+  readonly counted?: CountedKeys | undefined;
+  /** As the Job for changes reports them. */
+  readonly deletionRuns?: readonly DeletionRun[] | undefined;
   /** The drops in the policy's status that are of a cluster which it named before. */
   readonly formerDrops?: readonly KeyDrop[] | undefined;
   /** Absent: the policy does not watch its cluster's quota. */

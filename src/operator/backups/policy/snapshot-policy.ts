@@ -31,11 +31,15 @@ import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { setFormerAside } from './former-cluster.ts';
 import { listHeld, planHolds } from './holds-plan.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
+import { listAfterDrops } from './key-drops.ts';
 import { awaitsKey, listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
 import { no, type PolicyVerdict, yes } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 import { listRestoreTimes } from './restore-times.ts';
+import { planSnapshotForFall } from './snapshot-for-fall.ts';
+
+export const POLICY_CONTROLLER = 'policy';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
@@ -51,7 +55,12 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
       [...runs, ...ofCluster.filter(({ spec }) => spec.copyOf !== undefined)],
       usesWithKey,
     );
-    return (run) => ({ ...keptOf(run, restorable.has(run)), isHeld: held.has(run.metadata.name) });
+    const afterDrops = listAfterDrops(observed, now);
+    return (run) => ({
+      ...keptOf(run, restorable.has(run)),
+      isHeld: held.has(run.metadata.name),
+      showsDrop: afterDrops.includes(run),
+    });
   },
   setAside: setFormerAside,
   standIns: listStandIns,
@@ -62,7 +71,10 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   },
   extra: (observed, now, failures) =>
     snapshotAfterRestore(observed) ??
-    chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
+    preferEarlier(
+      chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
+      planSnapshotForFall(observed, now),
+    ),
   steps: (observed, expired, now) => {
     const copying = planCopies(observed, expired, now);
     return [
@@ -159,6 +171,12 @@ function chooseExtra(makeUp: ExtraRun | undefined, forChanges: ExtraRun | undefi
   if (!makeUp || !forChanges?.isDue) return makeUp ?? forChanges;
   const isEarlier = (forChanges.notBefore?.getTime() ?? 0) <= (makeUp.notBefore?.getTime() ?? 0);
   return isEarlier && !(INTERIM in forChanges.annotations) ? forChanges : makeUp;
+}
+
+/** Any snapshot shows a drop, so the one for a fall is taken only if no other comes first. */
+function preferEarlier(other: ExtraRun | undefined, forFall: ExtraRun | undefined): ExtraRun | undefined {
+  if (!other || !forFall) return other ?? forFall;
+  return (other.notBefore?.getTime() ?? 0) <= (forFall.notBefore?.getTime() ?? 0) ? other : forFall;
 }
 
 /**
@@ -347,7 +365,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
     }),
   ];
   return policyController(deps, {
-    name: 'policy',
+    name: POLICY_CONTROLLER,
     runs: snapshotRuns,
     policyType: raftSnapshotPolicy,
     policies: views.policies,
@@ -380,6 +398,9 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         ),
         full,
         restoredClusterId: restoredIdOf(cluster),
+        counted: deps.keys.of(clusterKey),
+        deletionRuns: deps.changes.inStores(clusterKey).find(({ report }) => report?.deletionRuns)?.report
+          ?.deletionRuns,
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };
     },

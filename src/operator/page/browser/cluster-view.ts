@@ -11,12 +11,11 @@ import {
   formatSnapshotRisk,
 } from '../../overview/changes-words.ts';
 import type { Step } from '../../overview/finding.ts';
-import type { Events, SampleHistory } from '../../overview/page-answers.ts';
+import { describeMissing } from '../../overview/missing-keys.ts';
+import type { DeletedCluster, Events, SampleHistory } from '../../overview/page-answers.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
-  describeAbsence,
-  describeKept,
   describeMember,
   describeRestoreTest,
   findingsAt,
@@ -28,47 +27,47 @@ import {
   type RunRow,
   type ShownFinding,
   type ShownTrouble,
-  type SnapshotRow,
   trimIfDown,
 } from '../../overview/shown.ts';
 import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
 import { historyCharts } from './charts.ts';
-import { describeReportedFall } from './key-plot.ts';
+import { command } from './commands.ts';
+import { traceKeys } from './key-curve.ts';
+import { describeFall } from './key-plot.ts';
+import { formatTimes } from './message-words.ts';
 import {
   badge,
   bytes,
-  command,
   empty,
   none,
   number,
   planOrMessage,
   policyTable,
   remark,
-  restoreCommands,
   risk,
   runCard,
   runResult,
   type Shown,
   section,
-  snapshotRemarks,
   sourceLine,
   stateWithSummary,
   storeTable,
   table,
+  tellForbidden,
   when,
 } from './parts.ts';
 import type { Choice } from './point-picker.ts';
+import { snapshotTables } from './snapshot-tables.ts';
 import { timeline } from './timeline.ts';
-
-/** How many snapshots are listed before the reader asks for all. */
-const FIRST_SNAPSHOTS = 8;
 
 /** What the tabs need beside the cluster. */
 interface Beside {
   readonly history: SampleHistory | undefined;
   readonly events: Events | undefined;
   readonly choice: Choice;
+  /** The kinds that the reader may not list. */
+  readonly forbidden: readonly string[];
   readonly now: number;
 }
 
@@ -107,7 +106,7 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     </div>
     ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
     ${keyDropNotice(cluster, beside)}
-    ${facts(cluster, now)}
+    ${facts(cluster, beside)}
     ${[cluster.restored, cluster.startNote].map((words) => (words ? html`<p class="faint">${capitalize(words)}</p>` : nothing))}
     ${findingsAt(cluster, 'notice')
       .filter(({ id }) => id !== 'KeysDropped' || !cluster.keyDrops)
@@ -124,26 +123,39 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     ${draw(trimIfDown(cluster), beside)}`;
 }
 
-function overviewTab(cluster: ClusterDetails, { history, now }: Beside): Shown {
+export function deletedClusterView(cluster: DeletedCluster, now: number): Shown {
+  const { name, namespace, product, restoreCommand, runs } = cluster;
+  const cure = product
+    ? html`<p>Start the servers of ${product} again, and create a RaftCluster with <code>spec.external</code> for them. Then this page has the commands that restore them.</p>`
+    : restoreCommand
+      ? html`<p>This creates it again, with the newest data of its backups. Set <code>--size</code> to that of its old volumes. Then apply your RaftCluster.</p>${command(restoreCommand)}`
+      : html`<p>None of its snapshots can be restored now. The list below says why.</p>`;
+  return html`<div class="title"><h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${badge('Hibernated', 'Deleted')}</div>
+    ${section('This cluster is gone, and its backups exist', html`<article class="notice warn">${cure}</article>`)}
+    ${runs.length === 0 ? nothing : section('Going on', html`${runs.map((run) => runCard(run, now))}`)}
+    ${section('Snapshots', snapshotTables(cluster, now))}`;
+}
+
+function overviewTab(cluster: ClusterDetails, { history, forbidden, now }: Beside): Shown {
   const { state, memberRows, upcoming, crowding, quotaBytes } = cluster;
   const next = upcoming.map(({ time, what }) => html`<li>${what} <span class="faint">${when(time, now)}</span></li>`);
   const crowded = crowding ? html`<p class="notice warn">${capitalize(crowding)}</p>` : nothing;
   return html`<div class="beside">
       ${section('Members', memberRows.length === 0 ? empty('No member is known.') : html`${members(memberRows)}${crowded}`)}
-      ${state === 'Down' ? nothing : section('What comes next', next.length === 0 ? empty('Nothing is scheduled.') : html`<ul class="upcoming">${next}</ul>`)}
+      ${state === 'Down' ? nothing : section('What comes next', next.length === 0 ? (tellForbidden(forbidden, 'RaftSnapshotPolicy') ?? empty('Nothing is scheduled.')) : html`<ul class="upcoming">${next}</ul>`)}
     </div>
     ${section('The last hours', history ? historyCharts(history, quotaBytes) : empty('The numbers are being fetched.'))}`;
 }
 
-function snapshotsTab(cluster: ClusterDetails, { choice, now }: Beside): Shown {
-  return html`${section('Snapshots', html`${cluster.keyDrops ? nothing : timeline(cluster, choice, now)}${snapshots(cluster, now)}`)}
+function snapshotsTab(cluster: ClusterDetails, { choice, forbidden, now }: Beside): Shown {
+  return html`${section('Snapshots', html`${cluster.keyDrops ? nothing : timeline(cluster, choice, now)}${tellForbidden(forbidden, 'RaftSnapshot') ?? snapshotTables(cluster, now)}`)}
     ${cluster.changes ? section('Archived changes', archivedChanges(cluster, cluster.changes, now)) : nothing}
     ${cluster.restores.length === 0 ? nothing : section('Last restores', restoreTable(cluster.restores, now))}
     ${groupKeptAside(cluster).map(({ title, rows }) => section(title, keptAside(title, rows, now)))}`;
 }
 
-function policiesTab({ policies, stores, heartbeat }: ClusterDetails, { now }: Beside): Shown {
-  return html`${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
+function policiesTab({ policies, stores, heartbeat }: ClusterDetails, { forbidden, now }: Beside): Shown {
+  return html`${section('Policies', html`${policies.length === 0 ? nothing : policyTable(policies, now)}${tellForbidden(forbidden, 'RaftSnapshotPolicy') ?? (policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : nothing)}`)}
     ${heartbeat ? section('Heartbeat', html`<p>${capitalize(heartbeat.message)}</p>`) : nothing}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}`;
 }
@@ -158,7 +170,7 @@ function eventsTab(cluster: ClusterDetails, { events, now }: Beside): Shown {
   return section('Events', events ? eventTable(cluster, events, now) : empty('The events have not arrived yet.'));
 }
 
-function facts(cluster: ClusterDetails, now: number): Shown {
+function facts(cluster: ClusterDetails, { forbidden, now }: Beside): Shown {
   const {
     engine,
     isExternal,
@@ -175,20 +187,21 @@ function facts(cluster: ClusterDetails, now: number): Shown {
   const about = [release, isExternal ? 'external' : undefined].filter(Boolean);
   return html`<dl class="facts">
     ${fact('Members serving', members)}
+    ${cluster.keyCount ? fact('Keys', number(cluster.keyCount.keys)) : nothing}
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
-    ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : fact('At risk', formatSnapshotRisk(cluster))}
+    ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : forbidden.includes('RaftSnapshotPolicy') ? nothing : fact('At risk', formatSnapshotRisk(cluster))}
     ${cluster.oldestBackup ? fact('Can go back to', when(cluster.oldestBackup, now)) : nothing}
     ${cluster.heartbeat ? fact('Heartbeat', cluster.heartbeat.isSent ? 'sent' : html`<a href="#/cluster/${cluster.namespace}/${cluster.name}/policies">${badge('Warning', 'not sent')}</a>`) : nothing}
     ${cluster.restoreTest ? fact('Restore test', ...describeRestoreTest(cluster.restoreTest, now)) : nothing}
     ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${inUnits(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
-    ${cluster.image === undefined ? nothing : html`<div class="long"><dt>Image</dt><dd>${cluster.image.split(/(?<=[/:@])/).map((part) => html`${part}<wbr />`)}</dd></div>`}
+    ${cluster.image === undefined ? nothing : html`<div class="long"><dt>Image</dt><dd class="quiet">${cluster.image.split(/(?<=[/:@])/).map((part) => html`${part}<wbr />`)}</dd></div>`}
   </dl>`;
 }
 
 const stepView = (step: Partial<Step>): Shown =>
-  html`${step.words ? html`<p>${capitalize(step.words)}</p>` : nothing}${step.command ? command(step.command) : nothing}`;
+  html`${step.words ? html`<p>${capitalize(formatTimes(step.words))}</p>` : nothing}${step.command ? command(step.command) : nothing}`;
 
 function notice({ title, message, command: line, steps = [] }: ShownFinding): Shown {
   const parts = [{ words: message, command: line }, ...steps].map(stepView);
@@ -197,11 +210,15 @@ function notice({ title, message, command: line, steps = [] }: ShownFinding): Sh
 
 /** The picture explains the accident at once, so it stands in the notice. Accepting gives up the hold, so it does not stand among the safe commands. */
 function keyDropNotice(cluster: ClusterDetails, { choice, now }: Beside): Shown {
-  const fall = describeReportedFall(cluster);
-  const cards = cluster.keyDrops?.map(({ message, snapshotName, hold, steps, acceptCommand }, at) => {
-    const words =
-      at === 0 && fall ? `${fall}. The policy's last snapshot before that is ${snapshotName}. ${hold}` : message;
-    return html`<article class="notice warn"><p>${words}.</p>
+  const { reported } = traceKeys(cluster, now);
+  const cards = cluster.keyDrops?.map(({ message, snapshotName, hold, missingKeys, steps, acceptCommand }, at) => {
+    // A notice beside the picture takes the picture's figures.
+    const fall = at === 0 && reported && describeFall(reported);
+    const words = fall
+      ? `${fall}. The policy's last snapshot before that is ${snapshotName}. ${hold}`
+      : capitalize(message);
+    return html`<article class="notice warn"><p>${formatTimes(words)}.</p>
+      ${fall && missingKeys ? html`<p><strong>${capitalize(describeMissing(missingKeys))}.</strong></p>` : nothing}
       ${steps.filter((step) => step.command !== acceptCommand).map(stepView)}
       ${at === 0 ? timeline(cluster, choice, now) : nothing}
       <details><summary>If the deletion was intended</summary>
@@ -254,7 +271,8 @@ function eventTable({ name, namespace }: ClusterDetails, { rows }: Events, now: 
     {
       title: 'Event',
       is: 'prose',
-      cell: (row) => html`${row.isWarning ? badge('Warning', row.reason) : row.reason}${remark(row.message)}`,
+      cell: (row) =>
+        html`${row.isWarning ? badge('Warning', row.reason) : row.reason}${remark(formatTimes(row.message))}`,
     },
   ]);
 }
@@ -302,7 +320,8 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
         open && afterRevision >= open.afterRevision ? 'only from a later snapshot' : exact(until),
     },
   ]);
-  return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
+  const [earliest] = changes.earlier ?? [];
+  return html`<p>${earliest ? html`Moments from before the last restore go back to ${exact(earliest.from)}. Since that restore, store` : 'Store'} ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
     ${rows.length === 0 ? nothing : gapTable}
     ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed and drawn.` : undefined)}
     <p>This command lists each change with a time before it. Choose that time on the timeline, or an earlier one.</p>
@@ -312,8 +331,8 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
 function restoreTable(rows: readonly RunRow[], now: number): Shown {
   return table('Last restores', rows, [
     { title: 'Restore', cell: ({ name }) => html`<span class="name">${name}</span>` },
-    { title: 'Result', is: 'prose', cell: runResult },
-    { title: 'Ended', is: 'wide', cell: ({ time }) => when(time, now) },
+    { title: 'Result', is: 'prose', cell: (row) => runResult(row, now) },
+    { title: 'Ended', cell: ({ time }) => when(time, now) },
   ]);
 }
 
@@ -324,63 +343,5 @@ function keptAside(label: string, rows: readonly KeptAsideRow[], now: number): S
     { title: 'Folder', is: 'wide', cell: ({ name }) => html`<span class="name">${name}</span>` },
     { title: 'Last revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
     { title: 'On each volume', is: 'figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
-  ]);
-}
-
-function snapshots({ snapshots: all, snapshotCount, name, namespace }: ClusterDetails, now: number): Shown {
-  if (all.length === 0)
-    return html`${empty('There is no snapshot of this cluster. To take one:')}${command(`kubectl raftsman snapshot ${name} -n ${namespace}`)}`;
-  const older = all.slice(FIRST_SNAPSHOTS);
-  const hidden = snapshotCount - all.length;
-  return html`${snapshotTable('Snapshots', all.slice(0, FIRST_SNAPSHOTS), now)}
-  ${
-    older.length === 0
-      ? nothing
-      : html`<details><summary>${older.length} older</summary>${snapshotTable('Older snapshots', older, now)}
-        ${remark(hidden > 0 ? `${hidden} more are not shown: kubectl get raftsnapshots lists them.` : undefined)}
-      </details>`
-  }`;
-}
-
-function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number): Shown {
-  const verified = ({ verified: verdict, archive }: SnapshotRow) => {
-    if (archive === 'Missing') return none;
-    if (verdict?.outcome !== 'Succeeded') return verdict ? badge(verdict.outcome) : none;
-    return html`${verdict.mode === 'Restore' ? 'Restore test' : 'Checksum'} passed<p class="remark">${when(verdict.time, now)}</p>`;
-  };
-  const place = ({ store, archive }: Pick<SnapshotRow, 'store' | 'archive'>) =>
-    archive === undefined || archive === 'Good' ? store : `${store} (${archive.toLowerCase()})`;
-  const copy = (one: SnapshotRow['copies'][number]) =>
-    one.outcome === 'Succeeded' ? place(one) : `${one.store} (${one.outcome === 'Failed' ? 'failed' : 'copying'})`;
-  const absence = (row: SnapshotRow) =>
-    describeAbsence(row) ? badge('Warning', `Archive ${describeAbsence(row)}`) : nothing;
-  const result = ({ outcome, isWaiting }: SnapshotRow) =>
-    outcome === 'Succeeded' ? nothing : isWaiting ? badge('Warning', 'Waiting') : badge(outcome);
-  const stores = (row: SnapshotRow) =>
-    [place(row), ...row.copies.map(copy)].map(
-      (one, at) => html`${at > 0 ? ', ' : ''}<span class="store">${one}</span>`,
-    );
-  const restore = (row: SnapshotRow) =>
-    row.restoreCommand === undefined
-      ? nothing
-      : html`<details class="restore"><summary>Restore</summary>${restoreCommands(row)}</details>`;
-  return table(label, rows, [
-    {
-      title: 'Snapshot',
-      is: 'prose',
-      cell: (row) =>
-        html`<span class="name">${row.name}</span>${absence(row)}${result(row)}${snapshotRemarks(row)}${restore(row)}`,
-    },
-    { title: 'Taken', cell: ({ outcome, time }) => (outcome === 'Running' ? 'not yet' : when(time, now)) },
-    { title: 'Keys', is: 'figure', cell: ({ keys }) => number(keys) },
-    { title: 'Why it is kept', is: 'prose', cell: (row) => describeKept(row) || none },
-    { title: 'Verified', is: 'wide', cell: verified },
-    {
-      title: 'Stores',
-      is: 'wide prose',
-      cell: (row) => (row.outcome === 'Failed' ? none : html`${stores(row)}`),
-    },
-    { title: 'Revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
-    { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
   ]);
 }

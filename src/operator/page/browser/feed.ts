@@ -67,7 +67,10 @@ export class Feed<T> {
       const body = await response.json();
       return response.ok ? body : { status: response.status, message: String(body.message) };
     } catch {
-      return { status: 0, message: 'The operator does not answer.' };
+      // The plugin itself answers if the operator is away. Only it serves the page below a path on this machine.
+      const isPlugin = location.hostname === '127.0.0.1' && location.pathname !== '/';
+      const ended = 'kubectl raftsman ui has ended. Type it again, and open its new address.';
+      return { status: 0, message: isPlugin ? ended : 'The operator does not answer.' };
     }
   }
 }

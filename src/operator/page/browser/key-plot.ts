@@ -1,7 +1,7 @@
-/** The number of keys in each snapshot, as a curve above the timeline. A steep fall shows when a mistake was made. */
+/** The number of keys in each snapshot and now, as a curve above the timeline. A step shows when a mistake was made. */
 import { nothing, svg } from 'lit-html';
-import type { ClusterDetails, SnapshotRow } from '../../overview/shown.ts';
 import { formatUtc } from '../../overview/time-words.ts';
+import { type Count, type Fall, type Past, traceKeys } from './key-curve.ts';
 import { halfWidth, type Label } from './labels.ts';
 import type { Shown } from './parts.ts';
 
@@ -11,17 +11,11 @@ export const HEADING_Y = 14;
 const HIGHEST_Y = 42;
 const ZERO_Y = 122;
 const HEIGHT = 136;
-/** A snapshot that lacks more than this share of the keys of the one before stands out. */
-const FALL_SHARE = 0.25;
 
-interface Count {
-  readonly time: string;
-  readonly keys: number;
+interface Dot extends Count {
   readonly x: number;
   readonly y: number;
 }
-
-type Fall = readonly [before: Count, after: Count];
 
 interface KeyPlot {
   readonly height: number;
@@ -30,94 +24,77 @@ interface KeyPlot {
   readonly labels: readonly Label[];
   /** For a screen reader. */
   readonly sentences: readonly string[];
+  readonly hasUnknownFall: boolean;
 }
 
 const format = (keys: number) => keys.toLocaleString('en');
 const formatKeys = (keys: number) => `${format(keys)} ${keys === 1 ? 'key' : 'keys'}`;
-const trace = (counts: readonly Count[]) => counts.map(({ x, y }) => `${x},${y}`).join(' ');
-const fillBelow = (counts: readonly Count[]) =>
-  `${counts[0]!.x},${ZERO_Y} ${trace(counts)} ${counts.at(-1)!.x},${ZERO_Y}`;
+const trace = (dots: readonly Dot[]) => dots.map(({ x, y }) => `${x},${y}`).join(' ');
+const fillBelow = (dots: readonly Dot[]) => `${dots[0]!.x},${ZERO_Y} ${trace(dots)} ${dots.at(-1)!.x},${ZERO_Y}`;
 
-type Past = Pick<ClusterDetails, 'snapshots' | 'keyDrops'>;
-
-export function keyPlot(past: Past, toX: (time: string) => number): KeyPlot {
-  const { snapshots } = past;
-  const counts = listCounts(snapshots, toX);
-  if (counts.length === 0) return { height: HEADING_Y, drawing: nothing, labels: [], sentences: [] };
-  const all = listFalls(counts);
-  const reported = findReported(past, all);
-  const falls = reported ? [reported, ...all.filter((fall) => fall !== reported)] : all;
-  const numbered = listApart(counts, [...falls.slice(0, 1).flat(), counts.at(-1)!]);
+export function keyPlot(past: Past, toX: (time: string) => number, now: number): KeyPlot {
+  const { counts, falls } = traceKeys(past, now);
+  if (counts.length === 0)
+    return { height: HEADING_Y, drawing: nothing, labels: [], sentences: [], hasUnknownFall: false };
+  const most = Math.max(1, ...counts.map(({ keys }) => keys));
+  const dots = counts.map((count) => ({
+    ...count,
+    x: toX(count.time),
+    y: ZERO_Y - (count.keys / most) * (ZERO_Y - HIGHEST_Y),
+  }));
+  const dotsOf = ({ before, after }: Fall) => [dots[counts.indexOf(before)]!, dots[counts.indexOf(after)]!] as const;
+  const numbered = listApart(dots, [...falls.slice(0, 1).flatMap(dotsOf), dots.at(-1)!]);
+  const unknown = new Set(falls.filter(({ isExact }) => !isExact).map((fall) => dotsOf(fall)[1]));
   return {
     height: HEIGHT,
     drawing: svg`<line class="tick" x1="0" x2="100%" y1=${ZERO_Y} y2=${ZERO_Y} />
-      <polygon class="area" points=${fillBelow(counts)} /><polyline class="line" points=${trace(counts)} />
-      ${falls.map((fall) => svg`<polygon class="fall" points=${fillBelow(fall)} /><polyline class="fall" points=${trace(fall)} />`)}
+      ${splitBefore(dots, unknown).map((part) => svg`<polygon class="area" points=${fillBelow(part)} /><polyline class="line" points=${trace(part)} />`)}
+      ${falls.map((fall) => svg`<g><title>${describeFall(fall)}</title>${drawFall(...dotsOf(fall), fall.isExact)}</g>`)}
       ${numbered.map(({ x, y }) => svg`<circle class="count" cx=${x} cy=${y} r="3" />`)}`,
-    labels: [...falls.map(labelFall), ...numbered.map((count) => labelCount(count, counts))],
+    labels: [...falls.map((fall) => labelFall(...dotsOf(fall))), ...numbered.map((dot) => labelCount(dot, dots))],
     sentences: falls.slice(0, 3).map(describeFall),
+    hasUnknownFall: unknown.size > 0,
   };
 }
 
-/** The policy compares only its own snapshots, and leaves out keys with a lease. A notice beside the picture takes the picture's figures. */
-export function describeReportedFall(past: Past): string | undefined {
-  const fall = findReported(past, listFalls(listCounts(past.snapshots, () => 0)));
-  return fall && describeFall(fall);
+/** A slope would claim that the keys went little by little. The box says only that they went somewhere in it. */
+function drawFall(before: Dot, after: Dot, isExact: boolean): Shown {
+  if (isExact) return svg`<polyline class="fall" points=${trace([before, after])} />`;
+  return svg`<rect class="unknown" x=${before.x} y=${before.y} width=${Math.max(2, after.x - before.x)} height=${after.y - before.y} />`;
 }
 
-/** The largest fall between the two snapshots of the first drop that a policy reports. */
-function findReported({ snapshots, keyDrops: [drop] = [] }: Past, falls: readonly Fall[]): Fall | undefined {
-  const from = snapshots.find(({ name }) => name === drop?.snapshotName)?.time;
-  if (drop === undefined || from === undefined) return undefined;
-  const size = ([before, after]: Fall) => before.keys - after.keys;
-  return falls
-    .filter(([before, after]) => before.time >= from && after.time <= drop.time)
-    .sort((a, b) => size(b) - size(a))[0];
+function splitBefore(dots: readonly Dot[], firsts: ReadonlySet<Dot>): Dot[][] {
+  const parts: Dot[][] = [];
+  for (const dot of dots)
+    if (parts.length === 0 || firsts.has(dot)) parts.push([dot]);
+    else parts.at(-1)!.push(dot);
+  return parts;
 }
-
-/** The oldest first. An outvoted snapshot has data that the cluster never served. */
-function listCounts(snapshots: readonly SnapshotRow[], toX: (time: string) => number): Count[] {
-  const known = snapshots.flatMap(({ time, keys, archive }) =>
-    keys === undefined || archive === 'Outvoted' ? [] : { time, keys },
-  );
-  const most = Math.max(1, ...known.map(({ keys }) => keys));
-  return known
-    .map(({ time, keys }) => ({ time, keys, x: toX(time), y: ZERO_Y - (keys / most) * (ZERO_Y - HIGHEST_Y) }))
-    .reverse();
-}
-
-/** The newest first. */
-const listFalls = (counts: readonly Count[]): Fall[] =>
-  counts
-    .slice(1)
-    .map((after, at): Fall => [counts[at]!, after])
-    .filter(([before, after]) => after.keys < before.keys * (1 - FALL_SHARE))
-    .reverse();
 
 /** Those that get a dot and a number: `notable` ones, and then others that lie so far apart that the curve stays calm. */
-function listApart(counts: readonly Count[], notable: readonly Count[]): Count[] {
+function listApart(dots: readonly Dot[], notable: readonly Dot[]): Dot[] {
   const chosen = [...new Set(notable)];
-  for (const count of counts.toReversed())
-    if (chosen.every(({ x }) => Math.abs(x - count.x) > 4 * halfWidth(format(count.keys)) + 16)) chosen.push(count);
+  for (const dot of dots.toReversed())
+    if (chosen.every(({ x }) => Math.abs(x - dot.x) > 4 * halfWidth(format(dot.keys)) + 16)) chosen.push(dot);
   return chosen;
 }
 
 /** In a dip, the curve would run through a number above its dot. */
-function labelCount(count: Count, counts: readonly Count[]): Label {
-  const { keys, x, y } = count;
-  const at = counts.indexOf(count);
-  const text = at === counts.length - 1 ? formatKeys(keys) : format(keys);
-  const riseTo = (other = count) => (y - other.y) * Math.min(1, halfWidth(text) / Math.abs(x - other.x));
-  const isInDip = riseTo(counts[at - 1]) + riseTo(counts[at + 1]) > 6;
+function labelCount(dot: Dot, dots: readonly Dot[]): Label {
+  const { keys, x, y } = dot;
+  const at = dots.indexOf(dot);
+  const text = at === dots.length - 1 ? formatKeys(keys) : format(keys);
+  const riseTo = (other = dot) => (y - other.y) * Math.min(1, halfWidth(text) / Math.abs(x - other.x));
+  const isInDip = riseTo(dots[at - 1]) + riseTo(dots[at + 1]) > 6;
   return { kind: 'count', text, x, y: isInDip ? y + 16 : y - 8 };
 }
 
-const labelFall = ([before, after]: Fall): Label => ({
+const labelFall = (before: Dot, after: Dot): Label => ({
   kind: 'fall',
   text: `−${formatKeys(before.keys - after.keys)}`,
   x: (before.x + after.x) / 2,
   y: HEADING_Y,
 });
 
-const describeFall = ([before, after]: Fall): string =>
+export const describeFall = ({ before, after }: Fall): string =>
   `It had ${formatKeys(before.keys)} at ${formatUtc(before.time)}, and only ${format(after.keys)} at ${formatUtc(after.time)}`;

@@ -1,9 +1,12 @@
 /** The views that list objects of all namespaces. */
+
 import { html, nothing } from 'lit-html';
 import { formatSnapshotRisk } from '../../overview/changes-words.ts';
 import type { Backups, Clusters, Hit, Listed } from '../../overview/page-answers.ts';
-import { type ClusterRow, type RunRow, states } from '../../overview/shown.ts';
+import { type ClusterRow, type Group, groups, type RunRow } from '../../overview/shown.ts';
+import { splitMessage } from './message-words.ts';
 import {
+  badge,
   bytes,
   clusterLink,
   empty,
@@ -21,6 +24,7 @@ import {
   stateWithSummary,
   storeTable,
   table,
+  tellForbidden,
   when,
 } from './parts.ts';
 
@@ -35,6 +39,7 @@ export interface Frame {
   /** The chosen one. Empty: all. */
   readonly namespace: string;
   readonly namespaces: readonly string[];
+  readonly forbidden: readonly string[];
   readonly now: number;
 }
 
@@ -50,10 +55,12 @@ function heading(title: string, { namespace, namespaces, address }: Frame): Show
   </div>`;
 }
 
+const groupBadge = (group: Group) => (group === 'KeysGone' ? badge('Warning', 'Keys gone') : stateBadge(group));
+
 export function clustersView(clusters: Clusters, only: string | null, frame: Frame): Shown {
   const { more, address, now } = frame;
   const { rows, counts, runs } = clusters;
-  const all = states.reduce((sum, state) => sum + counts[state], 0);
+  const all = groups.reduce((sum, state) => sum + counts[state], 0);
   if (all === 0)
     return html`${heading('Clusters', frame)}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}`;
   const filter = (href: string, isChosen: boolean, count: number, label: Shown) =>
@@ -68,7 +75,7 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
   return html`${heading('Clusters', frame)}
     <nav class="counts" aria-label="Clusters by their state">
       ${filter(address({ state: null }), only === null, all, 'All')}
-      ${states.map((state) => (counts[state] > 0 || only === state ? filter(address({ state }), only === state, counts[state], stateBadge(state)) : nothing))}
+      ${groups.map((state) => (counts[state] > 0 || only === state ? filter(address({ state }), only === state, counts[state], groupBadge(state)) : nothing))}
     </nav>
     ${running(runs, now)}
     ${
@@ -80,10 +87,10 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
             { title: 'Members', is: 'wide', cell: ({ members }) => members ?? none },
             { title: 'Last snapshot', cell: backup },
             ...(rows.some(({ changes }) => changes) ? [atRisk] : []),
-            { title: 'Next snapshot', is: 'wide', cell: ({ nextSnapshot }) => when(nextSnapshot, now) },
+            { title: 'Next snapshot', is: 'roomy wide', cell: ({ nextSnapshot }) => when(nextSnapshot, now) },
             {
               title: 'Engine',
-              is: 'wide',
+              is: 'roomy wide',
               cell: ({ engine, isExternal }) => `${engine}${isExternal ? ', external' : ''}`,
             },
             { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
@@ -105,10 +112,15 @@ function running(runs: readonly RunRow[], now: number): Shown {
 }
 
 export function backupsView({ policies, stores }: Backups, frame: Frame): Shown {
-  const { more, now } = frame;
+  const { more, forbidden, now } = frame;
+  const part = (title: string, list: Listed<unknown>, rows: Shown, kind: string, none: string) =>
+    section(
+      title,
+      html`${list.total === 0 ? nothing : html`${rows}${more(list)}`}${tellForbidden(forbidden, kind) ?? (list.total === 0 ? empty(none) : nothing)}`,
+    );
   return html`${heading('Backups', frame)}
-  ${section('Policies', policies.total === 0 ? empty('There is no policy.') : html`${policyTable(policies.rows, now)}${more(policies)}`)}
-  ${section('Stores', stores.total === 0 ? empty('There is no store.') : html`${storeTable(stores.rows, now)}${more(stores)}`)}`;
+  ${part('Policies', policies, policyTable(policies.rows, now), 'RaftSnapshotPolicy', 'There is no policy.')}
+  ${part('Stores', stores, storeTable(stores.rows, now), 'RaftSnapshotStore', 'There is no store.')}`;
 }
 
 export function restoresView(list: Listed<RunRow>, frame: Frame): Shown {
@@ -119,18 +131,19 @@ export function restoresView(list: Listed<RunRow>, frame: Frame): Shown {
     {
       title: 'Result',
       is: 'prose',
-      cell: runResult,
+      cell: (row) => runResult(row, now),
     },
-    { title: 'Kind', is: 'wide', cell: ({ kind }) => kindWord(kind) },
-    { title: 'Cluster', is: 'wide', cell: (row) => clusterLink({ ...row, name: row.cluster }) },
-    { title: 'Ended', is: 'wide', cell: ({ time }) => when(time, now) },
+    { title: 'Kind', is: 'roomy wide', cell: ({ kind }) => kindWord(kind) },
+    { title: 'Cluster', is: 'roomy prose', cell: (row) => clusterLink({ ...row, name: row.cluster }) },
+    { title: 'Ended', cell: ({ time }) => when(time, now) },
   ]);
   return html`${heading('Restores', frame)}
   ${running(
     list.rows.filter(({ outcome }) => outcome === 'Running'),
     now,
   )}
-  ${list.total === 0 ? empty('There is no restore and no recovery.') : ended.length === 0 ? nothing : section('Ended', past)}
+  ${ended.length === 0 ? nothing : section('Ended', past)}
+  ${tellForbidden(frame.forbidden, 'RaftRestore', 'RaftRecovery') ?? (list.total === 0 ? empty('There is no restore and no recovery.') : nothing)}
   ${more(list)}`;
 }
 
@@ -141,11 +154,18 @@ export function searchView(list: Listed<Hit>, words: string, frame: Frame): Show
     { title: 'Kind', cell: ({ kind }) => kindWord(kind) },
     {
       title: 'Cluster',
+      is: 'prose',
       cell: (hit) => (hit.cluster === undefined ? none : clusterLink({ ...hit, name: hit.cluster })),
     },
-    { title: 'Status', is: 'wide prose', cell: ({ says }) => remark(says) },
+    {
+      title: 'Status',
+      is: 'prose',
+      cell: ({ says, health }) =>
+        health ? stateWithSummary(health, remark) : html`${splitMessage(says, frame.now).map(remark)}`,
+    },
   ]);
   return html`${heading('Search', frame)}
     <p role="status">${list.total === 1 ? '1 result' : `${list.total} results`} for “${words}”</p>
-    ${list.total === 0 ? nothing : hits}${frame.more(list)}`;
+    ${list.total === 0 ? nothing : hits}${frame.more(list)}
+    ${tellForbidden(frame.forbidden, ...frame.forbidden) ?? nothing}`;
 }

@@ -1,12 +1,24 @@
 /** The page in the browser: shows the view that the address names, and keeps it up to date. It only reads. */
 import { html, nothing, render } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
-import type { Backups, Clusters, Events, Hit, Listed, SampleHistory } from '../../overview/page-answers.ts';
+import type {
+  Backups,
+  Clusters,
+  DeletedCluster,
+  Events,
+  Hit,
+  Listed,
+  SampleHistory,
+} from '../../overview/page-answers.ts';
 import type { ClusterDetails, RunRow } from '../../overview/shown.ts';
-import { clusterView } from './cluster-view.ts';
+import { formatUtc } from '../../overview/time-words.ts';
+import { clusterView, deletedClusterView } from './cluster-view.ts';
+import { command, FILLED, setContext } from './commands.ts';
 import { Feed, type FeedFailure, token } from './feed.ts';
 import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';
-import { command, empty, type Shown, setContext } from './parts.ts';
+import { empty, type Shown } from './parts.ts';
+import type { Choice } from './point-picker.ts';
+import type { Point } from './restore-points.ts';
 
 const LIST_MS = 2_000;
 const HISTORY_MS = 15_000;
@@ -21,6 +33,8 @@ interface View {
   readonly tab?: string;
   /** The only one that it lists. The other tabs keep it. */
   readonly namespace?: string;
+  /** What it has searched for. */
+  readonly words?: string | undefined;
   /** The first one has the data without which nothing is shown. */
   readonly feeds: readonly [Feed<unknown>, ...Feed<unknown>[]];
   body(): Shown;
@@ -43,21 +57,40 @@ function viewAt(address: string): View {
   const listing = <T>(list: string, title: string, show: (data: T, frame: Frame) => Shown): View => {
     const feed = new Feed<T>(`${list}?${asked}`, LIST_MS, draw);
     const body = () => {
-      const { data, namespaces, now } = feed.answer!;
-      return show(data, { more, address: changed, namespace: only, namespaces, now });
+      const { data, namespaces, forbidden, now } = feed.answer!;
+      return show(data, { more, address: changed, namespace: only, namespaces, forbidden, now });
     };
-    return { path, title, tab: title, namespace: only, feeds: [feed], body };
+    return { path, title, tab: title, namespace: only, words: asked.get('for') ?? undefined, feeds: [feed], body };
   };
   switch (first) {
     case 'cluster': {
       const key = [namespace, name].map(encodeURIComponent).join('/');
-      const cluster = new Feed<ClusterDetails>(`cluster/${key}`, LIST_MS, draw);
+      const cluster = new Feed<ClusterDetails | DeletedCluster>(`cluster/${key}`, LIST_MS, draw);
       const history = new Feed<SampleHistory>(`history/${key}`, HISTORY_MS, draw);
       const events = new Feed<Events>(`events/${key}`, HISTORY_MS, draw);
-      const choice = { redraw: draw };
+      const choice: Choice & { point: Point | undefined } = {
+        point: asked.has('at')
+          ? { time: Number(asked.get('at')), snapshot: asked.get('snapshot') ?? undefined }
+          : undefined,
+        choose(point) {
+          this.point = point;
+          draw();
+          // Browsers limit how often the address may change, and a drag chooses many points.
+          clearTimeout(choosing);
+          const address = changed({ at: `${point.time}`, snapshot: point.snapshot ?? null });
+          choosing = setTimeout(() => window.history.replaceState(null, '', address), TYPING_MS);
+        },
+      };
       const body = () => {
-        const { data, now } = cluster.answer!;
-        return clusterView(data, part, { history: history.answer?.data, events: events.answer?.data, choice, now });
+        const { data, forbidden, now } = cluster.answer!;
+        if ('isDeleted' in data) return deletedClusterView(data, now);
+        return clusterView(data, part, {
+          history: history.answer?.data,
+          events: events.answer?.data,
+          choice,
+          forbidden,
+          now,
+        });
       };
       return { path: `cluster/${key}`, title: name, tab: 'Clusters', feeds: [cluster, history, events], body };
     }
@@ -76,8 +109,12 @@ function viewAt(address: string): View {
 let shown: View | undefined;
 let wanted = viewAt(location.hash);
 let typing: number | undefined;
+let choosing: number | undefined;
+/** Enter was pressed before the results for the typed words had come. */
+let opensFirstHit = false;
 
 function follow(): void {
+  clearTimeout(choosing);
   for (const feed of wanted.feeds) feed.end();
   wanted = viewAt(location.hash);
 }
@@ -86,10 +123,22 @@ const field = () => document.querySelector<HTMLInputElement>('input[type=search]
 
 function search(): void {
   const words = field()?.value.trim() ?? '';
-  const address = words === '' ? '#/clusters' : `#/search?${new URLSearchParams({ for: words })}`;
+  const query = new URLSearchParams({
+    ...(words && { for: words }),
+    ...(wanted.namespace && { namespace: wanted.namespace }),
+  });
+  const address = `#/${words === '' ? 'clusters' : 'search'}${query.size > 0 ? `?${query}` : ''}`;
   // One step back leaves the search, however many letters were typed.
   if (wanted.path === 'search') location.replace(address);
   else location.hash = address;
+}
+
+function openFirstHit(): void {
+  if (!opensFirstHit || shown?.words !== field()?.value.trim()) return;
+  opensFirstHit = false;
+  const link = document.querySelector<HTMLElement>('table[aria-label=Results] tbody tr:first-child a');
+  if (link) field()?.blur();
+  link?.click();
 }
 
 function draw(): void {
@@ -107,25 +156,26 @@ function draw(): void {
     : answer
       ? shown.body()
       : html`<h1 tabindex="-1">${shown.title}</h1>${empty(failure!.message)}`;
-  const since = answer && new Date(answer.now).toLocaleTimeString();
+  const since = answer && formatUtc(new Date(answer.now).toISOString());
   render(
     html`<header class="top">
         <a class="brand" href="#/clusters"><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M5 7v13M12 4v16M19 7v13" /></svg>Raftsman</a>
         ${place ? html`<span class="place"><span class="faint">Kubernetes:</span> ${place}</span>` : nothing}
         ${isLocked ? nothing : navigation(shown)}
       </header>
-      <div role="status">${failure && answer ? html`<p class="stale">${failure.message} This is what it said at ${since}.</p>` : nothing}</div>
+      <div role="status">${failure && answer ? html`<p class="stale">${failure.message} This is what the operator said at ${since}.</p>` : nothing}</div>
       <main>${keyed(shown.path, body)}</main>
       <footer>${answer ? reader(answer.reader) : nothing}</footer>`,
     document.body,
   );
   if (before !== shown) arrive(before?.path !== shown.path, before === undefined);
+  openFirstHit();
 }
 
 function arrive(isElsewhere: boolean, isFirst: boolean): void {
   const input = field();
   if (input && document.activeElement === input) return;
-  if (input) input.value = new URLSearchParams(location.hash.split('?')[1]).get('for') ?? '';
+  if (input) input.value = shown?.words ?? '';
   if (!isElsewhere || isFirst) return;
   scrollTo(0, 0);
   document.querySelector('h1')?.focus({ preventScroll: true });
@@ -136,11 +186,16 @@ function navigation({ tab, namespace }: View): Shown {
   const link = (title: string) =>
     html`<a href="#/${title.toLowerCase()}${query}" aria-current=${tab === title ? 'page' : nothing}>${title}</a>`;
   const soon = () => {
+    opensFirstHit = false;
     clearTimeout(typing);
     typing = setTimeout(search, TYPING_MS);
   };
+  const enter = ({ key }: KeyboardEvent) => {
+    opensFirstHit = key === 'Enter';
+    openFirstHit();
+  };
   return html`<nav aria-label="Views">${['Clusters', 'Backups', 'Restores'].map(link)}</nav>
-    <search><input type="search" aria-label="Search everything" placeholder="Search everything  /" maxlength="200" @input=${soon} /></search>`;
+    <search><input type="search" aria-label="Search everything" placeholder="Search everything  /" maxlength="200" @input=${soon} @keydown=${enter} /></search>`;
 }
 
 function reader(name: string): Shown {
@@ -172,6 +227,7 @@ function signIn({ message }: FeedFailure): Shown {
 
 addEventListener('hashchange', follow);
 addEventListener('resize', draw);
+addEventListener(FILLED, draw);
 addEventListener('keydown', (event) => {
   if (event.key !== '/' || event.target instanceof HTMLInputElement || event.ctrlKey || event.metaKey) return;
   event.preventDefault();

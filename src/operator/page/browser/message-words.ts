@@ -4,7 +4,7 @@ import { formatUtc, fromNow } from '../../overview/time-words.ts';
 /** Up to a semicolon outside of quotes and brackets. */
 const STATEMENT = /(?:"[^"]*"|\([^)]*\)|\{[^}]*\}|;(?! )|[^;])+/g;
 /** Only in prose: a time in a command or a spec must stay as it is. */
-const TIME = /(?<= (?:since|until|at|of) )\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+const TIME = /(?<= (?:since|until|at|of|between|and) )\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
 export function splitMessage(message: string, now: number): string[] {
   const today = `${new Date(now).toISOString().slice(0, 10)} `;
@@ -16,3 +16,5 @@ export function splitMessage(message: string, now: number): string[] {
       .replace(TIME, (time) => `${formatUtc(time).replace(today, '')} (${fromNow(time, now)})`),
   );
 }
+
+export const formatTimes = (prose: string): string => prose.replace(TIME, formatUtc);

@@ -1,13 +1,14 @@
 /** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
+
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { capitalize } from '../../../base/capitalize.ts';
 import { formatRisk, isOverLimit } from '../../overview/changes-words.ts';
-import { formatContextFlag } from '../../overview/context-flag.ts';
 import {
   type ChangesRow,
   type ClusterRow,
   describeState,
+  lacksKeys,
   type Named,
   type PolicyRow,
   type RestoreCommands,
@@ -17,8 +18,9 @@ import {
   type State,
   type StoreRow,
 } from '../../overview/shown.ts';
-import { fromNow } from '../../overview/time-words.ts';
+import { formatUtc, fromNow } from '../../overview/time-words.ts';
 import { inUnits } from '../../resources/units.ts';
+import { command } from './commands.ts';
 import { splitMessage } from './message-words.ts';
 import { describeSchedule } from './schedule-words.ts';
 
@@ -30,7 +32,7 @@ export const number = (count: number | undefined): Shown => count?.toLocaleStrin
 
 export function when(time: string | undefined, now: number): Shown {
   if (time === undefined) return none;
-  return html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${fromNow(time, now)}</time>`;
+  return html`<time datetime=${time} title=${formatUtc(time)}>${fromNow(time, now)}</time>`;
 }
 
 const tones: Readonly<Record<State | RunOutcome, string>> = {
@@ -50,13 +52,13 @@ export const badge = (as: State | RunOutcome, text: string = as) =>
 
 export const stateBadge = (state: State) => badge(state, describeState(state));
 
-/** A healthy cluster has a summary only if many keys are gone, and green would hide that. */
+/** Green would hide that many keys are gone. */
 export const stateWithSummary = (
   { state, summary }: Pick<ClusterRow, 'state' | 'summary'>,
   show: (summary?: string) => Shown,
 ): Shown =>
-  state === 'Healthy' && summary !== undefined
-    ? html`<span class="badge warn long">${describeState(state)}, but ${summary.toLowerCase()}</span>`
+  lacksKeys({ state, summary })
+    ? html`<span class="badge warn long">${describeState(state)}, but ${summary?.toLowerCase()}</span>`
     : html`${stateBadge(state)}${show(summary)}`;
 
 export const risk = (changes: ChangesRow): Shown =>
@@ -66,31 +68,6 @@ export const clusterLink = ({ namespace, name }: Named) => html`<a href="#/clust
 
 export const inNamespace = (name: Shown, { namespace }: Named) =>
   html`<span class="name">${name}</span><span class="namespace">${namespace}</span>`;
-
-let contextFlag = '';
-
-/** A command that is copied from the page must reach the Kubernetes cluster that the page shows. */
-export function setContext(context: string | undefined): void {
-  contextFlag = formatContextFlag(context);
-}
-
-export function command(given: string): Shown {
-  const line = given + contextFlag;
-  const copy = async ({ currentTarget }: Event) => {
-    const button = currentTarget as HTMLButtonElement;
-    getSelection()?.selectAllChildren(button.previousElementSibling!);
-    // A page without TLS has no clipboard, unless it is on this machine. Then the line is selected at least.
-    const isCopied = await navigator.clipboard?.writeText(line).then(
-      () => true,
-      () => false,
-    );
-    button.textContent = isCopied ? 'Copied' : 'Selected';
-    setTimeout(() => button.replaceChildren('Copy'), 2_000);
-  };
-  // A browser would break a line at any hyphen, also inside a name or a flag.
-  const words = line.split(/( )/).map((word) => (word === ' ' ? word : html`<span>${word}</span>`));
-  return html`<div class="command"><code>${words}</code><button type="button" @click=${copy}>Copy</button></div>`;
-}
 
 export function restoreCommands({ restoreCommand: whole, putBackCommands: parts = [] }: RestoreCommands): Shown {
   return html`${parts.length === 0 ? nothing : html`${remark('Only a part, while all else stays:')}${parts.map(command)}`}
@@ -104,16 +81,23 @@ export const snapshotRemarks = ({ message, givenUpBy, isOfLostHistory }: Snapsho
 export interface TableColumn<T> {
   readonly title: string;
   readonly cell: (row: T) => Shown;
-  /** `wide`: left out on a phone. `figure`: aligned to the right. `prose`: may have several lines. */
+  /** `wide`: left out where the screen is narrow. `roomy`: left out of a narrow table, but not of a phone's cards. `figure`: aligned to the right. `prose`: may have several lines. */
   readonly is?: string;
 }
 
 type Row = { readonly name: string; readonly namespace?: string; readonly kind?: string };
 
 /** A row keeps its elements when the order changes, and with them the keyboard's focus. */
-export function table<T extends Row>(label: string, rows: readonly T[], columns: readonly TableColumn<T>[]): Shown {
+export function table<T extends Row>(
+  label: string,
+  rows: readonly T[],
+  columns: readonly TableColumn<T>[],
+  explain: (row: T) => string | undefined = () => undefined,
+): Shown {
+  // A long text gets the whole width, below its row.
   const line = (row: T) =>
-    html`<tr>${columns.map(({ title, cell, is = '' }) => html`<td class=${is} data-title=${title}>${cell(row)}</td>`)}</tr>`;
+    html`<tr>${columns.map(({ title, cell, is = '' }) => html`<td class=${is} data-title=${title}>${cell(row)}</td>`)}</tr>
+      ${explain(row) ? html`<tr class="explained"><td colspan=${columns.length}>${remark(explain(row))}</td></tr>` : nothing}`;
   return html`<table aria-label=${label}>
     <thead><tr>${columns.map(({ title, is = '' }) => html`<th scope="col" class=${is}>${title}</th>`)}</tr></thead>
     <tbody>${repeat(rows, ({ kind, namespace, name }) => `${kind} ${namespace} ${name}`, line)}</tbody>
@@ -126,6 +110,14 @@ export const remark = (text: string | undefined): Shown =>
 export const section = (title: string, body: Shown) => html`<section><h2>${title}</h2>${body}</section>`;
 
 export const empty = (text: string) => html`<p class="empty">${text}</p>`;
+
+/** Undefined if the reader may list all of these kinds. Otherwise an empty list would read as a missing backup. */
+export function tellForbidden(forbidden: readonly string[], ...kinds: readonly string[]): Shown | undefined {
+  const names = kinds.filter((kind) => forbidden.includes(kind)).map((kind) => `${kind.replace(/y$/, 'ie')}s`);
+  return names.length === 0
+    ? undefined
+    : empty(`You may not list ${names.join(' or ')}, so some may exist that are not shown.`);
+}
 
 /** `RaftRestore` becomes `Restore`. */
 export const kindWord = (kind: string) =>
@@ -152,50 +144,60 @@ export function planOrMessage(run: RunRow | undefined, message: string, now: num
     <p>To see the names, and to decide:</p>`;
 }
 
-export const runResult = (run: RunRow): Shown =>
-  html`${badge(run.outcome, run.step)}${remark(run.message)}${sourceLine(run)}${run.undoCommand ? command(run.undoCommand) : nothing}`;
+export function runResult(run: RunRow, now: number): Shown {
+  const { outcome, step, message, undoWords = '', undoCommand } = run;
+  const [first, ...details] = splitMessage(message.replace(undoWords, ''), now);
+  return html`${badge(outcome, step)}${first ? html`<p class="result">${capitalize(first)}</p>` : nothing}${details.map(remark)}${sourceLine(run)}
+    ${undoCommand ? html`${remark('To undo it:')}${command(undoCommand)}` : nothing}`;
+}
 
 export const sourceLine = (run: RunRow | undefined): Shown =>
   remark(run?.source && `Asked for ${run.part ? `${run.part} from ` : ''}${run.source}`);
 
 const works = (problem: string | undefined, text = 'Ready') =>
-  problem === undefined ? badge('Healthy', text) : html`${badge('Warning', 'Problem')}${remark(problem)}`;
+  problem === undefined ? badge('Healthy', text) : badge('Warning', 'Problem');
 
 export function policyTable(rows: readonly PolicyRow[], now: number): Shown {
   const what = ({ kind, cluster, namespace }: PolicyRow) =>
     html`${kind === 'RaftCompactionPolicy' ? 'Compacts' : 'Backs up'}
     ${cluster === undefined ? 'clusters by their labels' : clusterLink({ namespace, name: cluster })}`;
-  return table('Policies', rows, [
-    { title: 'Policy', cell: (row) => inNamespace(row.name, row) },
-    {
-      title: 'State',
-      is: 'prose',
-      cell: (row) => (row.isSuspended ? badge('Hibernated', 'Suspended') : works(row.problem)),
-    },
-    {
-      title: 'Does',
-      is: 'prose',
-      cell: (row) => html`${what(row)}${row.stores.length > 0 ? ` to ${row.stores.join(', ')}` : ''}`,
-    },
-    {
-      title: 'Schedule',
-      is: 'prose',
-      cell: (row) =>
-        html`${describeSchedule(row.schedule)}<p class="remark"><code>${row.schedule}</code> ${row.timeZone}</p>`,
-    },
-    { title: 'Keeps', is: 'wide prose', cell: (row) => row.keeps },
-    { title: 'Last success', is: 'wide', cell: (row) => when(row.lastSuccess, now) },
-    { title: 'Next', is: 'wide', cell: (row) => when(row.next, now) },
-  ]);
+  return table(
+    'Policies',
+    rows,
+    [
+      { title: 'Policy', cell: (row) => inNamespace(row.name, row) },
+      { title: 'State', cell: (row) => (row.isSuspended ? badge('Hibernated', 'Suspended') : works(row.problem)) },
+      {
+        title: 'Does',
+        is: 'prose',
+        cell: (row) => html`${what(row)}${row.stores.length > 0 ? ` to ${row.stores.join(', ')}` : ''}`,
+      },
+      {
+        title: 'Schedule',
+        is: 'prose',
+        cell: (row) =>
+          html`${describeSchedule(row.schedule)}<p class="remark"><code>${row.schedule}</code> ${row.timeZone}</p>`,
+      },
+      { title: 'Keeps', is: 'wide prose', cell: (row) => row.keeps },
+      { title: 'Last success', cell: (row) => when(row.lastSuccess, now) },
+      { title: 'Next', is: 'roomy', cell: (row) => when(row.next, now) },
+    ],
+    ({ problem, isSuspended }) => (isSuspended ? undefined : problem),
+  );
 }
 
 export function storeTable(rows: readonly StoreRow[], now: number): Shown {
-  return table('Stores', rows, [
-    { title: 'Store', cell: (row) => inNamespace(row.name, row) },
-    { title: 'State', is: 'prose', cell: (row) => works(row.problem) },
-    { title: 'Place', is: 'prose', cell: (row) => `${row.location}${row.isEncrypted ? ', encrypted' : ''}` },
-    { title: 'Archives', is: 'wide figure', cell: (row) => number(row.archives) },
-    { title: 'Size', is: 'wide figure', cell: (row) => bytes(row.bytes) },
-    { title: 'Newest', is: 'wide', cell: (row) => when(row.newest, now) },
-  ]);
+  return table(
+    'Stores',
+    rows,
+    [
+      { title: 'Store', cell: (row) => inNamespace(row.name, row) },
+      { title: 'State', cell: (row) => works(row.problem) },
+      { title: 'Place', is: 'prose', cell: (row) => `${row.location}${row.isEncrypted ? ', encrypted' : ''}` },
+      { title: 'Archives', is: 'wide figure', cell: (row) => number(row.archives) },
+      { title: 'Size', is: 'wide figure', cell: (row) => bytes(row.bytes) },
+      { title: 'Newest', is: 'roomy', cell: (row) => when(row.newest, now) },
+    ],
+    ({ problem }) => problem,
+  );
 }

@@ -9,8 +9,8 @@ import type { Scale } from './time-axis.ts';
 
 /** It outlasts the updates of a cluster's view. */
 export interface Choice {
-  point?: Point;
-  redraw(): void;
+  readonly point: Point | undefined;
+  choose(point: Point): void;
 }
 
 const DOT_PIXELS = 9;
@@ -53,8 +53,7 @@ export function pointPicker(cluster: ClusterDetails, choice: Choice, scale: Scal
   const choose = (event: Event, point: Point | undefined) => {
     if (point === undefined) return;
     event.preventDefault();
-    choice.point = point;
-    choice.redraw();
+    choice.choose(point);
   };
   const click = (event: MouseEvent) => {
     const track = event.currentTarget as Element;
@@ -83,7 +82,21 @@ export function pointPicker(cluster: ClusterDetails, choice: Choice, scale: Scal
   };
 }
 
-function commandsFor({ snapshots, momentCommands = {} }: ClusterDetails, point: Point, now: number): Shown {
+/** Undefined for a point that has the lost keys with their last values, and if none are lost. */
+function warnOfDrop({ keyDrops: [drop] = [], snapshots }: ClusterDetails, point: Point): string | undefined {
+  if (drop === undefined) return undefined;
+  const held = snapshots.find(({ name }) => name === drop.snapshotName);
+  const { time = held?.time ?? '', endTime = drop.time } = drop.began ?? {};
+  const cure = 'The first command of this notice finds their last values, and keeps later writes.';
+  if (point.snapshot !== undefined && point.time <= Date.parse(held?.time ?? time))
+    return `This snapshot lacks all writes between it and the deletion: newer keys stay lost, and changed keys get older values. ${cure}`;
+  if (point.time < Date.parse(time)) return undefined;
+  return `At this point, the keys ${point.time < Date.parse(endTime) ? 'may be' : 'are'} gone already. ${cure}`;
+}
+
+function commandsFor(cluster: ClusterDetails, point: Point, now: number): Shown {
+  const { snapshots, momentCommands = {} } = cluster;
+  const warning = warnOfDrop(cluster, point);
   const snapshot = snapshots.find((row) => row.name === point.snapshot);
   const fillIn = (command: string) => command.replace('TIME', formatTime(point));
   const { restoreCommand, putBackCommands } = momentCommands;
@@ -92,5 +105,6 @@ function commandsFor({ snapshots, momentCommands = {} }: ClusterDetails, point: 
     putBackCommands: putBackCommands?.map(fillIn),
   };
   return html`<h3>Restore to ${describe(point)} <span class="faint">${fromNow(formatTime(point), now)}</span></h3>
+    ${warning ? html`<p role="alert"><span class="badge warn long">${warning}</span></p>` : nothing}
     ${snapshot && snapshotRemarks(snapshot)}${restoreCommands(commands)}`;
 }

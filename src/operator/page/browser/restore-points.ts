@@ -4,7 +4,7 @@ import type { ClusterDetails } from '../../overview/shown.ts';
 export interface Point {
   /** In milliseconds. */
   readonly time: number;
-  readonly snapshot?: string;
+  readonly snapshot?: string | undefined;
 }
 
 const compare = (a: Point, b: Point) => a.time - b.time || (a.snapshot ?? '').localeCompare(b.snapshot ?? '');

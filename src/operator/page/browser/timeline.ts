@@ -78,7 +78,7 @@ export function timeline(cluster: ClusterDetails, choice: Choice, now: number): 
   const width = estimateWidth();
   const toX = (time: string | number) => (scale.toPercent(new Date(time).getTime()) * width) / 100;
   const restores = cluster.restores.filter(({ outcome, time }) => outcome === 'Succeeded' && toX(time) > 0);
-  const plot = keyPlot(cluster, toX);
+  const plot = keyPlot(cluster, toX, now);
   const labels = keepApart([...plot.labels, ...restores.map(({ time }) => labelRestore(toX(time)))], width);
   const sentences = [
     `${counted(snapshots.length, 'snapshot')} by their age. The tab Snapshots lists them`,
@@ -98,7 +98,7 @@ export function timeline(cluster: ClusterDetails, choice: Choice, now: number): 
       </g>
       ${restores.map((restore) => drawRestore(restore, toX(restore.time), plot.height))} ${labels.map(drawLabel)}
     </svg>`)}
-    ${drawLegend(cluster, restores, periods)}
+    ${drawLegend(cluster, restores, periods, plot.hasUnknownFall)}
   </figure>${result}`;
 }
 
@@ -148,9 +148,11 @@ function drawLegend(
   { snapshots, nextSnapshot }: ClusterDetails,
   restores: readonly RunRow[],
   periods: readonly Period[],
+  hasUnknownFall: boolean,
 ): Shown {
   const entries = {
     count: snapshots.some(({ keys }) => keys !== undefined) && 'keys',
+    unknown: hasUnknownFall && 'deleted at an unknown time in here',
     taken: snapshots.length > 0 && 'snapshot',
     verified: snapshots.some(isVerified) && 'verified',
     copied: snapshots.some(isCopied) && 'copied',

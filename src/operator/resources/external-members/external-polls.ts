@@ -188,6 +188,14 @@ export class ExternalPolls {
     return [...new Set([...serving, ...addressesOf(cluster.spec.external.endpoints, new Map())])];
   }
 
+  /** Undefined unless this member serves. */
+  endpoint(cluster: Live<ExternalCluster>, member: string): Endpoint | undefined {
+    const seen = this.seen(cluster);
+    const url = 'obstacle' in seen ? undefined : seen.members.find(({ name }) => name === member)?.url;
+    const access = this.access(cluster);
+    return url === undefined || access === undefined ? undefined : { url, ...access };
+  }
+
   /** The credentials for the members of this cluster, once they are known. */
   access(cluster: Live<ExternalCluster>): Access | undefined {
     const found = this.#accessOf(cluster);

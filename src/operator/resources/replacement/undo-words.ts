@@ -4,5 +4,8 @@ import { hadNoData } from './restore-state.ts';
 
 export function describeUndo(restore: RaftRestore, replacement: Pick<Replacement, 'before' | 'undoUntil'>): string {
   if (hadNoData(replacement)) return 'No member had usable data before, so there is no undo';
-  return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${replacement.undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;
+  return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${replacement.undoUntil}. ${describeUndoManifest(restore)}`;
 }
+
+export const describeUndoManifest = (restore: RaftRestore): string =>
+  `To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;

@@ -7,7 +7,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber, isProvable } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
-import { listReportedDrops } from '../../resources/holds.ts';
+import { findLastBefore, listReportedDrops } from '../../resources/holds.ts';
 import { describeFault } from '../../resources/restorable.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
@@ -90,8 +90,11 @@ export const snapshotPolicyMeasures: readonly Measure<MeasuredPolicy<RaftSnapsho
   },
   {
     name: 'raftsman_snapshot_policy_revision_before_drop',
-    help: 'The revision of the snapshot from before that drop.',
-    of: ({ policy }) => newestDrop(policy)?.revision,
+    help: 'The last revision that is known to be from before that drop.',
+    of: ({ policy }) => {
+      const drop = newestDrop(policy);
+      return drop && findLastBefore(drop);
+    },
   },
 ];
 

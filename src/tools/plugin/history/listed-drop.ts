@@ -3,7 +3,7 @@ import type { ChangesStatus } from '../../../api/changes.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import { raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { findAroundDrop } from '../../../operator/resources/holds.ts';
+import { findAroundDrop, findLastBefore } from '../../../operator/resources/holds.ts';
 import type { Bound } from '../../archive/history-flags.ts';
 import type { Session } from '../session.ts';
 import type { DropArchive } from './whole-history.ts';
@@ -29,19 +29,22 @@ export async function findListedDrop(
   if (since === undefined || !('revision' in since)) return undefined;
   const policies = await session.visible(raftSnapshotPolicy);
   for (const { spec, status } of policies.filter((policy) => policy.spec.clusterName === cluster)) {
-    // The alert names the snapshot's revision, and `status` the next one.
-    const drop = status?.keyDrops?.findLast(({ revision = -1 }) => [revision, revision + 1].includes(since.revision));
+    // The alert names the last revision before the drop, and `status` the next one. A user may name the snapshot's.
+    const drop = status?.keyDrops?.findLast((known) =>
+      [findLastBefore(known), known.revision].some((last = -2) => [last, last + 1].includes(since.revision)),
+    );
     if (drop?.revision === undefined) continue;
     const snapshots = (await session.visible(raftSnapshot)).filter(
       (snapshot) => snapshot.spec.clusterName === cluster && snapshot.spec.storeName === spec.storeName,
     );
     const { before, next } = findAroundDrop(drop, snapshots);
     if ((before ?? next)?.kubernetes) return undefined;
-    const span = { after: drop.revision, until: next?.revision ?? drop.revision, time: Date.parse(drop.time) };
+    const after = Math.max(drop.revision, since.revision - 1);
+    const span = { after, until: next?.revision ?? drop.revision, time: Date.parse(drop.time) };
     const nextArchive = next?.key === undefined ? undefined : { store: spec.storeName, key: next.key, ...span };
     const last = findLastArchived(status?.changes, before, span);
-    const isArchived = last > drop.revision && last >= span.until;
-    const lastBeforeGap = last > drop.revision && !isArchived ? last : undefined;
+    const isArchived = last > after && last >= span.until;
+    const lastBeforeGap = last > after && !isArchived ? last : undefined;
     return { ...drop, revision: drop.revision, isHeld: before !== undefined, nextArchive, isArchived, lastBeforeGap };
   }
   return undefined;

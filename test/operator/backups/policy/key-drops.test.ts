@@ -3,20 +3,27 @@
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import type { PolicyAction } from '../../../../src/operator/backups/policy/policy-types.ts';
 import { listRestoreTimes } from '../../../../src/operator/backups/policy/restore-times.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { listReportedDrops } from '../../../../src/operator/resources/holds.ts';
+import type { KeyCount } from '../../../../src/operator/resources/key-counts.ts';
 import { BASE, INTERIM, POLICY } from '../../../../src/operator/resources/labels.ts';
 import { adviseOnSnapshots } from '../../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { backup, hoursAgo, patched, refuted } from '../../resources/backups.ts';
 import { clusterOf, condition, policyOf, restoreOf } from '../../resources/objects.ts';
 
+const interim = { annotations: { [INTERIM]: 'true' } };
+
 class Story {
   policy;
   hour = 0;
+  hoursToTake = 1;
+  taken = 0;
+  readonly created: RaftSnapshot[] = [];
   observed: object = {};
   readonly records = new Map<string, Live<RaftSnapshot>>();
   readonly warnings: string[] = [];
@@ -45,7 +52,8 @@ class Story {
   }
 
   takeWith(status: object, metadata: object = {}): this {
-    const name = `n${++this.hour}`;
+    this.hour += this.hoursToTake;
+    const name = `n${this.hoursToTake === 1 ? this.hour : ++this.taken}`;
     const facts = { revision: this.hour, sizeBytes: 1024 * 1024, ...status };
     this.records.set(
       name,
@@ -91,6 +99,7 @@ class Story {
     if (action.kind === 'status') this.policy = { ...this.policy, status: action.status };
     if (action.kind === 'event' && action.event.type === 'Warning') this.warnings.push(action.event.reason);
     if (action.kind === 'event' && action.event.reason === 'KeysBack') this.notes.push(action.event.note);
+    if (action.kind === 'create') this.created.push(action.run as unknown as RaftSnapshot);
     if (action.kind === 'delete') records.delete(action.name);
     if (action.kind === 'keptFor')
       records.set(action.name, { ...one, status: { ...one.status, keptFor: action.keptFor } });
@@ -226,7 +235,6 @@ test.each([
 });
 
 test('an interim snapshot is held too, and interim ones hide no slow deletion', () => {
-  const interim = { annotations: { [INTERIM]: 'true' } };
   expect(new Story().take(500).takeWith({ keys: 600 }, interim).take(0, 0).names).toBe('n2 n4');
   expect(new Story().take(500).takeWith({ keys: 0 }, interim).accept().take(0).names).toBe('n3');
   expect(new Story().take(900).takeWith({ keys: 500 }, interim).take(300).names).toBe('n1 n3');
@@ -325,10 +333,10 @@ test.each([
   expect([story.names, story.reported]).toEqual(['n1 n2', reported]);
 });
 
-function putBack(story: Story, target: object, kind: string, count: number, goneAgain = 0): Story {
+function putBack<T extends Story>(story: T, target: object, kind: string, count: number, goneAgain = 0): T {
   const time = hoursAgo(-story.hour - 0.5);
   const status = { startTime: time, putBack: { comesBack: [{ kind, count }], written: { count, goneAgain } } };
-  story.observed = { restoreTimes: listRestoreTimes(clusterOf(), into(target, time, status)) };
+  story.observed = { ...story.observed, restoreTimes: listRestoreTimes(clusterOf(), into(target, time, status)) };
   return story.pass(1);
 }
 
@@ -356,4 +364,123 @@ test('a policy that has lost its status keeps the time of a drop, though retenti
   const { status, ...bare } = story.policy;
   story.policy = bare;
   expect(story.pass(0).policy.status?.keyDrops).toEqual(status?.keyDrops);
+});
+
+test('a put-back of nine keys in ten does not end the notice, which says how many are missing', () => {
+  const story = putBack(new Story().take(1103, 3), { keys: {} }, 'Created', 1000);
+  expect(story.alarm?.message).toContain('100 keys are still missing');
+  expect(putBack(story, { keys: {} }, 'Created', 1100).alarm).toBeUndefined();
+});
+
+const SECOND = 1 / 3600;
+const ofC = (keys: number, revision: number, more = {}) => ({ keys, revision, clusterId: 'a', ...more });
+
+/** A policy whose next run is years away, with a snapshot of 1,000 keys at revision 100. */
+class Counting extends Story {
+  readonly counts: KeyCount[] = [];
+
+  constructor(leasedKeys = 0) {
+    super({ suspend: false, schedule: '0 0 29 2 *' });
+    this.hoursToTake = 10 * SECOND;
+    this.takeWith(ofC(1000, 100, { leasedKeys })).count(1000, 100, true);
+  }
+
+  count(keys: number, revision: number, isQuiet = false): this {
+    const time = Date.parse(hoursAgo(-(this.hour + 15 * SECOND)));
+    this.counts.push({ keys, revision, time, countedTime: time, isQuiet });
+    this.observed = { ...this.observed, counted: { clusterId: 'a', counts: this.counts } };
+    return this.pass(15 * SECOND);
+  }
+
+  get began() {
+    return this.policy.status?.keyDrops?.at(-1)?.began;
+  }
+}
+
+test.each([
+  ['most keys are gone, and the cluster is quiet', 0, [[5, true]], 1],
+  ['the count may still be falling', 0, [[400, false]], 0],
+  [
+    'it has stopped falling',
+    0,
+    [
+      [400, false],
+      [401, false],
+    ],
+    1,
+  ],
+  [
+    'it has fallen for 15 seconds',
+    0,
+    [
+      [400, false],
+      [300, false],
+    ],
+    0,
+  ],
+  [
+    'it has fallen for 30 seconds',
+    0,
+    [
+      [400, false],
+      [300, false],
+      [200, false],
+    ],
+    1,
+  ],
+  ['half are left', 0, [[500, true]], 0],
+  ['most of the keys without a lease may be gone', 900, [[920, true]], 1],
+] as const)('interim snapshots if %s', (_, leasedKeys, counts, started) => {
+  const story = new Counting(leasedKeys);
+  for (const [at, [keys, isQuiet]] of counts.entries()) story.count(keys, 200 + at, isQuiet);
+  expect(story.created.map(({ metadata }) => metadata.annotations?.[INTERIM])).toEqual(Array(started).fill('true'));
+});
+
+test('a drop has the bounds of the counts, and its snapshots push no scheduled one out', () => {
+  const story = new Counting().count(1050, 400, true).count(5, 401, true).takeWith(ofC(5, 401), interim);
+  const [, before, after] = story.counts.map(({ time }) => timestamp(new Date(time)));
+  expect(story.began).toEqual({ revision: 401, time: before, endTime: after, keys: 1050 });
+  expect(story.alarm?.message).toMatch(/fell from 1050 to 5 between .* --what delete --since 401 /);
+  expect(story.takeWith(ofC(6, 500)).takeWith(ofC(6, 600)).records.size).toBe(3);
+  expect(story.accept().records.size).toBe(1);
+});
+
+test('a loop may have begun just before the highest count', () => {
+  const story = new Counting().count(1010, 150).count(1012, 160).count(0, 1200, true).takeWith(ofC(0, 1200), interim);
+  expect(story.began).toMatchObject({ revision: 151, keys: 1012 });
+});
+
+test('the Job for changes tells the revision and the second, but a small run before does not count', () => {
+  const story = new Counting();
+  const time = Date.parse(hoursAgo(-story.hour));
+  const run = (revision: number, keys: number) => ({ revision, time: time + revision, endTime: time + revision, keys });
+  story.observed = { deletionRuns: [run(50, 900), run(120, 9), run(300, 1045)] };
+  story.count(5, 310, true).takeWith(ofC(5, 310), interim);
+  expect(story.began).toMatchObject({ revision: 300, time: timestamp(new Date(time)), keys: 1050, isExact: true });
+});
+
+test('a snapshot in the middle of a fall hides no drop, and a fall that goes on extends it', () => {
+  const story = new Counting().count(600, 500).takeWith(ofC(600, 500), interim);
+  story.count(350, 750, true);
+  expect(story.created).toHaveLength(1);
+  expect(story.takeWith(ofC(350, 750), interim).policy.status?.keyDrops).toMatchObject([
+    { snapshotName: 'n1', keysAfter: 350 },
+  ]);
+  story.count(100, 1000, true).takeWith(ofC(100, 1000), interim);
+  expect(story.policy.status?.keyDrops).toMatchObject([
+    { snapshotName: 'n1', keysAfter: 100, began: { revision: 101 } },
+  ]);
+});
+
+test('a queue that empties every minute gets snapshots at doubling pauses', () => {
+  const story = new Counting();
+  for (let minute = 0; minute < 240; minute++) story.count(0, 1000 + minute, true).pass(45 * SECOND);
+  expect(story.created.length).toBeLessThanOrEqual(11);
+  expect(story.created.length).toBeGreaterThan(6);
+});
+
+test('keys that were put back are reported again as soon as a count lacks them', () => {
+  const story = new Counting().count(5, 101, true).takeWith(ofC(5, 101), interim);
+  expect(putBack(story, { keys: {} }, 'Created', 995).count(1000, 102).alarm).toBeUndefined();
+  expect(story.count(5, 103).alarm).toBeDefined();
 });
