@@ -248,8 +248,8 @@ export type CompactedMember = Type.Static<typeof member>;
 export type TriedNearQuota = Type.Static<typeof triedNearQuota>;
 export type RevisionSample = Type.Static<typeof sample>;
 export type RaftCompaction = Resource<'RaftCompaction', RaftCompactionSpec, RaftCompactionStatus>;
-export type RaftCompactionPolicySpec = Type.Static<typeof compactionPolicySpec>;
-export type RaftCompactionPolicyStatus = Type.Static<typeof compactionPolicyStatus>;
+type RaftCompactionPolicySpec = Type.Static<typeof compactionPolicySpec>;
+type RaftCompactionPolicyStatus = Type.Static<typeof compactionPolicyStatus>;
 export type RaftCompactionPolicy = Resource<
   'RaftCompactionPolicy',
   RaftCompactionPolicySpec,

@@ -37,6 +37,7 @@ const layout = {
   'engines/snapshot-archive.ts': 1,
   'member/storage/lineage-folders.ts': 1,
   'operator/page/browser/message-words.ts': 1,
+  'operator/page/browser/parts.ts': 1,
   'tools/archive/terminal-words.ts': 1,
   'tools/jobs/prepare/prepare-command.ts': 1,
   'tools/plugin/screen.ts': 1,

@@ -2,6 +2,7 @@
  * One policy for twenty clusters, with a real API server. Only the controllers of policies run. The test writes the statuses that members
  * and Jobs would lead to.
  */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
@@ -12,6 +13,7 @@ import type { KubeObject, Live, ResourceType } from '../../../../src/kube/object
 import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
+import { KeyCounts } from '../../../../src/operator/resources/key-counts.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
 import { until } from '../../../setup/until.ts';
 import { condition } from '../../resources/objects.ts';
@@ -66,6 +68,8 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
     views: createViews(manager, clock, namespace),
     workers: 4,
     namespace,
+    keys: new KeyCounts(),
+    changes: { inStores: () => [] },
   } as unknown as Dependencies;
   manager.add(snapshotPolicyController(deps));
   manager.add(fleetPolicyController(deps));

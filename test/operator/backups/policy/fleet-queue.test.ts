@@ -1,4 +1,5 @@
 /** One policy for many clusters, with a limit for snapshots at the same time. The controllers use a clock that the test moves. */
+
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
@@ -10,6 +11,7 @@ import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../.
 import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
+import { KeyCounts } from '../../../../src/operator/resources/key-counts.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createController } from '../../../../src/operator/runtime/controller.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
@@ -76,6 +78,8 @@ function operator(clusters: number, fleetSpec: object) {
     clock,
     views,
     workers: 4,
+    keys: new KeyCounts(),
+    changes: { inStores: () => [] },
   } as unknown as Dependencies;
 
   const labels = { team: 'shop' };
