@@ -78,7 +78,7 @@ test: $(INSTALLED) ## The quick tests: units, and a real cluster of three that i
 	@$(SUITES) quick -- $(ARGS)
 
 lint: $(INSTALLED) ## Types, lint, format, unused code, and that generated files are up to date
-	@for types in . src/operator/page/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done
+	@for types in . src/operator/web-ui/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done
 	@node_modules/.bin/biome check . || { echo "make lint: run 'make format' for what can be mended by itself" >&2; exit 1; }
 	@$(NODE) node_modules/knip/bin/knip.js --no-progress || { echo "make lint: remove what is unused (above), or name a new program in knip.jsonc" >&2; exit 1; }
 	@$(RUN) hack/generate/crds.ts --check

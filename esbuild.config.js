@@ -134,9 +134,9 @@ var require = process.getBuiltinModule('module').createRequire(process.argv[1]);
 
 const page = build({
   entryPoints: {
-    page: 'src/operator/page/browser/main.ts',
-    index: 'src/operator/page/browser/index.html',
-    style: 'src/operator/page/browser/style.css',
+    page: 'src/operator/web-ui/browser/main.ts',
+    index: 'src/operator/web-ui/browser/index.html',
+    style: 'src/operator/web-ui/browser/style.css',
   },
   outdir: join(outdir, 'page'),
   loader: { '.html': 'copy' },

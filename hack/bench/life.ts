@@ -22,8 +22,8 @@ import {
   statefulSets,
 } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
 import { podReady } from '../../src/operator/resources/pods/pods.ts';
+import { secretNames } from '../../src/operator/resources/tls/certificates.ts';
 import { clientTls } from '../../test/e2e/target.ts';
 import { until } from '../../test/setup/until.ts';
 import { bare, type EngineName } from './bare.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startChromium } from '../../test/operator/page/browser.ts';
+import { startChromium } from '../../test/operator/web-ui/browser.ts';
 import type { Account, OperatorProcess } from './operator-process.ts';
 import { output } from './owned.ts';
 import { memoryOf } from './spent.ts';

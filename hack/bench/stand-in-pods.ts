@@ -19,9 +19,9 @@ import { type Pod, pods, secrets } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { keyExchanges } from '../../src/member/peers/member-certificates.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
 import { CLUSTER, isMember } from '../../src/operator/resources/labels.ts';
 import { memberHost } from '../../src/operator/resources/names.ts';
+import { secretNames } from '../../src/operator/resources/tls/certificates.ts';
 
 export interface StandInPods {
   /** The duration of a Job, in milliseconds. */

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
-import { etcdApartMs, graceSeconds } from '../../src/operator/clusters/cluster/cluster-plan.ts';
+import { etcdApartMs, graceSeconds } from '../../src/operator/clusters/managed/cluster-plan.ts';
 import { Pods } from '../../test/engines/etcd/pods.ts';
 import { TestCluster } from '../../test/member/members.ts';
 import type { EngineName } from './bare.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { connect } from 'node:tls';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
+import { secretNames } from '../../src/operator/resources/tls/certificates.ts';
 import type { Kubectl } from '../../test/e2e/kubectl.ts';
 import type { Cluster } from '../kubernetes/cluster.ts';
 

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { parse, parseAllDocuments } from 'yaml';
 import { findIgnoredInCluster, findIgnoredInPolicy } from '../../src/api/ignored-settings.ts';
 import { raftCluster, raftSnapshotPolicy, withDefaults } from '../../src/api/kinds.ts';
-import { recordHealth } from '../../src/operator/overview/health.ts';
+import { recordHealth } from '../../src/operator/health/health.ts';
 import { formedStatus } from '../operator/resources/objects.ts';
 
 const toManifest = (kind: string, spec: string) => ({

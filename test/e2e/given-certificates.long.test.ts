@@ -1,7 +1,7 @@
 /** Tests members of etcd with certificates from another issuer. They accept clients with a certificate of its CA, and no others. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { EtcdError } from '../../src/etcd/errors.ts';
-import { roles, secretNames } from '../../src/operator/resources/certificates.ts';
+import { roles, secretNames } from '../../src/operator/resources/tls/certificates.ts';
 import { leafOf } from '../../src/operator/tls/certificate-names.ts';
 import { issueLeaf, newAuthority, type Pair } from '../../src/operator/tls/x509.ts';
 import { patientClient } from '../etcd/client.ts';

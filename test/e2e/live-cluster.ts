@@ -18,8 +18,8 @@ import {
   services,
 } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
 import { clusterNames, ordinalOf } from '../../src/operator/resources/names.ts';
+import { secretNames } from '../../src/operator/resources/tls/certificates.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -2,7 +2,7 @@
 
 import type { PasswordUser } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
+import { secretNames } from '../../src/operator/resources/tls/certificates.ts';
 import type { Kubectl } from './kubectl.ts';
 
 export interface Target {

@@ -4,9 +4,9 @@ import { SERVER_PORT } from '../../archives/contract/archive-server.ts';
 import { changesFlag, keyFlag } from '../../engines/member-containers.ts';
 import { type KubeObject, ownedBy } from '../../kube/objects.ts';
 import type { Container, JobManifest, ManifestOf, NetworkPolicySpec, ServiceSpec } from '../../kube/shapes.ts';
-import { mergeInherited, withInherited } from '../resources/inheritance.ts';
 import { jobManifest } from '../resources/jobs/job-manifest.ts';
 import { ARCHIVE_SERVER, memberSelector, NOT_BACKED_UP, objectLabels, RESTORE } from '../resources/labels.ts';
+import { mergeInherited, withInherited } from '../resources/pods/inheritance.ts';
 import type { PodSettings } from '../resources/pods/restricted.ts';
 import type { ArchiveServer } from './archive-server.ts';
 

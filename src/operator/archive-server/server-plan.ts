@@ -2,9 +2,9 @@
 import type { Job } from '../../kube/kinds.ts';
 import { isOwnedBy, type Live } from '../../kube/objects.ts';
 import type { JobManifest } from '../../kube/shapes.ts';
-import { withMarksCure } from '../resources/inheritance.ts';
 import { currentJob, type JobAction, type JobState, type JobsObserved, remedy } from '../resources/jobs/job-state.ts';
 import { describeSilentNode, isOnSilentNode } from '../resources/pods/dead-node.ts';
+import { withMarksCure } from '../resources/pods/inheritance.ts';
 import { podReady } from '../resources/pods/pods.ts';
 import type { ArchiveServer } from './archive-server.ts';
 import { makeServerJob } from './server-objects.ts';

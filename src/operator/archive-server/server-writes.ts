@@ -13,9 +13,9 @@ import {
   type ResourceType,
   refOf,
 } from '../../kube/objects.ts';
-import { createJob } from '../resources/claim-node.ts';
 import type { Dependencies, Views } from '../resources/dependencies.ts';
 import { ARCHIVE_SERVER } from '../resources/labels.ts';
+import { createJob } from '../resources/scheduling/claim-node.ts';
 import type { Latest } from '../runtime/latest.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { createOnce, deleteCascading } from '../runtime/writes.ts';

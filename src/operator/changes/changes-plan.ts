@@ -1,7 +1,7 @@
 /** Plans the Jobs that archive changes into one store, and the status of the policies that ask for them. Pure. */
 import { findCondition } from '../../api/conditions.ts';
 import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
-import { limitMoments } from '../resources/restorable.ts';
+import { limitMoments } from '../resources/backups/restorable.ts';
 import { measureRisk, type Recorded } from '../resources/stores/archived-changes.ts';
 import { isFull, storeFor, whyUnprotected } from '../resources/stores/store-readiness.ts';
 import { chooseFollower, pickFigures, readOwnStatus, recordCluster } from './archived-figures.ts';

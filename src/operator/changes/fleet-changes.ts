@@ -5,7 +5,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import { timestamp } from '../../api/timestamp.ts';
-import { counted } from '../resources/units.ts';
+import { counted } from '../resources/words/units.ts';
 import { describeWorstRisk } from './changes-status.ts';
 import type { ChangesVerdict } from './wanted-changes.ts';
 

@@ -5,7 +5,7 @@ import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/jobs/job-state.ts';
 import { describeSilentNode } from '../resources/pods/dead-node.ts';
 import { obstacleOf, podEnded } from '../resources/pods/pods.ts';
-import { isMisplaced } from '../resources/refused-pods.ts';
+import { isMisplaced } from '../resources/scheduling/refused-pods.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
 import { SILENT_AFTER } from '../runtime/polls.ts';
 import { isAhead } from '../schedule/index.ts';

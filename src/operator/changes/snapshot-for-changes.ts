@@ -5,8 +5,8 @@ import { findCondition } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
+import { isSound } from '../resources/backups/restorable.ts';
 import { BASE } from '../resources/labels.ts';
-import { isSound } from '../resources/restorable.ts';
 import { continueSeries, elapsed, MAX_PAUSE_MS } from './snapshot-series.ts';
 
 /** The pod finds a new archive in the store within this time. */

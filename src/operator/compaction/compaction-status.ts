@@ -9,8 +9,8 @@ import type {
 import { type ConditionStatus, setRun } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
-import type { RunExplanation } from '../resources/run-reasons.ts';
-import { inUnits } from '../resources/units.ts';
+import type { RunExplanation } from '../resources/conditions/run-reasons.ts';
+import { inUnits } from '../resources/words/units.ts';
 import { type LiveView, NOT_ALL_SERVE, type PresentMember, untouchable } from './compaction-work.ts';
 
 export interface CompactionReport extends RunExplanation {

@@ -9,10 +9,10 @@ import {
 } from '../../api/compaction.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
+import { chooseSuccessor } from '../resources/members/successor.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../resources/space.ts';
-import { chooseSuccessor } from '../resources/successor.ts';
-import { counted, inUnits } from '../resources/units.ts';
+import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../resources/space/space.ts';
+import { counted, inUnits } from '../resources/words/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
 export interface PresentMember {

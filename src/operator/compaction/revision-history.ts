@@ -7,7 +7,7 @@ import type { RaftCompactionStatus, RevisionSample } from '../../api/compaction.
 import { timestamp } from '../../api/timestamp.ts';
 import { type RevisionTimes, thinTimes } from '../../base/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
-import type { RevisionRecord } from '../resources/revision-record.ts';
+import type { RevisionRecord } from '../resources/space/revision-record.ts';
 
 /** Oldest first, one for each time. Revisions never fall. */
 export type Samples = readonly RevisionSample[];

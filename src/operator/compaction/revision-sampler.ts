@@ -12,7 +12,7 @@ import { configMaps } from '../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { allClusters, type Dependencies } from '../resources/dependencies.ts';
 import { clusterMarks, isLasting } from '../resources/labels.ts';
-import { decodeRecord, encodeRecord, isRecordOf, recordRefOf } from '../resources/revision-record.ts';
+import { decodeRecord, encodeRecord, isRecordOf, recordRefOf } from '../resources/space/revision-record.ts';
 import { adopt, isOrphan } from '../runtime/adoption.ts';
 import { RevisionMemory } from './revision-history.ts';
 

@@ -5,11 +5,11 @@ import { type AnySnapshotPolicy, HEARTBEAT, HEARTBEAT_LABEL, isFleet } from '../
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { secrets } from '../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ResourceType } from '../../kube/objects.ts';
-import { HEARTBEAT_WITHHELD } from '../resources/cluster-backups.ts';
+import { HEARTBEAT_WITHHELD } from '../resources/backups/cluster-backups.ts';
+import { findRelated } from '../resources/backups/related.ts';
+import { isSelected } from '../resources/backups/selected-clusters.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../resources/dependencies.ts';
-import { notFound } from '../resources/not-found.ts';
-import { findRelated } from '../resources/related.ts';
-import { isSelected } from '../resources/selected-clusters.ts';
+import { notFound } from '../resources/words/not-found.ts';
 import { messageOf } from '../runtime/event-words.ts';
 import type { Latest } from '../runtime/latest.ts';
 import { same } from '../runtime/manifests.ts';

@@ -1,9 +1,9 @@
 /** Whether a policy may tell the outside that all is well. Pure. */
 import { type AnyCluster, hibernates } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
-import { listFindings } from '../overview/findings/list-findings.ts';
-import type { Related } from '../overview/related.ts';
-import { weigh } from '../overview/weights.ts';
+import { listFindings } from '../health/findings/list-findings.ts';
+import type { Related } from '../health/related.ts';
+import { weigh } from '../health/weights.ts';
 
 export interface WatchedCluster {
   readonly cluster: AnyCluster;

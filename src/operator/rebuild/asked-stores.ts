@@ -1,7 +1,7 @@
 /** The stores that may have a cluster's backups: that of `spec.autoRestore`, and those of its policies and their copies. Pure. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
-import { isSelected } from '../resources/selected-clusters.ts';
+import { isSelected } from '../resources/backups/selected-clusters.ts';
 
 export interface AskedStore {
   readonly name: string;

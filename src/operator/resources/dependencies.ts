@@ -74,9 +74,9 @@ import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
-import { asDeletedIfExpired } from './expired-snapshots.ts';
+import type { UsersState } from './clients/users-state.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
-import type { KeyCounts } from './key-counts.ts';
+import type { KeyCounts } from './key-drops/key-counts.ts';
 import {
   CHANGES,
   CLUSTER,
@@ -92,9 +92,9 @@ import {
 import { briefly, listClaims } from './pods/pods.ts';
 import type { PodSettings } from './pods/restricted.ts';
 import type { ArchivedChanges } from './stores/archived-changes.ts';
+import { asDeletedIfExpired } from './stores/expired-snapshots.ts';
 import { asChecked } from './stores/store-readiness.ts';
-import type { TlsStates } from './tls-state.ts';
-import type { UsersState } from './users-state.ts';
+import type { TlsStates } from './tls/tls-state.ts';
 
 export interface Dependencies {
   readonly client: KubeClient;

@@ -21,12 +21,12 @@ import { type Key, type KubeObject, keyBeside, keyOf, type Live, type Manifest, 
 import { actOnServer, listServers } from '../archive-server/server-writes.ts';
 import { goodCopies } from '../backups/snapshot/archive-readers.ts';
 import { RevisionMemory } from '../compaction/revision-history.ts';
+import { writeRecord } from '../resources/conditions/outcome.ts';
 import { anyCluster, byLabel, type Dependencies, selections, type Views } from '../resources/dependencies.ts';
 import { type JobsObserved, runningPods } from '../resources/jobs/job-state.ts';
 import { OwnedJobs, type OwnerAction } from '../resources/jobs/owned-jobs.ts';
 import { ARCHIVE_SERVER, CLUSTER, isMember, RESTORE } from '../resources/labels.ts';
 import { jobNames } from '../resources/names.ts';
-import { writeRecord } from '../resources/outcome.ts';
 import { holdsLock, REPLACING_FINALIZER, writeLock } from '../resources/replacement/lock.ts';
 import { isReadable } from '../resources/stores/store-readiness.ts';
 import { messageOf } from '../runtime/event-words.ts';

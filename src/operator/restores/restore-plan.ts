@@ -8,7 +8,7 @@
 import { productOf } from '../../api/cluster.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import { deleteServers } from '../archive-server/server-plan.ts';
-import { mayHaveRun, pastOf } from '../resources/outcome.ts';
+import { mayHaveRun, pastOf } from '../resources/conditions/outcome.ts';
 import { note } from '../runtime/event-words.ts';
 import type { ExistingObserved } from './existing-cluster/existing-cluster.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';

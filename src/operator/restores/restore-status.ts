@@ -12,11 +12,11 @@ import {
 } from '../../api/restore.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
-import { describeRestoredData } from '../overview/past-words.ts';
+import { describeRestoredData } from '../health/past-words.ts';
+import type { RunReason } from '../resources/conditions/run-reasons.ts';
 import { expiries } from '../resources/jobs/job-state.ts';
-import { describePart } from '../resources/restored-part.ts';
-import type { RunReason } from '../resources/run-reasons.ts';
-import { counted } from '../resources/units.ts';
+import { describePart } from '../resources/words/restored-part.ts';
+import { counted } from '../resources/words/units.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import type { Archive, RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';

@@ -12,7 +12,7 @@ import type { Live, Manifest } from '../../kube/objects.ts';
 import type { ServerAction, ServersObserved } from '../archive-server/server-plan.ts';
 import type { OwnerAction } from '../resources/jobs/owned-jobs.ts';
 import type { LockAction } from '../resources/replacement/lock.ts';
-import type { RestoreDisk } from '../resources/restore-disk.ts';
+import type { RestoreDisk } from '../resources/space/restore-disk.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 
 /** What all kinds of restores know. The folder of each kind adds its own facts. */

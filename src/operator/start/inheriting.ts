@@ -25,8 +25,14 @@ import {
   refOf,
 } from '../../kube/objects.ts';
 import { anyCluster, type Dependencies, selections, type Views } from '../resources/dependencies.ts';
-import { diffMarks, mergeInherited, readAncestry, readInherited, withInherited } from '../resources/inheritance.ts';
 import { FOUND_BY, MANAGED_BY } from '../resources/labels.ts';
+import {
+  diffMarks,
+  mergeInherited,
+  readAncestry,
+  readInherited,
+  withInherited,
+} from '../resources/pods/inheritance.ts';
 import { same } from '../runtime/manifests.ts';
 import { type ControllerDefinition, watch } from '../runtime/runtime-types.ts';
 

@@ -16,7 +16,7 @@ import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { type Lease, leases } from '../../kube/kinds.ts';
 import { microTime } from '../../kube/micro-time.ts';
 import type { Live, ObjectRef } from '../../kube/objects.ts';
-import { ARCHIVE_FINALIZER } from '../resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../resources/stores/expired-snapshots.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { PATIENCE } from '../runtime/responsibility.ts';
 import { DEFAULT_LEASE, OperatorUsageError, parseOperatorFlags } from './operator-flags.ts';

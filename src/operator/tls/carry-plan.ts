@@ -3,7 +3,7 @@
  * once, but trust a new CA only after a restart. So the operator keeps a copy of their certificates. During the change,
  * restarted members mount that copy, with both CAs. docs/internals/steps.md has the steps. Pure.
  */
-import { carriedTrust, type Role } from '../resources/certificates.ts';
+import { carriedTrust, type Role } from '../resources/tls/certificates.ts';
 import { SPREAD_MS } from './authority.ts';
 import { certificatesOf, hashTrust, type Material, trustedUntil } from './inspect-secret.ts';
 

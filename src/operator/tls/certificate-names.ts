@@ -1,8 +1,8 @@
 /** The names and uses of certificates. Pure. */
 import { isIPv6 } from 'node:net';
 import { OPERATOR_USER } from '../../engines/engine.ts';
-import type { Role } from '../resources/certificates.ts';
 import { clusterNames } from '../resources/names.ts';
+import type { Role } from '../resources/tls/certificates.ts';
 import type { Leaf } from './x509.ts';
 
 /** One wildcard name for all members: a member that is added or removed needs no new certificate. */

@@ -7,7 +7,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { Key, Live } from '../../kube/objects.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
 import { isMember } from '../resources/labels.ts';
-import { type Credentials, endpointOf } from '../resources/tls-state.ts';
+import { type Credentials, endpointOf } from '../resources/tls/tls-state.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { Polls } from '../runtime/polls.ts';
 

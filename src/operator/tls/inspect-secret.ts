@@ -2,7 +2,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Secret } from '../../kube/kinds.ts';
-import type { Role } from '../resources/certificates.ts';
+import type { Role } from '../resources/tls/certificates.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { belongsTo, certificateOf, issued, privateKeyOf } from './parsed-certificates.ts';
 

@@ -2,8 +2,8 @@
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Secret } from '../../kube/kinds.ts';
-import { isOwnSeed, readCaFiles } from '../resources/ca-seed.ts';
-import { secretNames } from '../resources/certificates.ts';
+import { isOwnSeed, readCaFiles } from '../resources/tls/ca-seed.ts';
+import { secretNames } from '../resources/tls/certificates.ts';
 import { type AuthorityState, bundleOf, endOf, findValidFrom, readAuthority } from './authority.ts';
 import { certificatesOf, hashTrust, textAt } from './inspect-secret.ts';
 

@@ -6,8 +6,8 @@ import type { TlsSpec } from '../../api/tls.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { commonNameOf } from '../../engines/missing-rights.ts';
 import type { Secret } from '../../kube/kinds.ts';
-import { type Role, secretNames } from '../resources/certificates.ts';
-import type { Progress } from '../resources/progress-reasons.ts';
+import type { Progress } from '../resources/conditions/progress-reasons.ts';
+import { type Role, secretNames } from '../resources/tls/certificates.ts';
 import {
   type Authorities,
   type Authority,

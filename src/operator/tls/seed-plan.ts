@@ -3,10 +3,10 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Secret, StatefulSet } from '../../kube/kinds.ts';
 import { controllerOf, keyOf, type Live } from '../../kube/objects.ts';
-import { copyOf, dataOutlive, isOwnSeed, isSeedCurrent, readCaFiles } from '../resources/ca-seed.ts';
+import type { Progress } from '../resources/conditions/progress-reasons.ts';
 import { CA_GENERATION, CA_OF, clusterMarks } from '../resources/labels.ts';
 import { clusterNames } from '../resources/names.ts';
-import type { Progress } from '../resources/progress-reasons.ts';
+import { copyOf, dataOutlive, isOwnSeed, isSeedCurrent, readCaFiles } from '../resources/tls/ca-seed.ts';
 import { isOrphan } from '../runtime/adoption.ts';
 import { hashOf, same } from '../runtime/manifests.ts';
 import { type AuthorityState, readAuthority } from './authority.ts';

@@ -3,10 +3,10 @@ import { awaitsData, type RaftCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { pods, type Secret, secrets } from '../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
-import { secretNames } from '../resources/certificates.ts';
 import { byLabel, type Dependencies, selections } from '../resources/dependencies.ts';
 import { CLUSTER, isMember } from '../resources/labels.ts';
-import type { TlsState } from '../resources/tls-state.ts';
+import { secretNames } from '../resources/tls/certificates.ts';
+import type { TlsState } from '../resources/tls/tls-state.ts';
 import type { Latest } from '../runtime/latest.ts';
 import {
   type ControllerDefinition,

@@ -7,9 +7,9 @@ import { upTo } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { version } from '../../base/version.ts';
 import { controllerOf, type Live } from '../../kube/objects.ts';
-import { type Role, roles } from '../resources/certificates.ts';
-import type { Progress } from '../resources/progress-reasons.ts';
-import type { CertificatesReport, Credentials, TlsState } from '../resources/tls-state.ts';
+import type { Progress } from '../resources/conditions/progress-reasons.ts';
+import { type Role, roles } from '../resources/tls/certificates.ts';
+import type { CertificatesReport, Credentials, TlsState } from '../resources/tls/tls-state.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { plainName } from './certificate-names.ts';
 import {

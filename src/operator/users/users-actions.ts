@@ -9,11 +9,11 @@ import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../engines/
 import { isAlreadyExists } from '../../kube/errors.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
 import { keyOf, type Live } from '../../kube/objects.ts';
-import { rootSecretName, secretNames, secretsOf } from '../resources/certificates.ts';
+import { ENABLED, needsRootSecret, type UsersReport } from '../resources/clients/users-state.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
 import { isMember, KEPT, ownerlessLabels, SET_PASSWORD } from '../resources/labels.ts';
-import { endpointOf } from '../resources/tls-state.ts';
-import { ENABLED, needsRootSecret, type UsersReport } from '../resources/users-state.ts';
+import { rootSecretName, secretNames, secretsOf } from '../resources/tls/certificates.ts';
+import { endpointOf } from '../resources/tls/tls-state.ts';
 import { messageOf, note, warning } from '../runtime/event-words.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';

@@ -3,10 +3,10 @@
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
-import { type Advised, advise } from '../resources/advice.ts';
-import { rootSecretName } from '../resources/certificates.ts';
+import { ENABLED, type UsersReport, wantsUsers } from '../resources/clients/users-state.ts';
+import { type Advised, advise } from '../resources/conditions/advice.ts';
 import { SET_PASSWORD } from '../resources/labels.ts';
-import { ENABLED, type UsersReport, wantsUsers } from '../resources/users-state.ts';
+import { rootSecretName } from '../resources/tls/certificates.ts';
 
 /** The key of root's Secret for the password that root has in an older archive. */
 export const OLD_PASSWORD = 'old-password';

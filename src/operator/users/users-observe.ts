@@ -4,12 +4,12 @@ import { type Endpoint, OPERATOR_USER } from '../../engines/engine.ts';
 import { commonNameOf } from '../../engines/missing-rights.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import { controllerOf, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
+import { lineageOfStatus, wantsUsers } from '../resources/clients/users-state.ts';
 import type { Dependencies, Views } from '../resources/dependencies.ts';
 import { isMember, lineageOn } from '../resources/labels.ts';
 import { replacementOf } from '../resources/replacement/lock.ts';
 import { type Turn, turnOf } from '../resources/replacement/users-turn.ts';
-import type { TlsState } from '../resources/tls-state.ts';
-import { lineageOfStatus, wantsUsers } from '../resources/users-state.ts';
+import type { TlsState } from '../resources/tls/tls-state.ts';
 import type { RootSecret, Roster } from './users-messages.ts';
 import { type Found, type Identity, isConfirmed, type UsersObserved } from './users-plan.ts';
 

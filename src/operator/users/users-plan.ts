@@ -6,10 +6,7 @@
  */
 import { hibernates, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { secretsOf } from '../resources/certificates.ts';
-import { isRestored } from '../resources/cluster-backups.ts';
-import { isLasting } from '../resources/labels.ts';
-import type { Turn } from '../resources/replacement/users-turn.ts';
+import { isRestored } from '../resources/backups/cluster-backups.ts';
 import {
   type Admission,
   admitUnless,
@@ -18,7 +15,10 @@ import {
   type UsersReport,
   waitsFor,
   wantsUsers,
-} from '../resources/users-state.ts';
+} from '../resources/clients/users-state.ts';
+import { isLasting } from '../resources/labels.ts';
+import type { Turn } from '../resources/replacement/users-turn.ts';
+import { secretsOf } from '../resources/tls/certificates.ts';
 import {
   asTheyAre,
   describeRoot,

@@ -2,9 +2,9 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Endpoint } from '../../engines/engine.ts';
 import { keyOf } from '../../kube/objects.ts';
+import { wantsUsers } from '../resources/clients/users-state.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
 import { type Turn, turnOf } from '../resources/replacement/users-turn.ts';
-import { wantsUsers } from '../resources/users-state.ts';
 import { same } from '../runtime/manifests.ts';
 import type { DeclaredUsers } from './clients/declared-users.ts';
 import {

@@ -1,7 +1,7 @@
 /** Finds the policy that archives the changes of a cluster. */
 import { raftSnapshotPolicy } from '../../api/kinds.ts';
-import { chooseChanges } from '../../operator/overview/changes-row.ts';
-import type { ChangesRow } from '../../operator/overview/shown.ts';
+import { chooseChanges } from '../../operator/health/changes-row.ts';
+import type { ChangesRow } from '../../operator/health/shown.ts';
 import type { Session } from './session.ts';
 
 /** With `--store`, only a policy for that store counts. The cluster need not exist. */

@@ -11,7 +11,7 @@ import {
 import { targetName } from '../../api/restore.ts';
 import { namespaces } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
-import { outcomeOf } from '../../operator/overview/rows.ts';
+import { outcomeOf } from '../../operator/health/rows.ts';
 import { spellsKind } from './flags/object-names.ts';
 import {
   describeFlag,

@@ -5,10 +5,10 @@ import { raftClient } from '../../api/kinds.ts';
 import { textOf } from '../../engines/connection-credentials.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
 import { isOwnedBy, keyOf } from '../../kube/objects.ts';
-import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
-import type { Named } from '../../operator/overview/shown.ts';
-import { rootSecretName, secretsOf } from '../../operator/resources/certificates.ts';
-import { notFound } from '../../operator/resources/not-found.ts';
+import { kubectlCommand, pluginCommand } from '../../operator/health/cluster-state.ts';
+import type { Named } from '../../operator/health/shown.ts';
+import { rootSecretName, secretsOf } from '../../operator/resources/tls/certificates.ts';
+import { notFound } from '../../operator/resources/words/not-found.ts';
 import { spellsKind } from './flags/object-names.ts';
 import { Failure, type Session } from './session.ts';
 

@@ -1,5 +1,5 @@
 /** Before a change that cannot be undone: repeats what the plugin has understood, and asks. */
-import { fromNow } from '../../operator/overview/time-words.ts';
+import { fromNow } from '../../operator/health/time-words.ts';
 import { formatTime, type Zone } from '../archive/time-zones.ts';
 import { explained } from './screen.ts';
 import { Failure, type Session } from './session.ts';

@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionSpec } from '../../api/compaction.ts';
 import { firstSeen, reachedAt } from '../../base/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
-import { counted } from '../../operator/resources/units.ts';
+import { counted } from '../../operator/resources/words/units.ts';
 import { durationIn } from '../archive/typed-time.ts';
 import { describeTime, type Fact } from './consent.ts';
 import { UsageError } from './flags/flag.ts';

@@ -3,7 +3,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { pause, systemClock } from '../../base/clock.ts';
 import { secrets } from '../../kube/kinds.ts';
-import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../operator/health/cluster-state.ts';
 import { memberHost, schemeOf } from '../../operator/resources/names.ts';
 import { forwardPort } from './port-forward.ts';
 import { Failure, type Session } from './session.ts';

@@ -3,8 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { type AnyCluster, isOwn } from '../../api/cluster.ts';
 import { ports } from '../../engines/member-flags.ts';
-import { namedAs } from '../../operator/overview/cluster-state.ts';
-import type { Named } from '../../operator/overview/shown.ts';
+import { namedAs } from '../../operator/health/cluster-state.ts';
+import type { Named } from '../../operator/health/shown.ts';
 import type { Session } from './session.ts';
 
 /** A firewall drops the proxy's packets without a word. */

@@ -2,10 +2,10 @@
 
 import { isExternal } from '../../api/cluster.ts';
 import { pause, systemClock } from '../../base/clock.ts';
-import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../operator/health/cluster-state.ts';
 import { LEADER } from '../../operator/resources/labels.ts';
-import { listOddMembers } from '../../operator/resources/odd-members.ts';
-import { chooseSuccessor } from '../../operator/resources/successor.ts';
+import { listOddMembers } from '../../operator/resources/members/odd-members.ts';
+import { chooseSuccessor } from '../../operator/resources/members/successor.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';

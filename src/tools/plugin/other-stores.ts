@@ -1,7 +1,7 @@
 /** After a policy has moved to another store, the earlier moments are still in the former one. */
 import { raftSnapshot } from '../../api/kinds.ts';
-import { takenAt } from '../../operator/overview/lost-histories.ts';
-import { isSound } from '../../operator/resources/restorable.ts';
+import { takenAt } from '../../operator/health/lost-histories.ts';
+import { isSound } from '../../operator/resources/backups/restorable.ts';
 import type { Session } from './session.ts';
 
 /** `store`: the one that is read. `wanted`: the moment, as far as it is known. */

@@ -1,7 +1,7 @@
 /** Keeps a command from stopping halfway for lack of a right, with an object left that waits for ever. */
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { accesses, type Review } from '../../kube/reviews.ts';
-import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
+import { kubectlCommand, namedAs } from '../../operator/health/cluster-state.ts';
 import { Failure, isForbidden, type Session } from './session.ts';
 
 export async function isDenied<T extends KubeObject>(

@@ -4,10 +4,10 @@ import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/k
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { type ConfigMap, configMaps, type Secret, secrets } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
-import { copyOf, isOwnSeed } from '../../operator/resources/ca-seed.ts';
-import { type Ancestor, mergeInherited } from '../../operator/resources/inheritance.ts';
 import { SET_PASSWORD } from '../../operator/resources/labels.ts';
+import { type Ancestor, mergeInherited } from '../../operator/resources/pods/inheritance.ts';
 import { trustOf } from '../../operator/resources/stores/store-access.ts';
+import { copyOf, isOwnSeed } from '../../operator/resources/tls/ca-seed.ts';
 import { buildSavedStores } from '../archive/saved-stores.ts';
 import { joinNames } from './check/finding.ts';
 import { listNeededSecrets, listUsedStores } from './check/needed-secrets.ts';

@@ -1,7 +1,7 @@
 /** What the plugin prints and asks. Results go to standard output. Progress and questions go to standard error, so that a pipe has only results. */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
-import { formatContextFlag } from '../../operator/overview/context-flag.ts';
+import { formatContextFlag } from '../../operator/health/context-flag.ts';
 import { type DataFormat, formatData, formatItem } from './data-formats.ts';
 
 export type Tone = 'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'dim';

@@ -1,8 +1,8 @@
 /** `suspend` and `resume`: set `spec.suspend` of a policy. */
 import { raftCompactionPolicy, raftSnapshotPolicy } from '../../api/kinds.ts';
 import { controllerOf, type KubeObject, type ResourceType } from '../../kube/objects.ts';
-import { pluginCommand } from '../../operator/overview/cluster-state.ts';
-import { notFound } from '../../operator/resources/not-found.ts';
+import { pluginCommand } from '../../operator/health/cluster-state.ts';
+import { notFound } from '../../operator/resources/words/not-found.ts';
 import { parseObjectName, spellsKind } from './flags/object-names.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { Failure, type Session } from './session.ts';

@@ -15,7 +15,7 @@ import { toArchivesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { readPast } from '../../../src/archives/moments/cluster-past.ts';
 import { readTraits } from '../../../src/archives/moments/read-traits.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { atEnd, placeFor, useStore } from '../../tools/follow/following.ts';
+import { atEnd, placeFor, useStore } from '../../tools/changes/following.ts';
 import { find, last } from './find.ts';
 
 useStore();

@@ -10,7 +10,7 @@ import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { archive } from '../../tools/archive/run.ts';
-import { atEnd, clientOf, placeFor, s3Server } from '../../tools/follow/following.ts';
+import { atEnd, clientOf, placeFor, s3Server } from '../../tools/changes/following.ts';
 
 export const PODS = '/registry/pods/default/';
 export const fixedBump = ['--bump-revision=1000000000', '--mark-compacted'];

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { useStore } from '../../tools/follow/following.ts';
+import { useStore } from '../../tools/changes/following.ts';
 import { fixedBump, PODS, startKubernetes } from './restored-etcd.ts';
 
 useStore();

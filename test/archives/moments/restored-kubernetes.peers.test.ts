@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import { writeChanges } from '../../../src/archives/changes/change-object.ts';
-import { placeFor, useStore } from '../../tools/follow/following.ts';
+import { placeFor, useStore } from '../../tools/changes/following.ts';
 import { fixedBump, startKubernetes } from './restored-etcd.ts';
 
 useStore();

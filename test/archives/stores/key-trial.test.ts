@@ -9,7 +9,7 @@ import { keyOfFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { type KeyResult, tryKeys } from '../../../src/archives/stores/key-trial.ts';
 import { packKeyTrial, unpackKeyTrial } from '../../../src/archives/stores/packed-archives.ts';
 import { StoreError } from '../../../src/archives/stores/store.ts';
-import { BaseList } from '../../../src/tools/follow/keeping/list-bases.ts';
+import { BaseList } from '../../../src/tools/changes/keeping/list-bases.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { ArchivedCluster, Bucket } from '../changes/archived-cluster.ts';
 import { find, findNewest, last, whole } from '../moments/find.ts';

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { expect, test } from '@jest/globals';
 import type { ClientTls } from '../../../src/etcd/security.ts';
-import { secretNames } from '../../../src/operator/resources/certificates.ts';
+import { secretNames } from '../../../src/operator/resources/tls/certificates.ts';
 import { SPREAD_MS } from '../../../src/operator/tls/authority.ts';
 import { certificatesOf } from '../../../src/operator/tls/inspect-secret.ts';
 import { patientClient } from '../../etcd/client.ts';

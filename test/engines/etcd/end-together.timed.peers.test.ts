@@ -1,6 +1,6 @@
 /** All members of an etcd cluster end at the same time, as when it hibernates. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { graceSeconds } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { graceSeconds } from '../../../src/operator/clusters/managed/cluster-plan.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { bytes, textOf } from '../../member/members.ts';
 import { Pods } from './pods.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
-import { memberTemplate } from '../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate } from '../../../src/operator/clusters/managed/objects/member-template.ts';
 import { clusterOf, settings } from '../../operator/resources/objects.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { freePorts } from '../../setup/ports.ts';

@@ -12,8 +12,8 @@ import { run, which } from '../../../hack/kubernetes/command.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { krewProgram } from '../../../hack/kubernetes/products.ts';
 import { version } from '../../../src/base/version.ts';
-import { Place, small } from '../../operator/page/world.ts';
 import { kinds, plane } from '../../operator/resources/plane.ts';
+import { Place, small } from '../../operator/web-ui/world.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 const built = newFolder();

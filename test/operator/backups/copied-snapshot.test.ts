@@ -2,11 +2,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { chooseArchive } from '../../../src/operator/backups/policy/choose-archive.ts';
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';
+import { OUTCOME, outcomeOf, pastOf } from '../../../src/operator/resources/conditions/outcome.ts';
 import { BROUGHT_BACK, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { jobNames } from '../../../src/operator/resources/names.ts';
-import { OUTCOME, outcomeOf, pastOf } from '../../../src/operator/resources/outcome.ts';
 import { clusterOf, condition, now, policyOf, settings, snapshotOf, storeOf } from '../resources/objects.ts';
-import { archived, planned } from './proof/planned.ts';
+import { archived, planned } from './verification/planned.ts';
 
 describe.each([
   ['another namespace', 'production', false],

@@ -9,7 +9,7 @@ import { methods } from '../../../src/etcd/methods.ts';
 import { pods } from '../../../src/kube/kinds.ts';
 import { CHANGES, POLICY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
-import { useStore } from '../../tools/follow/following.ts';
+import { useStore } from '../../tools/changes/following.ts';
 import { createCluster, waitForRevision } from '../changes/archiving.ts';
 import { clientOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { expect } from '@jest/globals';
 import { secrets } from '../../../src/kube/kinds.ts';
-import { s3Server } from '../../tools/follow/following.ts';
+import { s3Server } from '../../tools/changes/following.ts';
 import { forwardingTo, launchWith } from '../../tools/plugin/launch.ts';
 import { clientOf } from '../resources/data.ts';
 import { type Ground, kinds, type Plane } from '../resources/plane.ts';

@@ -6,8 +6,8 @@ import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts'
 import { snapshotObstacle, snapshotRuns } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planDeletion } from '../../../src/operator/backups/snapshot/snapshot-deletion.ts';
 import { checkJob, needsTrial } from '../../../src/operator/backups/store/store-check.ts';
-import { keyOfArchive } from '../../../src/operator/resources/archive-ownership.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
+import { keyOfArchive } from '../../../src/operator/resources/backups/archive-ownership.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { storeEnvironment } from '../../../src/operator/resources/stores/store-access.ts';
 import { explainReadOnly } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { observe, plan, policy, report, start, withStores } from '../changes/observed.ts';

@@ -4,7 +4,7 @@
  */
 import { cpSync, readdirSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { until } from '../../setup/until.ts';
 import { archiving, createCluster, waitForReason, write } from '../changes/archiving.ts';
 import { everythingOf } from '../resources/data.ts';

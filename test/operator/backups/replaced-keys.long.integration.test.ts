@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { pods, secrets } from '../../../src/kube/kinds.ts';
-import { judgeArchive } from '../../../src/operator/resources/restorable.ts';
+import { judgeArchive } from '../../../src/operator/resources/backups/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { Reader, recipe } from '../../e2e/pages.ts';
 import { beforeKeyTrials } from '../../e2e/released.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { restoredRevision } from '../../../src/archives/format/restored-revision.ts';
 import { jobs, namespaces, persistentVolumeClaims, secrets, statefulSets } from '../../../src/kube/kinds.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';

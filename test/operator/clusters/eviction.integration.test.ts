@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { podDisruptionBudgets, pods } from '../../../src/kube/kinds.ts';
-import { evictMember } from '../../../src/operator/clusters/cluster/evict-member.ts';
+import { evictMember } from '../../../src/operator/clusters/managed/evict-member.ts';
 import { until } from '../../setup/until.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';

@@ -8,8 +8,8 @@ import { seenIn } from '../../../src/operator/resources/external-members/externa
 import { Pods } from '../../engines/etcd/pods.ts';
 import { until } from '../../setup/until.ts';
 import { formedStatus, meta, now } from '../resources/objects.ts';
-import { formSettled, viewsFrom } from './cluster/members/real-members.ts';
-import { actionsOf, running } from './cluster/scene.ts';
+import { formSettled, viewsFrom } from './managed/members/real-members.ts';
+import { actionsOf, running } from './managed/scene.ts';
 
 let pods: Pods;
 let id: string;

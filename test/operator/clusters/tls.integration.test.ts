@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { pods, secrets, statefulSets } from '../../../src/kube/kinds.ts';
 import type { Manifest } from '../../../src/kube/objects.ts';
-import type { Role } from '../../../src/operator/resources/certificates.ts';
+import type { Role } from '../../../src/operator/resources/tls/certificates.ts';
 import { certificates } from '../../../src/operator/tls/cert-manager.ts';
 import { leafOf } from '../../../src/operator/tls/certificate-names.ts';
 import { issueLeaf, newAuthority, type Pair } from '../../../src/operator/tls/x509.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../src/operator/compaction/compaction-plan.ts';
 import { type CompactionStep, type LiveView, nextWork } from '../../../src/operator/compaction/compaction-work.ts';
 import { sampleOf } from '../../../src/operator/compaction/revision-history.ts';
-import { isReading, OUTCOME, outcomeOf } from '../../../src/operator/resources/outcome.ts';
+import { isReading, OUTCOME, outcomeOf } from '../../../src/operator/resources/conditions/outcome.ts';
 import { differing } from '../clusters/comparison/verdicts.ts';
 import { clusterOf, condition, formedStatus, meta, snapshotOf, now as start } from '../resources/objects.ts';
 

@@ -4,8 +4,8 @@ import type { RaftCompaction } from '../../../src/api/compaction.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { planDefaultCompaction } from '../../../src/operator/compaction/default-compaction-plan.ts';
-import { judgeCluster } from '../../../src/operator/overview/health.ts';
-import { findQuotaGuard } from '../../../src/operator/resources/quota-guard.ts';
+import { judgeCluster } from '../../../src/operator/health/health.ts';
+import { findQuotaGuard } from '../../../src/operator/resources/space/quota-guard.ts';
 import { clusterOf, condition, formedStatus, meta, now, viewsOf } from '../resources/objects.ts';
 
 const MiB = 1 << 20;

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { configMaps } from '../../../src/kube/kinds.ts';
-import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
+import { decodeRecord, recordRefOf } from '../../../src/operator/resources/space/revision-record.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';

@@ -5,7 +5,7 @@ import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import type { LiveMembers } from '../../../src/operator/clusters/cluster/members/ask-members.ts';
+import type { LiveMembers } from '../../../src/operator/clusters/managed/members/ask-members.ts';
 import { performStep } from '../../../src/operator/compaction/compaction-actions.ts';
 import { planCompaction } from '../../../src/operator/compaction/compaction-plan.ts';
 import { verdict } from '../../archives/format/samples.ts';

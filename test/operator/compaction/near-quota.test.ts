@@ -13,7 +13,7 @@ import { compactionRuns } from '../../../src/operator/backups/policy/compaction-
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
 import { watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
 import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
-import { judgeCluster, recordHealth } from '../../../src/operator/overview/health.ts';
+import { judgeCluster, recordHealth } from '../../../src/operator/health/health.ts';
 import { manualClock } from '../../base/manual-clock.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { clusterOf, condition, formedStatus, meta, now, view, viewsOf } from '../resources/objects.ts';

@@ -2,11 +2,11 @@
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { FoundBackups } from '../../../src/archives/contract/found-backups.ts';
-import type { BackupsObserved } from '../../../src/operator/clusters/cluster/auto-restore/observe-backups.ts';
-import { type ClusterAction, planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
+import type { BackupsObserved } from '../../../src/operator/clusters/managed/auto-restore/observe-backups.ts';
+import { type ClusterAction, planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
 import { listAskedStores } from '../../../src/operator/rebuild/asked-stores.ts';
 import { STORE } from '../../../src/operator/resources/labels.ts';
-import { look } from '../clusters/cluster/scene.ts';
+import { look } from '../clusters/managed/scene.ts';
 import {
   completeJob,
   endedPod,

@@ -5,9 +5,9 @@ import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Presence } from '../../../src/archives/stores/archive-presence.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import type { RunPatch } from '../../../src/operator/backups/policy/policy-types.ts';
-import { provenBad } from '../../../src/operator/backups/proof/proof-status.ts';
 import { planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
 import { planKeyMarks, planKeyStatus } from '../../../src/operator/backups/store/key-marks.ts';
+import { provenBad } from '../../../src/operator/backups/verification/verification-status.ts';
 import { condition, formedStatus, now, snapshotOf, storeOf } from './objects.ts';
 
 export const hoursAgo = (hours: number): string => timestamp(new Date(now.getTime() - hours * 3_600_000));

@@ -20,7 +20,7 @@ import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.
 import type { Member } from '../../../src/engines/engine.ts';
 import type { Job, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live, type OwnerReference } from '../../../src/kube/objects.ts';
-import type { MemberViews } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import type { MemberViews } from '../../../src/operator/clusters/managed/members/cluster-members.ts';
 import {
   ASKED,
   CLUSTER,

@@ -14,8 +14,8 @@ import { snapshotObstacle, snapshotRuns } from '../../../src/operator/backups/po
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { planStore, type StoreFinding } from '../../../src/operator/backups/store/store-plan.ts';
-import type { ClusterObserved } from '../../../src/operator/clusters/cluster/cluster-observe.ts';
-import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
+import type { ClusterObserved } from '../../../src/operator/clusters/managed/cluster-observe.ts';
+import { planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
 import { type CompactionObserved, planCompaction } from '../../../src/operator/compaction/compaction-plan.ts';
 import { compactionStatus, completed } from '../../../src/operator/compaction/compaction-status.ts';
 import { planRecovery } from '../../../src/operator/restores/recovery/recovery-plan.ts';
@@ -24,7 +24,7 @@ import type { AnyRestoreObserved } from '../../../src/operator/restores/restore-
 import { planRestore } from '../../../src/operator/restores/restore-plan.ts';
 import { restoreStatus } from '../../../src/operator/restores/restore-status.ts';
 import { type ClientReport, reportClient } from '../../../src/operator/users/clients/client-status.ts';
-import { look, running } from '../clusters/cluster/scene.ts';
+import { look, running } from '../clusters/managed/scene.ts';
 import type { Verdict } from '../start/kstatus.ts';
 import {
   archiveResult,

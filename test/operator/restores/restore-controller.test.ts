@@ -5,7 +5,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../src/api/restore.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { type KubeObject, keyOf, type Live } from '../../../src/kube/objects.ts';
-import { OUTCOME } from '../../../src/operator/resources/outcome.ts';
+import { OUTCOME } from '../../../src/operator/resources/conditions/outcome.ts';
 import { restoreController } from '../../../src/operator/restores/restore-controller.ts';
 import { contextOf, fakeDependencies } from '../resources/fake-dependencies.ts';
 import {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
-import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
+import { decodeRecord, recordRefOf } from '../../../src/operator/resources/space/revision-record.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
 import { dataAt, put } from '../resources/data.ts';

@@ -15,8 +15,8 @@ import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
 import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
-import { condition, LONG_AGO, Place } from '../page/world.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
+import { condition, LONG_AGO, Place } from '../web-ui/world.ts';
 import { type Fields, judged, listPaths } from './judged-fields.ts';
 
 const root = resolve(import.meta.dirname, '../../..');

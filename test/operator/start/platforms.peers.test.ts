@@ -13,7 +13,7 @@ import type { PodTemplate } from '../../../src/api/pod.ts';
 import { jobVerbs } from '../../../src/archives/contract/job-verbs.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
 import { quantity } from '../../../src/kube/quantity.ts';
-import { clusterObjects } from '../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import { clusterObjects } from '../../../src/operator/clusters/managed/objects/cluster-objects.ts';
 import { type JobInput, jobManifest } from '../../../src/operator/resources/jobs/job-manifest.ts';
 import type { Labels } from '../../../src/operator/resources/labels.ts';
 import type { PodSettings } from '../../../src/operator/resources/pods/restricted.ts';

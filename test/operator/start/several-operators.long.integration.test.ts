@@ -6,7 +6,7 @@ import { createLog } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { type Event, events, leases, statefulSets } from '../../../src/kube/kinds.ts';
 import type { ObjectRef } from '../../../src/kube/objects.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { letGo } from '../../../src/operator/start/uninstall.ts';
 import { type FaultProxy, faultProxy } from '../../kube/fault-proxy.ts';

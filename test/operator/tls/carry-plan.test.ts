@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { carriedTrust, type Role } from '../../../src/operator/resources/certificates.ts';
+import { carriedTrust, type Role } from '../../../src/operator/resources/tls/certificates.ts';
 import { SPREAD_MS } from '../../../src/operator/tls/authority.ts';
 import { accepts, type Carry, type Materials, mapRoles, planCarry } from '../../../src/operator/tls/carry-plan.ts';
 import { findOfOldCa } from '../../../src/operator/tls/cert-manager.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Secret } from '../../../src/kube/kinds.ts';
-import type { Role } from '../../../src/operator/resources/certificates.ts';
+import type { Role } from '../../../src/operator/resources/tls/certificates.ts';
 import { disagreement, type Finding, inspect, type Sound } from '../../../src/operator/tls/inspect-secret.ts';
 import { issueLeaf, newAuthority } from '../../../src/operator/tls/x509.ts';
 import { now } from '../resources/objects.ts';

@@ -2,7 +2,7 @@
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import type { Role } from '../../../src/operator/resources/certificates.ts';
+import type { Role } from '../../../src/operator/resources/tls/certificates.ts';
 import { after, lifetimeOf } from '../../../src/operator/tls/authority.ts';
 import type { MoreNames } from '../../../src/operator/tls/certificate-names.ts';
 import { textAt } from '../../../src/operator/tls/inspect-secret.ts';

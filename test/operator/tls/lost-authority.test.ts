@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import type { Secret } from '../../../src/kube/kinds.ts';
-import { copyOf } from '../../../src/operator/resources/ca-seed.ts';
+import { copyOf } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { readAuthority } from '../../../src/operator/tls/authority.ts';
 import { hashTrust, textAt } from '../../../src/operator/tls/inspect-secret.ts';
 import { authoritySecret } from '../../../src/operator/tls/issue-certificates.ts';

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { type Role, roles } from '../../../src/operator/resources/certificates.ts';
+import { type Role, roles } from '../../../src/operator/resources/tls/certificates.ts';
 import { encode, readAuthority } from '../../../src/operator/tls/authority.ts';
 import { certificatesOf, textAt, trustedUntil } from '../../../src/operator/tls/inspect-secret.ts';
 import { planManaged } from '../../../src/operator/tls/managed-certificates.ts';

@@ -3,7 +3,7 @@ import { createPrivateKey, sign, X509Certificate } from 'node:crypto';
 import { AsnConvert } from '@peculiar/asn1-schema';
 import { Certificate, Extensions, id_ce_authorityKeyIdentifier } from '@peculiar/asn1-x509';
 import type { Secret } from '../../../src/kube/kinds.ts';
-import type { Role } from '../../../src/operator/resources/certificates.ts';
+import type { Role } from '../../../src/operator/resources/tls/certificates.ts';
 import { encode } from '../../../src/operator/tls/authority.ts';
 import { leafOf } from '../../../src/operator/tls/certificate-names.ts';
 import { issueLeaf, type Leaf, type Lifetime, newAuthority, type Pair } from '../../../src/operator/tls/x509.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
-import { copyOf, readCaFiles } from '../../../src/operator/resources/ca-seed.ts';
 import { clusterMarks } from '../../../src/operator/resources/labels.ts';
+import { copyOf, readCaFiles } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { lifetimeOf } from '../../../src/operator/tls/authority.ts';
 import { authoritySecret } from '../../../src/operator/tls/issue-certificates.ts';
 import {

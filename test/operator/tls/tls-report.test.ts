@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { type Role, roles } from '../../../src/operator/resources/certificates.ts';
+import { type Role, roles } from '../../../src/operator/resources/tls/certificates.ts';
 import { type Finding, inspect } from '../../../src/operator/tls/inspect-secret.ts';
 import type { OwnSecrets } from '../../../src/operator/tls/issue-certificates.ts';
 import {

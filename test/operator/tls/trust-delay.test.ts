@@ -1,6 +1,6 @@
 /** Members are restarted for new CAs only when their nodes have the new files. */
 import { beforeEach, expect, test } from '@jest/globals';
-import type { TlsState } from '../../../src/operator/resources/tls-state.ts';
+import type { TlsState } from '../../../src/operator/resources/tls/tls-state.ts';
 import { TrustDelay } from '../../../src/operator/tls/tls-controller.ts';
 
 type On = Extract<TlsState, { kind: 'on' }>;

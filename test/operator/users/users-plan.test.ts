@@ -1,7 +1,7 @@
 /** The plan for users, played against members that are a few facts. */
 import { describe, expect, test } from '@jest/globals';
+import { admitUnless, type UsersReport, waitsFor } from '../../../src/operator/resources/clients/users-state.ts';
 import type { Turn } from '../../../src/operator/resources/replacement/users-turn.ts';
-import { admitUnless, type UsersReport, waitsFor } from '../../../src/operator/resources/users-state.ts';
 import type { RootSecret } from '../../../src/operator/users/users-messages.ts';
 import {
   type Found,

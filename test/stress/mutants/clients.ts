@@ -64,7 +64,7 @@ export const clients: readonly Mutant[] = [
     source: ofNamespaces,
     changes: [
       {
-        file: 'operator/resources/outcome.ts',
+        file: 'operator/resources/conditions/outcome.ts',
         from: 'if (!kept || !same(kept.order, orderOf(record))) return undefined;',
         to: 'if (!kept || record.metadata.labels?.[BROUGHT_BACK]) return undefined;',
       },

@@ -53,7 +53,7 @@ export const restores: readonly Mutant[] = [
     source,
     changes: [
       {
-        file: 'operator/clusters/cluster/objects/cluster-objects.ts',
+        file: 'operator/clusters/managed/objects/cluster-objects.ts',
         from: 'withLineageOf(template, countAllPods(withoutRestart(keptTemplate)))',
         to: 'countAllPods(withoutRestart(keptTemplate))',
       },
@@ -123,7 +123,7 @@ export const restores: readonly Mutant[] = [
     source,
     changes: [
       {
-        file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
+        file: 'operator/clusters/managed/auto-restore/auto-restore-plan.ts',
         from: 'if (disks) return { blocked: disks };',
         to: 'return { blocked: disks };',
       },
@@ -137,7 +137,7 @@ export const restores: readonly Mutant[] = [
     source,
     changes: [
       {
-        file: 'operator/clusters/cluster/auto-restore/auto-restore-plan.ts',
+        file: 'operator/clusters/managed/auto-restore/auto-restore-plan.ts',
         from: 'restore?.metadata.name ?? recorded;',
         to: 'restore?.metadata.name;',
       },
@@ -151,7 +151,7 @@ export const restores: readonly Mutant[] = [
     source,
     changes: [
       {
-        file: 'operator/clusters/cluster/objects/cluster-ownership.ts',
+        file: 'operator/clusters/managed/objects/cluster-ownership.ts',
         from: '(blocked === undefined && kept.some(',
         to: '(blocked === undefined && !spec.autoRestore && kept.some(',
       },

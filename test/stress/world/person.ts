@@ -3,8 +3,8 @@
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
 import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
-import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { CONFIRMED, REPLACE } from '../../../src/operator/resources/labels.ts';
+import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { listAround } from './checks/screens.ts';
 import { compact, harmlessDeeds, MISTYPED_FLAG, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';

@@ -2,7 +2,7 @@
 
 import { revisionStep } from '../../../src/base/lineage.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
-import { isSound } from '../../../src/operator/resources/restorable.ts';
+import { isSound } from '../../../src/operator/resources/backups/restorable.ts';
 import { policyOf } from '../../operator/resources/objects.ts';
 import type { Chance } from '../soak/random.ts';
 import { deleteRecord, expireRecord } from './jobs.ts';

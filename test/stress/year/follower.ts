@@ -5,16 +5,16 @@ import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import { pickFigures } from '../../../src/operator/changes/archived-figures.ts';
 import { planStatus } from '../../../src/operator/changes/changes-status.ts';
-import { limitMoments } from '../../../src/operator/resources/restorable.ts';
-import { assessFolder } from '../../../src/tools/follow/keeping/assess-folder.ts';
-import { lockSmallUntil } from '../../../src/tools/follow/keeping/kept-store.ts';
-import type { Base } from '../../../src/tools/follow/keeping/list-bases.ts';
+import { limitMoments } from '../../../src/operator/resources/backups/restorable.ts';
+import { assessFolder } from '../../../src/tools/changes/keeping/assess-folder.ts';
+import { lockSmallUntil } from '../../../src/tools/changes/keeping/kept-store.ts';
+import type { Base } from '../../../src/tools/changes/keeping/list-bases.ts';
 import {
   type ClusterHoldings,
   findLastWrite,
   planCopies,
   planExpiry,
-} from '../../../src/tools/follow/keeping/plan-keeping.ts';
+} from '../../../src/tools/changes/keeping/plan-keeping.ts';
 import type { Changes, ModelStore } from './model-store.ts';
 import { BYTES, type State } from './state.ts';
 

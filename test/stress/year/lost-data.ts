@@ -1,7 +1,7 @@
 /** Archives that are damaged and keys that are deleted, and the check that a backup keeps those keys. */
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
-import { provenBad } from '../../../src/operator/backups/proof/proof-status.ts';
+import { provenBad } from '../../../src/operator/backups/verification/verification-status.ts';
 import { POLICY } from '../../../src/operator/resources/labels.ts';
 import type { Accident } from './accidents.ts';
 import { selectWithKeys } from './oracle.ts';

@@ -9,11 +9,11 @@ import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts'
 import { snapshotObstacle, snapshotRuns, wantsRoom } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { listExpected, planMarks, type Sightings } from '../../../src/operator/backups/store/archive-marks.ts';
 import { planRewind } from '../../../src/operator/backups/store/rewind-plan.ts';
-import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
-import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
+import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/backups/cluster-backups.ts';
 import { COPIED_BY, POLICY } from '../../../src/operator/resources/labels.ts';
 import { readySince, storeFor } from '../../../src/operator/resources/stores/store-readiness.ts';
-import { findContradiction } from '../../operator/overview/screens.ts';
+import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
+import { findContradiction } from '../../operator/health/screens.ts';
 import { patched } from '../../operator/resources/backups.ts';
 import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
 import { createRecord, deleteRecord, expireRecord, keepLedgers } from './jobs.ts';

@@ -1,7 +1,7 @@
 /** A person who does only what the screens say. Reading a log repairs nothing. */
 
 import { findFailedProof } from '../../../src/api/verification.ts';
-import { expireCommand } from '../../../src/operator/resources/expired-snapshots.ts';
+import { expireCommand } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { adviseOnSnapshots } from '../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { snapshotOf } from '../../operator/resources/objects.ts';
 import { createRecord, deleteRecord, expireRecord } from './jobs.ts';

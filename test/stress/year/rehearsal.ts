@@ -6,7 +6,7 @@ import { chooseHistory, type HistoryHints } from '../../../src/archives/moments/
 import { readPast } from '../../../src/archives/moments/cluster-past.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { historyFlags } from '../../../src/operator/restores/source/source-jobs.ts';
-import { planExpiry } from '../../../src/tools/follow/keeping/plan-keeping.ts';
+import { planExpiry } from '../../../src/tools/changes/keeping/plan-keeping.ts';
 import { parseJob } from '../../../src/tools/jobs/job-flags.ts';
 import { parseHints } from '../../../src/tools/jobs/moment/moment-flags.ts';
 import { clusterOf, restoreOf } from '../../operator/resources/objects.ts';

@@ -1,8 +1,8 @@
 /** Kubernetes' etcd is rolled back by hours, and users keep archives. The stores and the cluster's data stay as they are. */
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
+import { isSound } from '../../../src/operator/resources/backups/restorable.ts';
 import { KEEP_ARCHIVE } from '../../../src/operator/resources/labels.ts';
-import { isSound } from '../../../src/operator/resources/restorable.ts';
 import { patched } from '../../operator/resources/backups.ts';
 import { Chance } from '../soak/random.ts';
 import { type Accident, harm } from './accidents.ts';

@@ -18,7 +18,7 @@ const rules: Readonly<Record<string, Change>> = {
   'missed-data': { file: 'operator/rebuild/missed-data.ts', from: 'return hasWrites(span);', to: 'return false;' },
   'last-changes': { file: 'archives/moments/plan-last.ts', from: '!continuesAfter(base, reach)', to: 'noOlder' },
   'replacing-damaged': {
-    file: 'operator/resources/restorable.ts',
+    file: 'operator/resources/backups/restorable.ts',
     from: 'Bad: { restores: false, isBase: false, isReplaced: true,',
     to: 'Bad: { restores: false, isBase: false, isReplaced: false,',
   },
@@ -51,7 +51,7 @@ const rules: Readonly<Record<string, Change>> = {
     to: '',
   },
   'resetting-pauses': { file: 'operator/changes/renew-job.ts', from: 'countPauses(newest.job, now) < 2', to: 'true' },
-  'key-marks': { file: 'operator/resources/restorable.ts', from: 'isClosed &&', to: 'false &&' },
+  'key-marks': { file: 'operator/resources/backups/restorable.ts', from: 'isClosed &&', to: 'false &&' },
   'waiting-for-keys': {
     file: 'operator/backups/policy/make-up.ts',
     from: 'usesWithKey(regular)',
@@ -63,7 +63,7 @@ const rules: Readonly<Record<string, Change>> = {
     to: 'alone.get(one) ?? []',
   },
   'leaving-archives': {
-    file: 'operator/resources/expired-snapshots.ts',
+    file: 'operator/resources/stores/expired-snapshots.ts',
     from: 'isSingleToDelete(snapshot) || readExpiry',
     to: 'true || readExpiry',
   },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { contentsOf } from '../../../src/archives/stores/namespace-contents.ts';
 import { createLog } from '../../../src/base/log.ts';
-import { findTail } from '../../../src/tools/follow/find-tail.ts';
+import { findTail } from '../../../src/tools/changes/find-tail.ts';
 import { ArchivedCluster, Bucket, minute } from '../../archives/changes/archived-cluster.ts';
 import { atMinute, atRevision, find, last, whole } from '../../archives/moments/find.ts';
 import { closeStandIns, open, refuses, serve } from '../../archives/stores/s3/s3-stand-in.ts';

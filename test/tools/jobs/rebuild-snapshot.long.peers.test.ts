@@ -6,11 +6,11 @@ import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts
 import { readFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { HOUR_MS } from '../../../src/base/time-units.ts';
-import { StoreKeeper } from '../../../src/tools/follow/keeping/store-keeper.ts';
+import { StoreKeeper } from '../../../src/tools/changes/keeping/store-keeper.ts';
 import { stream } from '../../archives/format/samples.ts';
 import { writeHistory } from '../../archives/state/random-history.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { engines, placeFor, put, s3Server, secret, startMember, useStore } from '../follow/following.ts';
+import { engines, placeFor, put, s3Server, secret, startMember, useStore } from '../changes/following.ts';
 import { jobsOf } from './store-jobs.ts';
 
 useStore();

@@ -6,15 +6,15 @@ import { configMaps } from '../../../src/kube/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { LEADER } from '../../../src/operator/resources/labels.ts';
 import { describeUndo } from '../../../src/operator/resources/replacement/undo-words.ts';
-import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
+import { encodeRecord } from '../../../src/operator/resources/space/revision-record.ts';
 import { UsageError } from '../../../src/tools/plugin/flags/flag.ts';
 import { moveLeader } from '../../../src/tools/plugin/move-leader.ts';
 import { recover } from '../../../src/tools/plugin/restore/recover.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
 import { compact, snapshot, stamp } from '../../../src/tools/plugin/runs.ts';
 import { Failure } from '../../../src/tools/plugin/session.ts';
-import { condition, LONG_AGO, Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { condition, LONG_AGO, Place, small } from '../../operator/web-ui/world.ts';
 import { until } from '../../setup/until.ts';
 import { type Command, external, kubeconfigWith, serving, start, type Typing } from './typing.ts';
 

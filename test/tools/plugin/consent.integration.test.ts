@@ -9,11 +9,11 @@ import { raftRecovery } from '../../../src/api/kinds.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { formatRestoreQuestion } from '../../../src/operator/resources/replacement/question.ts';
-import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
+import { encodeRecord } from '../../../src/operator/resources/space/revision-record.ts';
 import { planQuestion } from '../../../src/operator/restores/recovery/asking.ts';
 import { describeQuestion } from '../../../src/tools/plugin/runs.ts';
-import { condition, LONG_AGO, Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { condition, LONG_AGO, Place, small } from '../../operator/web-ui/world.ts';
 import { compiled } from '../../setup/program.ts';
 import { serving } from './typing.ts';
 

@@ -14,8 +14,8 @@ import { moveLeader } from '../../../src/tools/plugin/move-leader.ts';
 import { suspendOrResume } from '../../../src/tools/plugin/suspend.ts';
 import { patientFlags } from '../../etcd/etcdctl.ts';
 import { differing } from '../../operator/clusters/comparison/verdicts.ts';
-import { Place } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane, small } from '../../operator/resources/plane.ts';
+import { Place } from '../../operator/web-ui/world.ts';
 import { forwardingTo, launchWith } from './launch.ts';
 import { kubeconfigWith, serving, start } from './typing.ts';
 

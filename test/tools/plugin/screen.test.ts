@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
-import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { chooseLayout } from '../../../src/tools/plugin/history/change-layouts.ts';
 import { findBursts } from '../../../src/tools/plugin/history/deleted-list.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';

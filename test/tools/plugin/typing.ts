@@ -5,7 +5,7 @@ import { type PluginCommand, parsePluginCommand } from '../../../src/tools/plugi
 import { Screen } from '../../../src/tools/plugin/screen.ts';
 import { Session } from '../../../src/tools/plugin/session.ts';
 import type { ApiServer } from '../../kube/api-server.ts';
-import type { Place } from '../../operator/page/world.ts';
+import type { Place } from '../../operator/web-ui/world.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 /** Keeps what a person would read, and gives that person's answers. */

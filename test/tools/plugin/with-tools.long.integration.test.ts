@@ -18,8 +18,8 @@ import { parsePluginCommand } from '../../../src/tools/plugin/flags/plugin-flags
 import { moveLeader } from '../../../src/tools/plugin/move-leader.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientFlags } from '../../etcd/etcdctl.ts';
-import { Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { Place, small } from '../../operator/web-ui/world.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { forwardingTo, launchWith } from './launch.ts';

@@ -5,11 +5,11 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { isOfOriginal } from '../../resources/archive-ownership.ts';
+import { isOfOriginal } from '../../resources/backups/archive-ownership.ts';
+import { newestFirst, usesOf } from '../../resources/backups/restorable.ts';
 import { INTERIM, REPLACEMENT } from '../../resources/labels.ts';
-import { newestFirst, usesOf } from '../../resources/restorable.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
-import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
+import { hasArchive, markWanted, VERIFIED } from '../verification/verification-status.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
 
 type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;

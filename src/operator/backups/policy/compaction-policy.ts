@@ -16,9 +16,9 @@ import {
   type SpaceObserved,
 } from '../../compaction/near-quota-plan.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';
+import { MADE_AT } from '../../resources/conditions/outcome.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
-import { MADE_AT } from '../../resources/outcome.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { ControllerDefinition } from '../../runtime/runtime-types.ts';
 import { keptRun } from './kept-runs.ts';

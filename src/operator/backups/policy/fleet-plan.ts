@@ -8,11 +8,11 @@ import { maxPolicyName } from '../../../api/scheduled.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { sumUpChanges } from '../../changes/fleet-changes.ts';
-import { troubleOf } from '../../resources/cluster-backups.ts';
+import { troubleOf } from '../../resources/backups/cluster-backups.ts';
+import { isSelected } from '../../resources/backups/selected-clusters.ts';
 import { CLUSTER, FLEET, MANAGED_BY } from '../../resources/labels.ts';
-import { isSelected } from '../../resources/selected-clusters.ts';
 import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { same } from '../../runtime/manifests.ts';
 import { hasSlept, no, type PolicyVerdict, policyStatus, yes } from './policy-status.ts';
 

@@ -4,9 +4,9 @@
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { isBeforeDrop } from '../../resources/holds.ts';
+import { isBeforeDrop } from '../../resources/key-drops/holds.ts';
 import { COPIED_BY, formerPolicyLabel, POLICY } from '../../resources/labels.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { PolicyAction, PolicyObserved } from './policy-types.ts';
 

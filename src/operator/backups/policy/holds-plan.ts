@@ -10,7 +10,7 @@ import {
   describeKeyDrops,
   describeReturn,
   formatAcceptance,
-} from '../../overview/key-drop-words.ts';
+} from '../../health/key-drop-words.ts';
 import {
   buildHoldPatch,
   endOfHold,
@@ -19,7 +19,7 @@ import {
   KEYS_DROPPED,
   listReportedDrops,
   readHold,
-} from '../../resources/holds.ts';
+} from '../../resources/key-drops/holds.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { findComparedTime, listKeyDrops, listWithCopies } from './key-drops.ts';

@@ -10,8 +10,8 @@ import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { revisionStep } from '../../../base/lineage.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { type ArchiveState, judgeWithKey, lacksKey, usesWithKey } from '../../resources/backups/restorable.ts';
 import { BASE, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
-import { type ArchiveState, judgeWithKey, lacksKey, usesWithKey } from '../../resources/restorable.ts';
 import { isAhead, type Kept, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 

@@ -4,10 +4,16 @@ import { DEFAULT_HOLD_PERCENT, type KeyDrop, MAX_HOLDS, MIN_DROPPED_KEYS } from 
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { endOfHold, hasHoldEnded, isBeforeDrop, readHold } from '../../resources/holds.ts';
-import type { KeyCount } from '../../resources/key-counts.ts';
+import {
+  findRestorable,
+  isOutvoted,
+  judgeArchive,
+  newestFirst,
+  usesWithKey,
+} from '../../resources/backups/restorable.ts';
+import { endOfHold, hasHoldEnded, isBeforeDrop, readHold } from '../../resources/key-drops/holds.ts';
+import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 import { ACCEPT_KEY_DROP, INTERIM } from '../../resources/labels.ts';
-import { findRestorable, isOutvoted, judgeArchive, newestFirst, usesWithKey } from '../../resources/restorable.ts';
 import { isAhead } from '../../schedule/index.ts';
 import { type Fall, findBeginning, findFall } from './key-falls.ts';
 import type { PolicyObserved } from './policy-types.ts';

@@ -3,7 +3,7 @@ import { BACK_PERCENT, type KeyDrop } from '../../../api/key-drop.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { DeletionRun } from '../../../archives/contract/follow-report.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
-import type { KeyCount } from '../../resources/key-counts.ts';
+import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 
 /** A person may delete with several commands. */
 const SAME_FALL_MS = 5 * MINUTE_MS;

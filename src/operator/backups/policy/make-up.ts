@@ -4,7 +4,6 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BASE, INTERIM, POLICY, REPLACEMENT, SCHEDULED_AT } from '../../resources/labels.ts';
 import {
   describeState,
   isSound,
@@ -13,7 +12,8 @@ import {
   newestFirst,
   usesOf,
   usesWithKey,
-} from '../../resources/restorable.ts';
+} from '../../resources/backups/restorable.ts';
+import { BASE, INTERIM, POLICY, REPLACEMENT, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MAX_RETRY_MS } from '../../runtime/retry.ts';
 import { isAhead, latestDue, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';

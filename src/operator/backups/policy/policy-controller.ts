@@ -14,7 +14,7 @@ import {
 } from '../../../kube/objects.ts';
 import { byLabel, type Dependencies, type Selections, selections } from '../../resources/dependencies.ts';
 import { POLICY } from '../../resources/labels.ts';
-import { notFound } from '../../resources/not-found.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { isApiRefusal, Refusals } from '../../runtime/refusals.ts';

@@ -5,7 +5,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import {

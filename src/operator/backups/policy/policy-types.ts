@@ -8,7 +8,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import type { SpaceObserved } from '../../compaction/near-quota-plan.ts';
-import type { CountedKeys } from '../../resources/key-counts.ts';
+import type { CountedKeys } from '../../resources/key-drops/key-counts.ts';
 import type { Kept, Retention } from '../../schedule/index.ts';
 import type { Failures } from './policy-failures.ts';
 import type { PolicyVerdict } from './policy-status.ts';

@@ -3,9 +3,9 @@ import { isTrue } from '../../../api/conditions.ts';
 import { baseKeyOf, otherNamespaceOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
+import { isSound, newestFirst } from '../../resources/backups/restorable.ts';
+import { isReading } from '../../resources/conditions/outcome.ts';
 import type { Views } from '../../resources/dependencies.ts';
-import { isReading } from '../../resources/outcome.ts';
-import { isSound, newestFirst } from '../../resources/restorable.ts';
 
 /** Whether a restore reads the snapshot's archive, or is about to. */
 export function isBeingRestored({ restores, snapshots }: Views, key: Key): boolean {

@@ -9,6 +9,7 @@ import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/final
 import { jobs, pods } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import { RevisionMemory } from '../../compaction/revision-history.ts';
+import { writeRecord } from '../../resources/conditions/outcome.ts';
 import {
   allClusters,
   anyCluster,
@@ -17,12 +18,11 @@ import {
   selections,
   type Views,
 } from '../../resources/dependencies.ts';
-import { ARCHIVE_FINALIZER, isOnlyMarked } from '../../resources/expired-snapshots.ts';
 import { runningPods } from '../../resources/jobs/job-state.ts';
 import { OwnedJobs } from '../../resources/jobs/owned-jobs.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
-import { writeRecord } from '../../resources/outcome.ts';
+import { ARCHIVE_FINALIZER, isOnlyMarked } from '../../resources/stores/expired-snapshots.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,

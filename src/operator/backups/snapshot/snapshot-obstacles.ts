@@ -6,10 +6,10 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { notFound } from '../../resources/not-found.ts';
-import type { RunExplanation } from '../../resources/run-reasons.ts';
+import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
 import { whyUnreadable } from '../../resources/stores/store-access.ts';
 import { type StoreFound, storeFor } from '../../resources/stores/store-readiness.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
 export interface Missing extends RunExplanation {

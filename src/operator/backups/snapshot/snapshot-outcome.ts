@@ -3,11 +3,11 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
-import { keyOfArchive } from '../../resources/archive-ownership.ts';
+import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
+import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
-import type { RunReason } from '../../resources/run-reasons.ts';
 import { withRoomCure } from '../../resources/stores/trial-words.ts';
-import { counted, entries } from '../../resources/units.ts';
+import { counted, entries } from '../../resources/words/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { lockOf } from './snapshot-jobs.ts';

@@ -5,7 +5,7 @@ import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts'
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
-import type { RunExplanation } from '../../resources/run-reasons.ts';
+import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
 
 export interface SnapshotFacts {
   readonly startedAt?: Date;

@@ -6,8 +6,8 @@ import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { ExpectedArchive, Presence } from '../../../archives/stores/archive-presence.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { expireCommand } from '../../resources/expired-snapshots.ts';
-import { judgeArchive, newestFirst, WRONG_SIZE } from '../../resources/restorable.ts';
+import { judgeArchive, newestFirst, WRONG_SIZE } from '../../resources/backups/restorable.ts';
+import { expireCommand } from '../../resources/stores/expired-snapshots.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 
 /** What a store has said of some archives. Both lists have the same order. */

@@ -15,10 +15,10 @@ import { dueAt, type KnownArchive } from '../../../archives/stores/survey-archiv
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/conditions/outcome.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { FOUND_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
-import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { runName } from '../../schedule/index.ts';
 import { planSearch } from './earlier-search.ts';
 

@@ -3,9 +3,9 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
 import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/archive-ownership.ts';
+import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/backups/archive-ownership.ts';
+import { provenOutcome } from '../../resources/conditions/outcome.ts';
 import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
-import { provenOutcome } from '../../resources/outcome.ts';
 
 type Snapshot = Live<RaftSnapshot>;
 

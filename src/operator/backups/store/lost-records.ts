@@ -7,7 +7,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { RecordNote } from '../../../archives/stores/record-note.ts';
 import { dueAt, heldAs, type KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { keyInRecord, spareName } from '../../resources/archive-ownership.ts';
+import { keyInRecord, spareName } from '../../resources/backups/archive-ownership.ts';
 import {
   BASE,
   CLUSTER,

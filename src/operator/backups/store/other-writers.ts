@@ -8,7 +8,7 @@ import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Unrecorded } from '../../../archives/stores/unrecorded-archives.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { keyOfArchive, ownsArchive } from '../../resources/archive-ownership.ts';
+import { keyOfArchive, ownsArchive } from '../../resources/backups/archive-ownership.ts';
 import { describeOtherWriter, findUnrecorded } from '../../resources/stores/unrecorded.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { nextAfter, readSchedule, ScheduleError } from '../../schedule/index.ts';

@@ -6,10 +6,10 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
-import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/archive-ownership.ts';
+import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/backups/archive-ownership.ts';
+import { isMarkedMissing } from '../../resources/backups/restorable.ts';
 import type { Views } from '../../resources/dependencies.ts';
-import { losesArchive } from '../../resources/expired-snapshots.ts';
-import { isMarkedMissing } from '../../resources/restorable.ts';
+import { losesArchive } from '../../resources/stores/expired-snapshots.ts';
 import type { Sums } from './store-plan.ts';
 
 /** The archive of a RaftSnapshot in this Kubernetes cluster. */

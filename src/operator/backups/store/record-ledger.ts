@@ -7,7 +7,7 @@ import { MAX_DOUBTED, MAX_SEEN, type RaftSnapshotStore, type RecordLedger } from
 import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/archive-ownership.ts';
+import { idOfArchive, isBroughtBack, keyInRecord } from '../../resources/backups/archive-ownership.ts';
 import { FOUND_BY, isFromVelero } from '../../resources/labels.ts';
 import { isNewStore } from './earlier-search.ts';
 

@@ -10,7 +10,7 @@ import type { Store } from '../../../archives/stores/store.ts';
 import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
-import { keyOfArchive } from '../../resources/archive-ownership.ts';
+import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';

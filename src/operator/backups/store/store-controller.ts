@@ -7,14 +7,14 @@ import { locationOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { isMarkedMissing, usesWithKey } from '../../resources/backups/restorable.ts';
 import { anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { losesArchive } from '../../resources/expired-snapshots.ts';
 import { CHECK } from '../../resources/labels.ts';
-import { isMarkedMissing, usesWithKey } from '../../resources/restorable.ts';
+import { losesArchive } from '../../resources/stores/expired-snapshots.ts';
 import { type Reference, References } from '../../resources/stores/secret-references.ts';
 import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
 import { isUsable } from '../../resources/stores/store-readiness.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';

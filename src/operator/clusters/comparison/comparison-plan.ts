@@ -5,8 +5,8 @@ import { upTo } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { DAY_MS, HOUR_MS } from '../../../base/time-units.ts';
 import { quorumOf } from '../../../engines/engine.ts';
-import { findDifference, isCompared } from '../../resources/odd-members.ts';
-import { isOutvoted, isSound, judgeArchive, newestFirst } from '../../resources/restorable.ts';
+import { isOutvoted, isSound, judgeArchive, newestFirst } from '../../resources/backups/restorable.ts';
+import { findDifference, isCompared } from '../../resources/members/odd-members.ts';
 import { isAhead } from '../../schedule/index.ts';
 
 /** Daily snapshots end a little less than a day apart on every other day. */

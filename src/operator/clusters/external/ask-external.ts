@@ -3,7 +3,7 @@ import type { ExternalCluster } from '../../../api/cluster.ts';
 import { type Endpoint, type Engine, knowsLeader } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { ExternalPolls } from '../../resources/external-members/external-polls.ts';
-import { inOrder, type Maintained, type Postponed, type Present } from '../cluster/members/ask-members.ts';
+import { inOrder, type Maintained, type Postponed, type Present } from '../managed/members/ask-members.ts';
 
 const ASK_TIMEOUT_MS = 2_000;
 const LIST_TIMEOUT_MS = 5_000;

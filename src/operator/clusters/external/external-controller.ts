@@ -12,14 +12,14 @@ import { targetName } from '../../../api/restore.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict } from '../../../kube/errors.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf } from '../../../kube/objects.ts';
-import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
-import { findDueTime } from '../../resources/cluster-backups.ts';
+import { changesHealth, changesProblem, recordHealth } from '../../health/health.ts';
+import { findDueTime } from '../../resources/backups/cluster-backups.ts';
+import { findRelated, watchRelated } from '../../resources/backups/related.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
 import type { Seen } from '../../resources/external-members/external-members.ts';
-import { Growth } from '../../resources/growth.ts';
-import { findRelated, watchRelated } from '../../resources/related.ts';
 import { holderEnded } from '../../resources/replacement/lock.ts';
-import { findFullest } from '../../resources/space.ts';
+import { Growth } from '../../resources/space/growth.ts';
+import { findFullest } from '../../resources/space/space.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -27,7 +27,7 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
-import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
+import { clusterEvents, worthWriting } from '../managed/shared-status.ts';
 import { externalStatus, isTwinRecorded, scaleEvent } from './external-status.ts';
 import { twinOf } from './twin.ts';
 

@@ -16,13 +16,13 @@ import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { backedUp, lastSnapshot, nextSnapshot } from '../../resources/cluster-backups.ts';
+import { backedUp, lastSnapshot, nextSnapshot } from '../../resources/backups/cluster-backups.ts';
 import type { ExternalMember, Seen } from '../../resources/external-members/external-members.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
-import { findQuota } from '../../resources/space.ts';
+import { findQuota } from '../../resources/space/space.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { certificatesOf, endsSoon } from '../../tls/inspect-secret.ts';
-import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../cluster/shared-status.ts';
+import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../managed/shared-status.ts';
 
 export interface ExternalObserved {
   readonly cluster: Live<ExternalCluster>;

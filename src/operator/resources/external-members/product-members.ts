@@ -4,7 +4,7 @@ import { markOpenBao } from '../../../api/external.ts';
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { Autopilot, PilotedServer, ServerState } from '../../../engines/products/product.ts';
 import { type Answered, oneOf, serves } from '../../../engines/products/troubles.ts';
-import { counted } from '../units.ts';
+import { counted } from '../words/units.ts';
 import type { ExternalMember, Seen } from './external-members.ts';
 
 type Heard = Answered & { readonly trouble: EngineError | undefined };

@@ -34,6 +34,17 @@ import type {
   VolumeProjection,
 } from '../../../kube/shapes.ts';
 import { hashOf } from '../../runtime/manifests.ts';
+import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
+import { ASIDE_VOLUME } from '../names.ts';
+import { listBulkVariables } from '../pods/bulk-variables.ts';
+import { withNamespaceGuard } from '../pods/guarded-container.ts';
+import { mergeInherited, withInherited } from '../pods/inheritance.ts';
+import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
+import { jobResources } from '../pods/pod-resources.ts';
+import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
+import { JOB_CONTAINER } from '../pods/pods.ts';
+import { containerSecurityContext, type PodSettings } from '../pods/restricted.ts';
+import { storeEnvironment, storeMounts, storeVolumes } from '../stores/store-access.ts';
 import {
   certificatesAt,
   certificatesMount,
@@ -42,18 +53,7 @@ import {
   givenVolume,
   jobRoles,
   rootSecretName,
-} from '../certificates.ts';
-import { mergeInherited, withInherited } from '../inheritance.ts';
-import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
-import { ASIDE_VOLUME } from '../names.ts';
-import { listBulkVariables } from '../pods/bulk-variables.ts';
-import { withNamespaceGuard } from '../pods/guarded-container.ts';
-import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
-import { jobResources } from '../pods/pod-resources.ts';
-import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
-import { JOB_CONTAINER } from '../pods/pods.ts';
-import { containerSecurityContext, type PodSettings } from '../pods/restricted.ts';
-import { storeEnvironment, storeMounts, storeVolumes } from '../stores/store-access.ts';
+} from '../tls/certificates.ts';
 import { POINTLESS } from './job-state.ts';
 import {
   listStoreMounts,

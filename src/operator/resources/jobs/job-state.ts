@@ -13,12 +13,12 @@ import type { Job, Pod } from '../../../kube/kinds.ts';
 import { controllerOf, isOwnedBy, type Live, type Manifest } from '../../../kube/objects.ts';
 import { inShort } from '../../runtime/event-words.ts';
 import { isAhead } from '../../schedule/index.ts';
-import { adviseMarks, demandsMarks } from '../inheritance.ts';
 import { STORE, TEMPLATE } from '../labels.ts';
 import { formatSteps, isAttachedElsewhere, releaseVolumeSteps } from '../pods/dead-node.ts';
+import { adviseMarks, demandsMarks } from '../pods/inheritance.ts';
 import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
-import { isMisplaced, type RefusedPods } from '../refused-pods.ts';
+import { isMisplaced, type RefusedPods } from '../scheduling/refused-pods.ts';
 
 /** Exit statuses that say that another try is pointless: a corrupt archive stays corrupt. */
 export const POINTLESS = [2, 3];

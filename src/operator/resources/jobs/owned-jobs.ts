@@ -14,9 +14,9 @@ import { Polls } from '../../runtime/polls.ts';
 import { Refusals } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
 import { deleteCascading } from '../../runtime/writes.ts';
-import { createJob } from '../claim-node.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { PodRefusals, withoutPods } from '../refused-pods.ts';
+import { createJob } from '../scheduling/claim-node.ts';
+import { PodRefusals, withoutPods } from '../scheduling/refused-pods.ts';
 import { type JobAction, type JobsObserved, lookAgainMs } from './job-state.ts';
 import { deleteLeftWork } from './left-work.ts';
 

@@ -10,7 +10,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { type KubeObject, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies, Views } from '../dependencies.ts';
 import { writeClusterStatus } from '../dependencies.ts';
-import { isCure } from '../space.ts';
+import { isCure } from '../space/space.ts';
 import { OWN_DEADLINE_MS, STANDSTILL_MS } from './deadlines.ts';
 import { decodeRestoreState, hadNoData } from './restore-state.ts';
 

@@ -4,7 +4,7 @@ import type { BackupUsersCause } from '../../../api/restore.ts';
 import type { RestoreRules } from '../../../base/lineage.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { compareVersions, orderedVersion, parseVersion } from '../../../engines/versions.ts';
-import { counted } from '../units.ts';
+import { counted } from '../words/units.ts';
 
 /** Locks, elections and sessions have shorter leases. Longer ones hold data, such as the events of a Kubernetes. */
 const SHORT_LEASE_SECONDS = 600;

@@ -2,8 +2,8 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftRecovery } from '../../../api/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { lineageOfStatus } from '../clients/users-state.ts';
 import type { Views } from '../dependencies.ts';
-import { lineageOfStatus } from '../users-state.ts';
 import { holderEnded, replacementOf } from './lock.ts';
 
 /**

@@ -5,7 +5,7 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { describeUnknownAt } from '../../../api/unknown-fields.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import type { KubeObject, Live, ObjectRef } from '../../../kube/objects.ts';
-import { notFound } from '../not-found.ts';
+import { notFound } from '../words/not-found.ts';
 
 export type StoreFound<More = typeof STORE_READ_ONLY> =
   | { readonly store: Live<RaftSnapshotStore>; readonly reason?: undefined }

@@ -1,6 +1,6 @@
 /** What the trial of a store means for its users, in the condition `Ready` and in `check`. Pure. */
 import type { StoreTrial } from '../../../api/store.ts';
-import { expireCommand } from '../expired-snapshots.ts';
+import { expireCommand } from './expired-snapshots.ts';
 
 const faults = {
   Saves: 'its trial has failed, so snapshots will probably fail',

@@ -7,7 +7,7 @@ import type { RaftRestore } from '../../../api/restore.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import type { RunExplanation } from '../../resources/run-reasons.ts';
+import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
 import type { ReplacedMembers } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';

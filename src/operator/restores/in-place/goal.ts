@@ -4,7 +4,7 @@ import type { KeptAside } from '../../../api/cluster-status.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import { type Replacement, toOrigin } from '../../../api/restore.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
-import { notFound } from '../../resources/not-found.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { keepersOf } from '../source/named-archive.ts';
 /** Undefined: the source has to be read first. */

@@ -8,7 +8,7 @@ import { storeNameOf, targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { releaseLock } from '../../resources/replacement/lock.ts';
-import { findSmallestDisk } from '../../resources/restore-disk.ts';
+import { findSmallestDisk } from '../../resources/space/restore-disk.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ExistingObserved, Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { isObstacle, isOrderedFor } from '../existing-cluster/existing-cluster.ts';

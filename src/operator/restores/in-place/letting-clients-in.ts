@@ -6,7 +6,7 @@
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
 import { targetName } from '../../../api/restore.ts';
 import { leaseLimitOf } from '../../../base/lineage.ts';
-import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
+import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
 import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
@@ -19,7 +19,7 @@ import {
 import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { describeUndo } from '../../resources/replacement/undo-words.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { findCure, isFull } from '../replacement/replaced-members.ts';

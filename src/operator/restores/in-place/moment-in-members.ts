@@ -8,7 +8,7 @@ import { ownedBy } from '../../../kube/objects.ts';
 import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { LINEAGE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ExistingObserved } from '../existing-cluster/existing-cluster.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';

@@ -7,7 +7,7 @@ import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
-import { templateAnnotations } from '../../clusters/cluster/updates/template-revision.ts';
+import { templateAnnotations } from '../../clusters/managed/updates/template-revision.ts';
 import type { RevisionMemory } from '../../compaction/revision-history.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { isMember, TEMPLATE } from '../../resources/labels.ts';

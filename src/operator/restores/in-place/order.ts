@@ -9,11 +9,11 @@ import type { RaftRestore } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { notFound } from '../../resources/not-found.ts';
 import { isOfRecovery } from '../../resources/replacement/kept-aside.ts';
 import { holderName } from '../../resources/replacement/lock.ts';
 import { formatRestoreQuestion, REBUILD } from '../../resources/replacement/question.ts';
 import { readNotedRestores } from '../../resources/replacement/restores-note.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 

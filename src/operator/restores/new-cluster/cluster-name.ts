@@ -4,9 +4,9 @@ import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
 import { RESTORE, RESTORE_UID } from '../../resources/labels.ts';
 import { DISK, ordinalOf } from '../../resources/names.ts';
-import type { RunExplanation } from '../../resources/run-reasons.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import { newClusterOf } from './new-cluster-types.ts';
 export interface Taken extends RunExplanation {
@@ -33,7 +33,7 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
     };
   }
   // Disks of any ordinal are in the way: a cluster that starts from an archive accepts no disk that has data
-  // (`operator/clusters/cluster/objects/cluster-ownership.ts`).
+  // (`operator/clusters/managed/objects/cluster-ownership.ts`).
   const left = target ? [] : disks.filter(({ metadata }) => ordinalOf(name, metadata.name, `${DISK}-`) !== undefined);
   if (left.length === 0) return undefined;
   const names = left.map(({ metadata }) => metadata.name).join(', ');

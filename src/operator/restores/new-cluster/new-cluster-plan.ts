@@ -12,8 +12,8 @@ import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
-import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
-import { type Ancestor, withMarksCure } from '../../resources/inheritance.ts';
+import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
+import { isRunReason } from '../../resources/conditions/run-reasons.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
 import {
   NO_CLAIM,
@@ -25,6 +25,7 @@ import {
   RESTORE_UID,
 } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
+import { type Ancestor, withMarksCure } from '../../resources/pods/inheritance.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
 import {
   chooseLeaseEnds,
@@ -32,8 +33,7 @@ import {
   OLD_MEMBERS_MAY_FALL,
   willFollowRules,
 } from '../../resources/replacement/restore-rules.ts';
-import { isRunReason } from '../../resources/run-reasons.ts';
-import { counted, listedMember } from '../../resources/units.ts';
+import { counted, listedMember } from '../../resources/words/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
   allBytesOf,

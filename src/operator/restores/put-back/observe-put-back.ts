@@ -3,9 +3,9 @@
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
-import { listClients } from '../../clusters/cluster/list-clients.ts';
+import { listClients } from '../../clusters/managed/list-clients.ts';
 import type { RevisionMemory } from '../../compaction/revision-history.ts';
-import { nameClients, selectsKeysOf } from '../../resources/affected-clients.ts';
+import { nameClients, selectsKeysOf } from '../../resources/clients/affected-clients.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import type { ExistingFacts } from '../existing-cluster/existing-cluster.ts';
 import { observeSafety } from '../source/safety-snapshot.ts';

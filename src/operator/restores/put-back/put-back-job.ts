@@ -8,7 +8,7 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { changesFlag, checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
-import { clientUrls } from '../../resources/client-urls.ts';
+import { clientUrls } from '../../resources/clients/client-urls.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { RESTORE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';

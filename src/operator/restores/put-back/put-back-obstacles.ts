@@ -4,7 +4,7 @@ import { isExternal, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { type RaftRestore, type RaftRestoreStatus, targetName } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { notFound } from '../../resources/not-found.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';

@@ -7,11 +7,11 @@ import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { findDataTime } from '../../overview/past-words.ts';
-import { formatUtc } from '../../overview/time-words.ts';
-import { adviseRestart, mayAffectCaches } from '../../resources/affected-clients.ts';
-import { compactsByFlag, findQuotaGuard, RETENTION_FLAG } from '../../resources/quota-guard.ts';
-import { counted } from '../../resources/units.ts';
+import { findDataTime } from '../../health/past-words.ts';
+import { formatUtc } from '../../health/time-words.ts';
+import { adviseRestart, mayAffectCaches } from '../../resources/clients/affected-clients.ts';
+import { compactsByFlag, findQuotaGuard, RETENTION_FLAG } from '../../resources/space/quota-guard.ts';
+import { counted } from '../../resources/words/units.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
 import type { PutBackContext } from './put-back-types.ts';
 

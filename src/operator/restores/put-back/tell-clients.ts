@@ -7,7 +7,7 @@ import { raftClient } from '../../../api/kinds.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import { isNotFound } from '../../../kube/errors.ts';
 import { keyBeside, type Live } from '../../../kube/objects.ts';
-import { selectsKeysOf } from '../../resources/affected-clients.ts';
+import { selectsKeysOf } from '../../resources/clients/affected-clients.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 

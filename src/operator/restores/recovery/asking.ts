@@ -3,7 +3,7 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRecoveryStatus } from '../../../api/recovery.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { listOddMembers } from '../../resources/odd-members.ts';
+import { listOddMembers } from '../../resources/members/odd-members.ts';
 import { formatRecoveryQuestion } from '../../resources/replacement/question.ts';
 import { describeChoice, describeStored, formatSource, mayLoseLess } from './changes-instead.ts';
 import { planStatus } from './recovery-status.ts';

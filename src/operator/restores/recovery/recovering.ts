@@ -13,7 +13,8 @@ import { type LastWords, leaseLimitOf, parseLastWords, raisedAbove } from '../..
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
+import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
+import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { diskOf, memberNames } from '../../resources/names.ts';
 import { endsOf, obstacleOf } from '../../resources/pods/pods.ts';
@@ -26,7 +27,6 @@ import {
   followsRules,
   OLD_MEMBERS_KEEP_LEASES,
 } from '../../resources/replacement/restore-rules.ts';
-import type { RunReason } from '../../resources/run-reasons.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';

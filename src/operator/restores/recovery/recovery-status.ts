@@ -3,7 +3,7 @@
 import { findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, RecoveryState } from '../../../api/recovery.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { RunReason } from '../../resources/run-reasons.ts';
+import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';

@@ -6,12 +6,12 @@ import type { RaftRecoveryStatus, ReturnedMember } from '../../../api/recovery.t
 import { type LastWords, parseLastWords } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { adviseRestart, nameClients } from '../../resources/affected-clients.ts';
+import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { endsOf } from '../../resources/pods/pods.ts';
 import { releaseLock } from '../../resources/replacement/lock.ts';
 import { describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
-import { counted } from '../../resources/units.ts';
+import { counted } from '../../resources/words/units.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { LOOK_AGAIN_MS } from './asking.ts';
 import { describeLeftInStore } from './changes-instead.ts';

@@ -10,9 +10,9 @@ import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { MEMBER } from '../../resources/labels.ts';
+import { hasUsedClaim } from '../../resources/members/used-claims.ts';
 import { diskOf } from '../../resources/names.ts';
 import { endsOf, findOwn, podReady, runsUnready } from '../../resources/pods/pods.ts';
-import { hasUsedClaim } from '../../resources/used-claims.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { RecoveryObserved } from './recovery-types.ts';
 

@@ -21,8 +21,8 @@ import {
 } from '../../../engines/engine.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
-import { isPrepared } from '../../clusters/cluster/members/cluster-members.ts';
-import { awaitsKubelet } from '../../clusters/cluster/members/quorum.ts';
+import { isPrepared } from '../../clusters/managed/members/cluster-members.ts';
+import { awaitsKubelet } from '../../clusters/managed/members/quorum.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { isOnSilentNode } from '../../resources/pods/dead-node.ts';

@@ -12,10 +12,10 @@ import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { orderedVersion } from '../../../engines/versions.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { rootSecretName } from '../../resources/certificates.ts';
 import { COPIES_IN_RESTORE_TEST, sizeMember } from '../../resources/pods/sizing.ts';
-import { holdsData, type RestoreDisk } from '../../resources/restore-disk.ts';
-import { inUnits } from '../../resources/units.ts';
+import { holdsData, type RestoreDisk } from '../../resources/space/restore-disk.ts';
+import { rootSecretName } from '../../resources/tls/certificates.ts';
+import { inUnits } from '../../resources/words/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
 /** What an archive holds, as its verification found it. A stored status may lack some of these fields. */

@@ -7,12 +7,12 @@ import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { losesArchive } from '../../resources/expired-snapshots.ts';
+import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
 import type { JobInput } from '../../resources/jobs/job-manifest.ts';
 import { diskOf } from '../../resources/names.ts';
-import { notFound } from '../../resources/not-found.ts';
 import { podReady } from '../../resources/pods/pods.ts';
-import type { RunExplanation } from '../../resources/run-reasons.ts';
+import { losesArchive } from '../../resources/stores/expired-snapshots.ts';
+import { notFound } from '../../resources/words/not-found.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
 

@@ -17,14 +17,14 @@ import { OUTVOTED_WORDS } from '../../../archives/stores/judge-use.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
 import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
+import { isOutvoted } from '../../resources/backups/restorable.ts';
+import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { currentJob, expiries, remedy, withCure } from '../../resources/jobs/job-state.ts';
 import { PROOF } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
-import { isOutvoted } from '../../resources/restorable.ts';
-import type { RunReason } from '../../resources/run-reasons.ts';
 import { describeStoreAccess, whyUnreadable } from '../../resources/stores/store-access.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
-import { counted, heldWords } from '../../resources/units.ts';
+import { counted, heldWords } from '../../resources/words/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import {

@@ -10,10 +10,10 @@ import {
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { findCrowdedNode } from '../../overview/majority.ts';
-import type { FindingId } from '../../overview/weights.ts';
-import { findDifference, isCompared } from '../../resources/odd-members.ts';
-import { findFullest, findQuota } from '../../resources/space.ts';
+import { findCrowdedNode } from '../../health/majority.ts';
+import type { FindingId } from '../../health/weights.ts';
+import { findDifference, isCompared } from '../../resources/members/odd-members.ts';
+import { findFullest, findQuota } from '../../resources/space/space.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
 export interface MeasuredCluster {

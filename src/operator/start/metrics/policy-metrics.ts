@@ -7,8 +7,8 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber, isProvable } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
-import { findLastBefore, listReportedDrops } from '../../resources/holds.ts';
-import { describeFault } from '../../resources/restorable.ts';
+import { describeFault } from '../../resources/backups/restorable.ts';
+import { findLastBefore, listReportedDrops } from '../../resources/key-drops/holds.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 

@@ -6,7 +6,7 @@ import { type AnyCluster, isExternal, type RaftCluster } from '../../../api/clus
 import { type Explanation, upTo } from '../../../api/conditions.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { wantsUsers } from '../../resources/users-state.ts';
+import { wantsUsers } from '../../resources/clients/users-state.ts';
 
 /** Two such lists leave room for the rest of a condition's message. */
 const MAX_LIST_LENGTH = 1400;

@@ -1,5 +1,5 @@
 /** How both command lines print what fills a database: one screen for people, or data for programs. Pure. */
-import { counted, inUnits } from '../../../operator/resources/units.ts';
+import { counted, inUnits } from '../../../operator/resources/words/units.ts';
 import { isText, keyText } from '../change-lines.ts';
 import type { Breakdown, Usage } from './measure-usage.ts';
 import { addUp, type Counts, measureBytes, type Share } from './shares.ts';

@@ -11,7 +11,7 @@ import {
 import { environmentOf, type StorePart, variablePrefix } from '../../../archives/stores/source-and-target.ts';
 import { doWithoutLastCompiler, spareMemoryAtRest } from '../../../base/release-memory.ts';
 import { unknownEngine } from '../../../engines/engine.ts';
-import { follow, type OpenedStore } from '../../follow/follow.ts';
+import { follow, type OpenedStore } from '../../changes/follow.ts';
 import type { Job, RunVerb } from '../job.ts';
 import { UsageError } from '../job-flags.ts';
 import { keysFrom, packingFrom, storeFrom } from '../store-from-env.ts';

@@ -2,11 +2,11 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { findDivergence } from '../../../operator/overview/disk-troubles.ts';
-import { findDifferenceTrouble } from '../../../operator/overview/member-troubles.ts';
-import { fromNow } from '../../../operator/overview/time-words.ts';
-import { isCompared } from '../../../operator/resources/odd-members.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { findDivergence } from '../../../operator/health/disk-troubles.ts';
+import { findDifferenceTrouble } from '../../../operator/health/member-troubles.ts';
+import { fromNow } from '../../../operator/health/time-words.ts';
+import { isCompared } from '../../../operator/resources/members/odd-members.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 
 const MAX_AGE_MS = 2 * DAY_MS;

@@ -1,6 +1,6 @@
 /** What else has to be kept if the cluster holds the data of a Kubernetes? Pure. */
 import { isExternal } from '../../../api/cluster.ts';
-import { areOfKubernetes } from '../../../operator/overview/put-back-words.ts';
+import { areOfKubernetes } from '../../../operator/health/put-back-words.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 
 export const holdsKubernetes = ({ around }: CheckFacts): boolean =>

@@ -2,10 +2,10 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../kube/kinds.ts';
-import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
-import { namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import type { ClusterDetails, ShownFinding } from '../../../operator/overview/shown.ts';
+import { namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import type { ClusterDetails, ShownFinding } from '../../../operator/health/shown.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
+import type { Surroundings } from '../../../operator/screens/cluster-details.ts';
 import type { MemberTimes } from './member-times.ts';
 import type { CaSecrets } from './read-ca.ts';
 

@@ -1,5 +1,5 @@
 /** Does a service outside this Kubernetes hear that backups work? Pure. */
-import { HEARTBEAT_WITHHELD } from '../../../operator/resources/cluster-backups.ts';
+import { HEARTBEAT_WITHHELD } from '../../../operator/resources/backups/cluster-backups.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 
 export function checkHeartbeat({ details: { heartbeat } }: CheckFacts): CheckFinding | undefined {

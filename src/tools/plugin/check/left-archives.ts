@@ -2,12 +2,12 @@
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { newestFirst } from '../../../operator/resources/backups/restorable.ts';
 import { COPIED_BY, FIND_ARCHIVES, FOUND_BY, INHERITED_IN, POLICY } from '../../../operator/resources/labels.ts';
-import { newestFirst } from '../../../operator/resources/restorable.ts';
+import { expireCommand } from '../../../operator/resources/stores/expired-snapshots.ts';
 import { findUnrecorded } from '../../../operator/resources/stores/unrecorded.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findingsFor, joinNames, pickWorst } from './finding.ts';
 
 const MAX_NAMED = 3;

@@ -5,11 +5,11 @@ import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { findLastMoment, isOverLimit } from '../../../operator/overview/changes-words.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { isProofTrouble } from '../../../operator/overview/findings/proof-findings.ts';
-import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
-import { fromNow, spanWords } from '../../../operator/overview/time-words.ts';
+import { findLastMoment, isOverLimit } from '../../../operator/health/changes-words.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { isProofTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { adviseOnStore } from '../../../operator/health/store-troubles.ts';
+import { fromNow, spanWords } from '../../../operator/health/time-words.ts';
 import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';
 import {
   adviseResuming,

@@ -2,9 +2,9 @@
 
 import { hibernates, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kinds.ts';
-import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { countSpare, groupByPlace, listVoters } from '../../../operator/overview/majority.ts';
-import type { ShownFinding } from '../../../operator/overview/shown.ts';
+import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { countSpare, groupByPlace, listVoters } from '../../../operator/health/majority.ts';
+import type { ShownFinding } from '../../../operator/health/shown.ts';
 import { acceptsPod, ZONE_LABEL } from '../nodes.ts';
 import { type CheckFacts, type CheckFinding, findingsFor, findMissingRight, joinNames } from './finding.ts';
 

@@ -4,7 +4,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pause, systemClock } from '../../../base/clock.ts';
 import { ports } from '../../../engines/member-flags.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
+import type { Named } from '../../../operator/health/shown.ts';
 import { askMetrics } from '../member-metrics.ts';
 import { forwardPort } from '../port-forward.ts';
 import { isForbidden, type Session } from '../session.ts';

@@ -5,13 +5,13 @@ import type { PodTemplate } from '../../../api/pod.ts';
 import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
-import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
-import { selectOwn } from '../../../operator/overview/related.ts';
-import { seedNameOf } from '../../../operator/resources/ca-seed.ts';
-import { rootSecretName, secretNames } from '../../../operator/resources/certificates.ts';
+import { selectOwn } from '../../../operator/health/related.ts';
+import { wantsUsers } from '../../../operator/resources/clients/users-state.ts';
 import { FLEET } from '../../../operator/resources/labels.ts';
 import { trustOf } from '../../../operator/resources/stores/store-access.ts';
-import { wantsUsers } from '../../../operator/resources/users-state.ts';
+import { seedNameOf } from '../../../operator/resources/tls/ca-seed.ts';
+import { rootSecretName, secretNames } from '../../../operator/resources/tls/certificates.ts';
+import type { Surroundings } from '../../../operator/screens/cluster-details.ts';
 import type { CaSecrets } from './read-ca.ts';
 
 /** `around`: the objects of the cluster's namespace. Those of other clusters do not count. */

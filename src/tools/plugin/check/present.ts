@@ -1,7 +1,7 @@
 /** What is wrong already, by the cluster's findings. The other lines say what would happen. Pure. */
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { isProofTrouble } from '../../../operator/overview/findings/proof-findings.ts';
-import { describeState, type ShownFinding } from '../../../operator/overview/shown.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { isProofTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { describeState, type ShownFinding } from '../../../operator/health/shown.ts';
 import { type CheckFacts, type CheckFinding, describeWithCommand, findingsFor, isBriefInStatus } from './finding.ts';
 
 /** `lines`: the answers of the other lines. A trouble that one of them reports as a problem is not counted again, unless it is an outage. */

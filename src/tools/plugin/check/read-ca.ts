@@ -1,7 +1,7 @@
 /** Reads the Secrets that hold the CA of a cluster. */
 import { type AnyCluster, isOwn } from '../../../api/cluster.ts';
 import { type Secret, secrets } from '../../../kube/kinds.ts';
-import { secretNames } from '../../../operator/resources/certificates.ts';
+import { secretNames } from '../../../operator/resources/tls/certificates.ts';
 import { isForbidden, type Session } from '../session.ts';
 
 /** Each is absent if it does not exist. */

@@ -5,9 +5,9 @@ import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { takenAt } from '../../../operator/overview/lost-histories.ts';
-import { fromNow } from '../../../operator/overview/time-words.ts';
+import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { takenAt } from '../../../operator/health/lost-histories.ts';
+import { fromNow } from '../../../operator/health/time-words.ts';
 import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
 import {
   type Choice,
@@ -16,13 +16,13 @@ import {
   type StoreAnswer,
   toAnswer,
 } from '../../../operator/rebuild/choose-backup.ts';
-import { isRestored } from '../../../operator/resources/cluster-backups.ts';
+import { isRestored } from '../../../operator/resources/backups/cluster-backups.ts';
+import { judgeArchive, lacksKey, newestFirst, usesWithKey } from '../../../operator/resources/backups/restorable.ts';
 import { ACCEPT_LOSS, ANY_LOSS, acceptsAnyLoss } from '../../../operator/resources/labels.ts';
 import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
-import { judgeArchive, lacksKey, newestFirst, usesWithKey } from '../../../operator/resources/restorable.ts';
-import { fitsNewDisks } from '../../../operator/resources/restore-disk.ts';
+import { fitsNewDisks } from '../../../operator/resources/space/restore-disk.ts';
 import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
-import { inUnits } from '../../../operator/resources/units.ts';
+import { inUnits } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { checkStores } from './upkeep.ts';
 

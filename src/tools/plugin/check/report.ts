@@ -1,7 +1,7 @@
 /** All lines of `check` for one cluster, as data and as a screen. Pure. */
 import { isOwn, type RaftCluster } from '../../../api/cluster.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import type { Named } from '../../../operator/health/shown.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import { type Screen, type Tone, wrapped } from '../screen.ts';
 import { checkAgreement } from './agreement.ts';
 import { checkClocks } from './clocks.ts';

@@ -5,9 +5,9 @@ import { retentionOf } from '../../../api/copies.ts';
 import type { AnySnapshotPolicy } from '../../../api/policy.ts';
 import { type FilledRetention, fillRetention, hasPeriods } from '../../../api/retention.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { kubectlCommand, namedAs } from '../../../operator/health/cluster-state.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import {
   nextAfter,
   type PeriodRule,

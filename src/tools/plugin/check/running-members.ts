@@ -1,7 +1,7 @@
 /** What the members run with. It differs from the spec while a change waits, or cannot be made. Pure. */
 import { hibernates } from '../../../api/cluster.ts';
 import { type PersistentVolumeClaim, pods as podKind } from '../../../kube/kinds.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { diskOf } from '../../../operator/resources/names.ts';
 import { findOwn } from '../../../operator/resources/pods/pods.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight } from './finding.ts';

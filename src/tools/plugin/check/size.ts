@@ -3,9 +3,9 @@ import { quotaOf, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { persistentVolumeClaims } from '../../../kube/kinds.ts';
 import { quantity } from '../../../kube/quantity.ts';
-import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { describeLimit, loadAtQuota, sizeMember } from '../../../operator/resources/pods/sizing.ts';
-import { inUnits } from '../../../operator/resources/units.ts';
+import { inUnits } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { advisePending, findUnseenPod, listRunning, type RunningMember, readFlag } from './running-members.ts';
 

@@ -1,8 +1,8 @@
 /** Are the members' disks and network fast enough? Pure. */
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { spanWords } from '../../../operator/overview/time-words.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { spanWords } from '../../../operator/health/time-words.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, joinNames } from './finding.ts';
 import { type Buckets, countSamples, estimateQuantileMs, MIN_SAMPLES } from './histograms.ts';
 import type { MeasuredTimes } from './member-times.ts';

@@ -13,24 +13,24 @@ import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { findSpaceTrouble } from '../../../operator/overview/findings/space-findings.ts';
-import { policyRow } from '../../../operator/overview/rows.ts';
-import { adviseOnStore } from '../../../operator/overview/store-troubles.ts';
-import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
-import { isArchiveKept, ownsArchive } from '../../../operator/resources/archive-ownership.ts';
-import { expireCommand } from '../../../operator/resources/expired-snapshots.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { findSpaceTrouble } from '../../../operator/health/findings/space-findings.ts';
+import { policyRow } from '../../../operator/health/rows.ts';
+import { adviseOnStore } from '../../../operator/health/store-troubles.ts';
+import { describeTimeLeft, fromNow, spanWords } from '../../../operator/health/time-words.ts';
+import { isArchiveKept, ownsArchive } from '../../../operator/resources/backups/archive-ownership.ts';
+import { isSound, judgeArchive, newestFirst } from '../../../operator/resources/backups/restorable.ts';
 import { CHECK } from '../../../operator/resources/labels.ts';
 import {
   compactsByFlag,
   findQuotaGuard,
   isRetentionOn,
   RETENTION_FLAG,
-} from '../../../operator/resources/quota-guard.ts';
-import { isSound, judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
+} from '../../../operator/resources/space/quota-guard.ts';
+import { expireCommand } from '../../../operator/resources/stores/expired-snapshots.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
-import { counted, inUnits } from '../../../operator/resources/units.ts';
+import { counted, inUnits } from '../../../operator/resources/words/units.ts';
 import { holdsKubernetes } from './control-plane.ts';
 import {
   adviseResuming,

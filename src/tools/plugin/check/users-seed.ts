@@ -1,8 +1,8 @@
 /** Whether a seed that the user provides would give a rebuilt cluster its present CA. The operator sees to its own copy. Pure. */
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { kubectlCommand } from '../../../operator/overview/cluster-state.ts';
-import { isOwnSeed, isSeedCurrent, seedNameOf } from '../../../operator/resources/ca-seed.ts';
-import { secretNames } from '../../../operator/resources/certificates.ts';
+import { kubectlCommand } from '../../../operator/health/cluster-state.ts';
+import { isOwnSeed, isSeedCurrent, seedNameOf } from '../../../operator/resources/tls/ca-seed.ts';
+import { secretNames } from '../../../operator/resources/tls/certificates.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 
 export function checkUsersSeed({ ca }: Pick<CheckFacts, 'ca'>, cluster: RaftCluster): CheckFinding | undefined {

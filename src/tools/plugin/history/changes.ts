@@ -3,8 +3,8 @@
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { quoteWord } from '../../../operator/overview/context-flag.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { quoteWord } from '../../../operator/health/context-flag.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
 import { toKeyFilter } from '../../archive/history/key-filter.ts';

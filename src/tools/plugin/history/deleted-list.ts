@@ -6,7 +6,7 @@ import { findKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { openShiftTokens } from '../../../archives/kubernetes/openshift-resources.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { timeText } from '../../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../../archive/history/deleted-objects.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';

@@ -3,7 +3,7 @@ import type { ChangesStatus } from '../../../api/changes.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import { raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { findAroundDrop, findLastBefore } from '../../../operator/resources/holds.ts';
+import { findAroundDrop, findLastBefore } from '../../../operator/resources/key-drops/holds.ts';
 import type { Bound } from '../../archive/history-flags.ts';
 import type { Session } from '../session.ts';
 import type { DropArchive } from './whole-history.ts';

@@ -1,8 +1,8 @@
 /** An object of Kubernetes, in the words that `undelete` takes. Pure. */
 import { kindOfKey, matchesKind, type ObjectKey, qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { quoteWord } from '../../../operator/overview/context-flag.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { quoteWord } from '../../../operator/health/context-flag.ts';
+import type { Named } from '../../../operator/health/shown.ts';
 import { plain } from '../screen.ts';
 
 type Located = ObjectKey & { readonly etcdPrefix?: string | undefined };

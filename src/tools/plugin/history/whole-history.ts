@@ -7,7 +7,7 @@ import type { HistoryOptions } from '../../../archives/state/open-history.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { joinTimes } from '../../../base/revision-times.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { kubectlCommand, namedAs } from '../../../operator/health/cluster-state.ts';
 import { declaredNameOf } from '../../../operator/resources/labels.ts';
 import { spanOf } from '../../archive/history/list-changes.ts';
 import { findArchivedChanges } from '../changes-policy.ts';

@@ -7,10 +7,10 @@ import {
   formatMissing,
   formatRisk,
   isOverLimit,
-} from '../../../operator/overview/changes-words.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import type { Step } from '../../../operator/overview/finding.ts';
-import { NEWEST_SNAPSHOTS } from '../../../operator/overview/findings/note-findings.ts';
+} from '../../../operator/health/changes-words.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import type { Step } from '../../../operator/health/finding.ts';
+import { NEWEST_SNAPSHOTS } from '../../../operator/health/findings/note-findings.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -28,10 +28,10 @@ import {
   type SnapshotRow,
   type State,
   trimIfDown,
-} from '../../../operator/overview/shown.ts';
-import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
-import type { Place } from '../../../operator/overview/weights.ts';
-import { counted, inUnits } from '../../../operator/resources/units.ts';
+} from '../../../operator/health/shown.ts';
+import { describeTimeLeft, fromNow, spanWords } from '../../../operator/health/time-words.ts';
+import type { Place } from '../../../operator/health/weights.ts';
+import { counted, inUnits } from '../../../operator/resources/words/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
 import { sayOnce } from './say-once.ts';

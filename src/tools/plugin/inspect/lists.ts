@@ -1,7 +1,7 @@
 /** What the lists of clusters and of snapshots share: which objects they have, and their table. */
 import type { ListSelection } from '../../../kube/contract.ts';
 import { ApiError } from '../../../kube/errors.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
+import type { Named } from '../../../operator/health/shown.ts';
 import { UsageError } from '../flags/flag.ts';
 import { explained, plain, tabled, wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';

@@ -4,7 +4,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import { pathOf } from '../../../kube/client.ts';
 import { type Event, events, type Pod, pods } from '../../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../../kube/objects.ts';
-import { clusterOf } from '../../../operator/overview/rows.ts';
+import { clusterOf } from '../../../operator/health/rows.ts';
 import { CLUSTER, followerLabels } from '../../../operator/resources/labels.ts';
 import { operatorOf, patiently, type Session } from '../session.ts';
 import { surroundings } from './status.ts';

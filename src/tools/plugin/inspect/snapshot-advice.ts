@@ -2,10 +2,10 @@
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
-import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { kubectlCommand, namedAs } from '../../../operator/health/cluster-state.ts';
+import { isSound, judgeArchive } from '../../../operator/resources/backups/restorable.ts';
 import { CLUSTER, COPIED_BY, POLICY, readFormerPolicy } from '../../../operator/resources/labels.ts';
-import { isSound, judgeArchive } from '../../../operator/resources/restorable.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 
 export interface Advice {
   readonly message: string;

@@ -14,7 +14,7 @@ import {
 } from '../../../kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../../../kube/objects.ts';
 import { CLUSTER } from '../../../operator/resources/labels.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import { formatReport } from '../check/report.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { writeNewFile } from '../new-file.ts';

@@ -3,9 +3,9 @@
  * it to the events of RaftClusters.
  */
 import { events } from '../../../kube/kinds.ts';
-import { eventRows, selectEvents } from '../../../operator/overview/event-rows.ts';
-import type { Events, PageAnswer } from '../../../operator/overview/page-answers.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
+import type { Named } from '../../../operator/health/shown.ts';
+import { eventRows, selectEvents } from '../../../operator/screens/event-rows.ts';
+import type { Events, PageAnswer } from '../../../operator/screens/web-ui-answers.ts';
 import { isForbidden, type Session } from '../session.ts';
 
 export async function fillEvents(

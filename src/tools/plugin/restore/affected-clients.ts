@@ -1,8 +1,12 @@
 /** Tells which applications a restore may affect. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import { runRow } from '../../../operator/overview/rows.ts';
-import { adviseRestart, CACHES_NEED_RESTART, nameClients } from '../../../operator/resources/affected-clients.ts';
+import { runRow } from '../../../operator/health/rows.ts';
+import {
+  adviseRestart,
+  CACHES_NEED_RESTART,
+  nameClients,
+} from '../../../operator/resources/clients/affected-clients.ts';
 import type { Fact } from '../consent.ts';
 import type { Session } from '../session.ts';
 

@@ -1,7 +1,7 @@
 /** `restore --from-namespace`: a cluster with the data of one in another namespace. */
 import { engineTypeOf, isExternal, productOf } from '../../../api/cluster.ts';
 import type { EngineType } from '../../../api/engine.ts';
-import type { Named } from '../../../operator/overview/shown.ts';
+import type { Named } from '../../../operator/health/shown.ts';
 import { anyCluster, Failure, isForbidden, type Session } from '../session.ts';
 import { copyInherited, copySpec, type PlannedCluster } from './copy-spec.ts';
 import { changeEngine } from './other-engine.ts';

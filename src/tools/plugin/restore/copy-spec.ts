@@ -2,8 +2,8 @@
 import { type NewClusterSpec, type RaftCluster, usualReplicas } from '../../../api/cluster.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
 import { type LabelSelector, selects } from '../../../api/selector.ts';
-import type { Ancestor } from '../../../operator/resources/inheritance.ts';
 import { type Labels, podLabels } from '../../../operator/resources/labels.ts';
+import type { Ancestor } from '../../../operator/resources/pods/inheritance.ts';
 
 /**
  * Labels and annotations let Services, registries and address pools take a pod for a member of the first cluster. These only say whether

@@ -8,7 +8,7 @@ import {
   OLD_MEMBERS_KEEP_LEASES,
   SHORT_LEASES,
 } from '../../../operator/resources/replacement/restore-rules.ts';
-import { counted } from '../../../operator/resources/units.ts';
+import { counted } from '../../../operator/resources/words/units.ts';
 import type { Fact } from '../consent.ts';
 import { describeAffected } from './affected-clients.ts';
 import type { DescribedSource } from './restore-source.ts';

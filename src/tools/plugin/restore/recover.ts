@@ -2,8 +2,8 @@
 import { raftRecovery } from '../../../api/kinds.ts';
 import type { RaftRecovery, RaftRecoveryStatus } from '../../../api/recovery.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
-import { outcomeOf } from '../../../operator/overview/rows.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { outcomeOf } from '../../../operator/health/rows.ts';
 import { describeTime, type Fact, tellFacts } from '../consent.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { expectRights } from '../rights.ts';

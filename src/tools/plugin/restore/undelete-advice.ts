@@ -2,7 +2,7 @@
 
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { otherNamespaceOf, type RaftRestore, targetName } from '../../../api/restore.ts';
-import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { formatKindAndName, isWithheld, type NameList } from '../../put-back/name-list.ts';
 

@@ -1,5 +1,5 @@
 /** `undelete CLUSTER undo`: prints the commands that delete the objects again. Deleting them in etcd would skip their finalizers. */
-import { quoteWord } from '../../../operator/overview/context-flag.ts';
+import { quoteWord } from '../../../operator/health/context-flag.ts';
 import { formatKindAndName, listOutermost } from '../../put-back/name-list.ts';
 import type { Named } from '../../put-back/put-back-way.ts';
 import { plain } from '../screen.ts';

@@ -5,7 +5,7 @@ import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import { listBasesOfOthers, snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import { troubleOf } from '../../../../src/operator/resources/cluster-backups.ts';
+import { troubleOf } from '../../../../src/operator/resources/backups/cluster-backups.ts';
 import { INTERIM, POLICY, SCHEDULED_AT } from '../../../../src/operator/resources/labels.ts';
 import { MAX_MISSING } from '../../../../src/operator/schedule/retention.ts';
 import { backup, copyOf, hoursAgo, marked } from '../../resources/backups.ts';

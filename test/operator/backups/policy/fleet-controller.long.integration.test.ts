@@ -13,7 +13,7 @@ import type { KubeObject, Live, ResourceType } from '../../../../src/kube/object
 import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import { KeyCounts } from '../../../../src/operator/resources/key-counts.ts';
+import { KeyCounts } from '../../../../src/operator/resources/key-drops/key-counts.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
 import { until } from '../../../setup/until.ts';
 import { condition } from '../../resources/objects.ts';

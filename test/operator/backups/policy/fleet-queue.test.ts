@@ -11,7 +11,7 @@ import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../.
 import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import { KeyCounts } from '../../../../src/operator/resources/key-counts.ts';
+import { KeyCounts } from '../../../../src/operator/resources/key-drops/key-counts.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createController } from '../../../../src/operator/runtime/controller.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';

@@ -2,7 +2,7 @@ import { setImmediate as settle } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { createLog } from '../../../../src/base/log.ts';
 import { KeyCounter } from '../../../../src/operator/backups/policy/key-counter.ts';
-import { KeyCounts } from '../../../../src/operator/resources/key-counts.ts';
+import { KeyCounts } from '../../../../src/operator/resources/key-drops/key-counts.ts';
 import { manualClock } from '../../../base/manual-clock.ts';
 import { clusterOf, policyOf, snapshotOf } from '../../resources/objects.ts';
 

@@ -9,8 +9,8 @@ import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.
 import type { PolicyAction } from '../../../../src/operator/backups/policy/policy-types.ts';
 import { listRestoreTimes } from '../../../../src/operator/backups/policy/restore-times.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import { listReportedDrops } from '../../../../src/operator/resources/holds.ts';
-import type { KeyCount } from '../../../../src/operator/resources/key-counts.ts';
+import { listReportedDrops } from '../../../../src/operator/resources/key-drops/holds.ts';
+import type { KeyCount } from '../../../../src/operator/resources/key-drops/key-counts.ts';
 import { BASE, INTERIM, POLICY } from '../../../../src/operator/resources/labels.ts';
 import { adviseOnSnapshots } from '../../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { backup, hoursAgo, patched, refuted } from '../../resources/backups.ts';

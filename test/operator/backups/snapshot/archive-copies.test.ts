@@ -4,7 +4,7 @@ import type { RaftSnapshot, RaftSnapshotStatus } from '../../../../src/api/snaps
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { expectGolden } from '../../resources/golden.ts';
 import {
   checksumHex,

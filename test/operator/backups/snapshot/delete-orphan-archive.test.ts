@@ -7,7 +7,7 @@ import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { Departed } from '../../../../src/operator/backups/snapshot/delete-orphan-archive.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { namespaceIsTerminating } from '../../../kube/terminating.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {

@@ -3,7 +3,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import {
   archiveResult,
   clusterOf,

@@ -4,8 +4,8 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
-import { MADE_AT, OUTCOME } from '../../../../src/operator/resources/outcome.ts';
+import { MADE_AT, OUTCOME } from '../../../../src/operator/resources/conditions/outcome.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
 import {
   archiveResult,

@@ -3,8 +3,8 @@
 import { expect, test } from '@jest/globals';
 import { type KubeObject, keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { snapshotController } from '../../../../src/operator/backups/snapshot/snapshot-controller.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
-import { OUTCOME } from '../../../../src/operator/resources/outcome.ts';
+import { OUTCOME } from '../../../../src/operator/resources/conditions/outcome.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {
   archiveResult,

@@ -4,7 +4,7 @@ import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import { failedWith } from '../../../../src/operator/backups/snapshot/snapshot-status.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { OUTCOME, outcomeOf } from '../../../../src/operator/resources/outcome.ts';
+import { OUTCOME, outcomeOf } from '../../../../src/operator/resources/conditions/outcome.ts';
 import { expectGolden } from '../../resources/golden.ts';
 import {
   archiveResult,

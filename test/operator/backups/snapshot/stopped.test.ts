@@ -5,7 +5,7 @@ import type { Job, Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotAction } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
-import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/expired-snapshots.ts';
+import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import {
   archiveResult,
   clusterOf,

@@ -6,9 +6,9 @@ import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts
 import { heldAs } from '../../../../src/archives/stores/survey-archives.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { buildSnapshotRecord } from '../../../../src/operator/backups/store/existing-archives.ts';
-import { ownsArchive } from '../../../../src/operator/resources/archive-ownership.ts';
+import { ownsArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
+import { pastOf } from '../../../../src/operator/resources/conditions/outcome.ts';
 import { POLICY } from '../../../../src/operator/resources/labels.ts';
-import { pastOf } from '../../../../src/operator/resources/outcome.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
 import { storeOf } from '../../resources/objects.ts';
 

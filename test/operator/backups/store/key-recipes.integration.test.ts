@@ -11,8 +11,8 @@ import { lackingKey } from '../../../../src/operator/backups/store/encryption-ke
 import { openNamedKeys } from '../../../../src/tools/archive/named-keys.ts';
 import { commandsOf, pageOf, Reader, recipe } from '../../../e2e/pages.ts';
 import { serving } from '../../../tools/plugin/typing.ts';
-import { Place, small } from '../../page/world.ts';
 import { kinds, type Plane, plane } from '../../resources/plane.ts';
+import { Place, small } from '../../web-ui/world.ts';
 
 let server: Plane;
 beforeAll(async () => {

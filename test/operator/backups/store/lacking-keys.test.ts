@@ -6,10 +6,10 @@ import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import { backedUp, lastSnapshot } from '../../../../src/operator/resources/cluster-backups.ts';
+import { backedUp, lastSnapshot } from '../../../../src/operator/resources/backups/cluster-backups.ts';
+import { judgeArchive } from '../../../../src/operator/resources/backups/restorable.ts';
 import { ACCEPT_LOST_KEY, INTERIM, POLICY } from '../../../../src/operator/resources/labels.ts';
-import { judgeArchive } from '../../../../src/operator/resources/restorable.ts';
-import { findContradiction, readScreens } from '../../overview/screens.ts';
+import { findContradiction, readScreens } from '../../health/screens.ts';
 import {
   afterKeyTrial,
   backup,

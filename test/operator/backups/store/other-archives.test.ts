@@ -5,8 +5,8 @@ import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSearch } from '../../../../src/operator/backups/store/earlier-search.ts';
 import { listOfOtherWriters, planUnrecorded } from '../../../../src/operator/backups/store/other-writers.ts';
-import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
 import { FIND_ARCHIVES, FOUND_BY } from '../../../../src/operator/resources/labels.ts';
+import { clusterDetails } from '../../../../src/operator/screens/cluster-details.ts';
 import type { CheckFacts } from '../../../../src/tools/plugin/check/finding.ts';
 import { checkLeftArchives } from '../../../../src/tools/plugin/check/left-archives.ts';
 import { backup, hoursAgo } from '../../resources/backups.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { HeldByStores } from '../../../../src/operator/backups/store/own-archives.ts';
-import { keyOfArchive } from '../../../../src/operator/resources/archive-ownership.ts';
+import { keyOfArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
 

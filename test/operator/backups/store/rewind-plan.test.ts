@@ -11,9 +11,9 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { buildSnapshotRecord } from '../../../../src/operator/backups/store/existing-archives.ts';
 import { enterRecords, hasGoneBack, withEntries } from '../../../../src/operator/backups/store/record-ledger.ts';
 import { planRewind, type RewindObserved } from '../../../../src/operator/backups/store/rewind-plan.ts';
-import { ownsArchive } from '../../../../src/operator/resources/archive-ownership.ts';
+import { ownsArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
+import { provenOutcome } from '../../../../src/operator/resources/conditions/outcome.ts';
 import { BROUGHT_BACK, COPIED_BY, POLICY } from '../../../../src/operator/resources/labels.ts';
-import { provenOutcome } from '../../../../src/operator/resources/outcome.ts';
 import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
 
 const at = (hour: number) => timestamp(new Date(Date.parse('2026-11-23T00:00:00Z') + hour * 3_600_000));

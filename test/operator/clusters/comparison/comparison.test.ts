@@ -9,15 +9,15 @@ import {
   findOutvoted,
   recordOutcome,
 } from '../../../../src/operator/clusters/comparison/comparison-plan.ts';
-import { findDifferenceTrouble } from '../../../../src/operator/overview/member-troubles.ts';
-import { clientUrls } from '../../../../src/operator/resources/client-urls.ts';
+import { findDifferenceTrouble } from '../../../../src/operator/health/member-troubles.ts';
+import { clientUrls } from '../../../../src/operator/resources/clients/client-urls.ts';
 import { LEADER } from '../../../../src/operator/resources/labels.ts';
 import { bestOf, whatIsLeft } from '../../../../src/operator/restores/recovery/what-is-left.ts';
 import { judge } from '../../../../src/operator/schedule/retention.ts';
 import { checkAgreement } from '../../../../src/tools/plugin/check/agreement.ts';
 import { backup, copyOf, hoursAgo } from '../../resources/backups.ts';
 import { clusterOf, formedStatus, listOf, now, viewsOf } from '../../resources/objects.ts';
-import { actionsOf, running } from '../cluster/scene.ts';
+import { actionsOf, running } from '../managed/scene.ts';
 import { compared, differing, replaced } from './verdicts.ts';
 
 const { clusterId } = compared;

@@ -4,7 +4,7 @@ import type { Job, Pod } from '../../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../../src/kube/objects.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { expiries, isAtWork, lookAgainMs, readJob, remedy } from '../../../../src/operator/resources/jobs/job-state.ts';
-import type { RefusedPods } from '../../../../src/operator/resources/refused-pods.ts';
+import type { RefusedPods } from '../../../../src/operator/resources/scheduling/refused-pods.ts';
 import { archiveResult, completeJob, failedJob, jobOf, jobPod, now, ownerOf, settings, storeOf } from '../objects.ts';
 
 const owner = ownerOf('RaftSnapshot', 'n');

@@ -11,7 +11,7 @@ import {
   memberTemplate,
   type TemplateInput,
   withLineageOf,
-} from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+} from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { isGuardVariable } from '../../../../src/operator/resources/pods/guarded-container.ts';
 import { newFolder } from '../../../setup/folder.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { ownedBy } from '../../../../src/kube/objects.ts';
-import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { jobResources } from '../../../../src/operator/resources/pods/pod-resources.ts';
 import { clusterOf, ownerOf, settings, storeOf } from '../objects.ts';

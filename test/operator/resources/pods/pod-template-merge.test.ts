@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PodTemplate } from '../../../../src/api/pod.ts';
-import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { mergePodTemplates } from '../../../../src/operator/resources/pods/pod-template-merge.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { clusterOf, settings } from '../objects.ts';
 
 test('members run under the ServiceAccount that their RaftCluster names, without its token', () => {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
-import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { type Load, sizeMember } from '../../../../src/operator/resources/pods/sizing.ts';
 import { clusterOf, settings } from '../objects.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { raftCompaction } from '../../../../src/api/kinds.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { clusterController } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
+import { clusterController } from '../../../../src/operator/clusters/managed/cluster-controller.ts';
 import { holderEnded, isAbandonRecorded, recordAbandon } from '../../../../src/operator/resources/replacement/lock.ts';
 import { fakeDependencies } from '../fake-dependencies.ts';
 import { clusterOf, formedStatus, meta, view } from '../objects.ts';

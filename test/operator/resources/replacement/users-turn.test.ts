@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import { notSeenYet, UsersState } from '../../../../src/operator/resources/clients/users-state.ts';
 import { turnOf } from '../../../../src/operator/resources/replacement/users-turn.ts';
-import { notSeenYet, UsersState } from '../../../../src/operator/resources/users-state.ts';
 import { fakeDependencies } from '../fake-dependencies.ts';
 import { clusterOf, formedStatus } from '../objects.ts';
 

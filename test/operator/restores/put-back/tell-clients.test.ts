@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { RaftClient } from '../../../../src/api/client.ts';
-import { selectsKeysOf } from '../../../../src/operator/resources/affected-clients.ts';
+import { selectsKeysOf } from '../../../../src/operator/resources/clients/affected-clients.ts';
 import { tellClients } from '../../../../src/operator/restores/put-back/tell-clients.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, meta, view } from '../../resources/objects.ts';

@@ -5,7 +5,7 @@ import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
-import { recordHealth } from '../../../../src/operator/overview/health.ts';
+import { recordHealth } from '../../../../src/operator/health/health.ts';
 import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { differing, replaced } from '../../clusters/comparison/verdicts.ts';
 import { marked } from '../../resources/backups.ts';

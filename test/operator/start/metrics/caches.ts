@@ -4,7 +4,7 @@ import { Registry } from '@prometheus-io/client';
 import { createLog } from '../../../../src/base/log.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
-import { statusesIn } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { statusesIn } from '../../../../src/operator/clusters/managed/members/cluster-members.ts';
 import { createViews } from '../../../../src/operator/resources/dependencies.ts';
 import { ArchivedChanges } from '../../../../src/operator/resources/stores/archived-changes.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';

@@ -6,7 +6,7 @@ import { apiVersion } from '../../../../src/api/meta.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { DeclaredUser } from '../../../../src/engines/engine.ts';
 import { type Live, ownedBy } from '../../../../src/kube/objects.ts';
-import { listClients } from '../../../../src/operator/clusters/cluster/list-clients.ts';
+import { listClients } from '../../../../src/operator/clusters/managed/list-clients.ts';
 import {
   findRefusal,
   isDeclaredName,

@@ -2,7 +2,7 @@
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
 import { raftCluster, raftRecovery } from '../../../../src/api/kinds.ts';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
-import { wantsUsers } from '../../../../src/operator/resources/users-state.ts';
+import { wantsUsers } from '../../../../src/operator/resources/clients/users-state.ts';
 import { type History, noWrites, writesAfter } from '../members/history.ts';
 import type { MemberData } from '../members/member-data.ts';
 import { hasEnded } from '../records.ts';

@@ -2,9 +2,9 @@
 import { raftClient, raftCluster, raftSnapshot } from '../../../../src/api/kinds.ts';
 import { jobs, secrets } from '../../../../src/kube/kinds.ts';
 import { controllerOf, type Live } from '../../../../src/kube/objects.ts';
-import { rootSecretName, secretNames } from '../../../../src/operator/resources/certificates.ts';
 import { BROUGHT_BACK, MANAGED_BY } from '../../../../src/operator/resources/labels.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
+import { rootSecretName, secretNames } from '../../../../src/operator/resources/tls/certificates.ts';
 import { listNamespace, type Whole } from '../come-back.ts';
 import { type AnyRecord, completeOf, hasEnded, recordKinds, stateOf } from '../records.ts';
 import type { Failure } from '../story.ts';

@@ -4,7 +4,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import { raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
-import { findContradiction } from '../../../operator/overview/screens.ts';
+import { findContradiction } from '../../../operator/health/screens.ts';
 import { claimOf } from '../kubernetes/stateful-sets.ts';
 import { takesWrites, votersOf } from '../members/state.ts';
 import { completeOf, hasEnded, recordKinds, stateOf } from '../records.ts';

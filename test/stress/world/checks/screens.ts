@@ -9,7 +9,7 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../../../src/api/kinds.ts';
-import { findBrokenRule } from '../../../operator/overview/screen-rules.ts';
+import { findBrokenRule } from '../../../operator/health/screen-rules.ts';
 import type { World } from '../world.ts';
 
 export const listAround = ({ api }: World) => ({

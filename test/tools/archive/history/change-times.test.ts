@@ -8,7 +8,7 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { RevisionMemory } from '../../../../src/operator/compaction/revision-history.ts';
 import { changeData, timeText } from '../../../../src/tools/archive/change-lines.ts';
 import { makeTimeLookup } from '../../../../src/tools/archive/history/change-times.ts';
-import { Ledger } from '../../../../src/tools/follow/ledger.ts';
+import { Ledger } from '../../../../src/tools/changes/ledger.ts';
 import { momentIn } from '../../../../src/tools/plugin/flags/moment-words.ts';
 
 /** A KeyValue with only the key "k". */

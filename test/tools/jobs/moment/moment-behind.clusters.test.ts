@@ -14,7 +14,7 @@ import { ROOM_BYTES } from '../../../../src/archives/state/rebuild/roomy-state.t
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
 import { restoreStore } from '../../../../src/member/mvcc/restore.ts';
-import { joinObjects } from '../../../../src/tools/follow/keeping/join-objects.ts';
+import { joinObjects } from '../../../../src/tools/changes/keeping/join-objects.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { formatTerminationMessage } from '../../../../src/tools/jobs/job-report.ts';
 import { storeFrom } from '../../../../src/tools/jobs/store-from-env.ts';

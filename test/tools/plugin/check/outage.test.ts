@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { ago } from '../../../operator/changes/observed.ts';
-import { readScreens } from '../../../operator/overview/screens.ts';
+import { readScreens } from '../../../operator/health/screens.ts';
 import { backup } from '../../../operator/resources/backups.ts';
 import { clusterOf, condition, formedStatus, now, policyOf, storeOf } from '../../../operator/resources/objects.ts';
 

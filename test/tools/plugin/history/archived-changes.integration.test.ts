@@ -7,8 +7,8 @@ import { snapshots } from '../../../../src/tools/plugin/inspect/snapshots.ts';
 import { status } from '../../../../src/tools/plugin/inspect/status.ts';
 import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
 import { undelete } from '../../../../src/tools/plugin/restore/undelete.ts';
-import { condition, Place, small } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { condition, Place, small } from '../../../operator/web-ui/world.ts';
 import { until } from '../../../setup/until.ts';
 import { start } from '../typing.ts';
 

@@ -6,11 +6,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { changesPrefix } from '../../../../src/archives/changes/change-keys.ts';
 import { secrets } from '../../../../src/kube/kinds.ts';
-import { condition, Place } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { condition, Place } from '../../../operator/web-ui/world.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
-import { placeFor, s3Server, startMember, useStore } from '../../follow/following.ts';
+import { placeFor, s3Server, startMember, useStore } from '../../changes/following.ts';
 import { jobsOf } from '../../jobs/store-jobs.ts';
 import { launchWith } from '../launch.ts';
 import { asNode20 } from '../old-node.ts';

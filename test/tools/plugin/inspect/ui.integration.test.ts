@@ -11,9 +11,9 @@ import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import { events, pods, services } from '../../../../src/kube/kinds.ts';
 import { ui } from '../../../../src/tools/plugin/inspect/ui.ts';
 import { Failure } from '../../../../src/tools/plugin/session.ts';
-import { type Served, servePage } from '../../../operator/page/served.ts';
-import { type Account, Place, small } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { type Served, servePage } from '../../../operator/web-ui/served.ts';
+import { type Account, Place, small } from '../../../operator/web-ui/world.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
 import { kubeconfigWith, start } from '../typing.ts';
@@ -59,7 +59,7 @@ afterAll(async () => {
   await server?.stop();
 });
 
-/** Without a kubelet, kubectl cannot forward a port (test/e2e/page-forward has one). This one names the port of the real page. */
+/** Without a kubelet, kubectl cannot forward a port (test/e2e/web-ui-forward has one). This one names the port of the real page. */
 function standInForKubectl() {
   const folder = newFolder();
   const said = `Forwarding from 127.0.0.1:${new URL(page.url).port} -> 8080`;

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
-import { Place, small } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { Place, small } from '../../../operator/web-ui/world.ts';
 import { start } from '../typing.ts';
 
 let server: Plane;

@@ -1,12 +1,12 @@
 /** `undelete` and `restore --prefix` against a real API server. The tests write each status in the operator's place. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { runRow } from '../../../../src/operator/overview/rows.ts';
+import { runRow } from '../../../../src/operator/health/rows.ts';
 import { restore } from '../../../../src/tools/plugin/restore/restore.ts';
 import { undelete } from '../../../../src/tools/plugin/restore/undelete.ts';
 import { formatDeletions } from '../../../../src/tools/plugin/restore/undo-objects.ts';
-import { condition, LONG_AGO, Place, small } from '../../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
+import { condition, LONG_AGO, Place, small } from '../../../operator/web-ui/world.ts';
 import { until } from '../../../setup/until.ts';
 import { external, start } from '../typing.ts';
 

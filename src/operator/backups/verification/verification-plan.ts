@@ -1,0 +1,100 @@
+/** Plans the next step in the proof of a RaftSnapshot's archive. Pure. */
+
+import { isProduct } from '../../../api/external.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { ProofMode } from '../../../api/verification.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { isOfOriginal } from '../../resources/backups/archive-ownership.ts';
+import { expiries } from '../../resources/jobs/job-state.ts';
+import { VERIFY } from '../../resources/labels.ts';
+import { storeFor } from '../../resources/stores/store-readiness.ts';
+import { warning } from '../../runtime/event-words.ts';
+import { withoutJobs, withoutRestore } from './verification-jobs.ts';
+import { hasArchive, markAbandoned, markWanted } from './verification-status.ts';
+import type { ProofAction, ProofObserved, ProofPlan } from './verification-types.ts';
+import { planReading } from './verify-by-reading.ts';
+import { planRestoreTest } from './verify-by-restore.ts';
+import { planChangesProof } from './verify-changes.ts';
+
+/** The ways to prove an archive that a user can ask for. */
+const modes: readonly ProofMode[] = ['Checksum', 'Restore'];
+const knownModes = modes.join(' or ');
+
+export function planProof(observed: ProofObserved, now: Date): ProofPlan {
+  const { snapshot, store } = observed;
+  const { storeName } = snapshot.spec;
+  const running = snapshot.status?.verification?.running;
+  if (!hasArchive(snapshot)) return { actions: planRemovals(observed) };
+  if (!running) return planRequested(observed, now);
+  const { failure } = running;
+  const found = storeFor('read', store, { ...snapshot.metadata, name: storeName });
+  if (found.reason === 'StoreNotFound') return planAbandoned(observed, found.message, now);
+  const answered = failure?.needsYou && planAnswer(observed, running.mode, failure.message, now);
+  if (answered) return answered;
+  const ofChanges = planChangesProof(observed, found.store, running, now);
+  if (ofChanges) return ofChanges;
+  // The Job itself starts a server of Vault, Nomad or Consul.
+  const needsCluster = running.mode === 'Restore' && !isProduct(snapshot.status?.engine);
+  return (needsCluster ? planRestoreTest : planReading)(observed, found.store, running, now);
+}
+
+function planAbandoned(observed: ProofObserved, why: string, now: Date): ProofPlan {
+  const event = warning('ProofAbandoned', 'Prove', `the archive cannot be verified: ${why}`);
+  const status = { kind: 'status', status: markAbandoned(observed.snapshot, why, now) } as const;
+  return { actions: [status, { kind: 'event', event }, ...planRemovals(observed)] };
+}
+
+/** A person answers a proof that cannot run: by a new request, since the next try may be hours away, or by no longer asking for it. */
+function planAnswer(observed: ProofObserved, mode: ProofMode, cause: string, now: Date): ProofPlan | undefined {
+  const { snapshot, policy } = observed;
+  const request = requestOf(snapshot);
+  if (request?.mode === mode)
+    return { actions: [{ kind: 'status', status: markWanted(snapshot, mode, now, request.text) }] };
+  const isWanted = [policy?.spec.verification?.mode, modeOf(snapshot.metadata.annotations?.[VERIFY])].includes(mode);
+  return isWanted ? undefined : planAbandoned(observed, cause, now);
+}
+
+/** No proof is running: starts one if a user has asked for it. */
+function planRequested(observed: ProofObserved, now: Date): ProofPlan {
+  const { snapshot, jobs } = observed;
+  const request = isOfOriginal(snapshot) ? undefined : requestOf(snapshot);
+  // An operator that was stopped right after the verdict has left the restored cluster.
+  if (!request) return { actions: [...expiries(jobs, now), ...withoutRestore(observed)] };
+  if (request.mode)
+    return { actions: [{ kind: 'status', status: markWanted(snapshot, request.mode, now, request.text) }] };
+  const { status } = snapshot;
+  const verification = { ...status?.verification, request: request.text };
+  const text = `the annotation raftsman.dev/verify must begin with ${knownModes}, not with "${request.text}"`;
+  return {
+    actions: [
+      { kind: 'status', status: { ...status, verification } },
+      { kind: 'event', event: warning('UnknownProof', 'Prove', text) },
+    ],
+  };
+}
+
+function planRemovals(observed: ProofObserved): ProofAction[] {
+  return [...withoutJobs(observed), ...withoutRestore(observed)];
+}
+
+interface Request {
+  /** As it was written, cut to what the status can hold. */
+  readonly text: string;
+  /** Undefined: its first word is no known mode. */
+  readonly mode: ProofMode | undefined;
+}
+
+/** The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a new request. */
+function requestOf({ metadata, status }: Live<RaftSnapshot>): Request | undefined {
+  const text = metadata.annotations?.[VERIFY]?.trim().slice(0, 253);
+  if (!text || text === status?.verification?.request) return undefined;
+  return { text, mode: modeOf(text) };
+}
+
+function modeOf(annotation = ''): ProofMode | undefined {
+  const [word = ''] = annotation
+    .trim()
+    .toLowerCase()
+    .split(/[^a-z]/);
+  return modes.find((mode) => mode.toLowerCase() === word);
+}

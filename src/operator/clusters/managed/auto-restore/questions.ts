@@ -1,0 +1,50 @@
+/** What a cluster that waits for its first data asks of a person, with the commands that answer it. */
+import type { Advice } from '../../../../api/advice.ts';
+import type { RaftCluster } from '../../../../api/cluster.ts';
+import { describeStoreCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
+import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
+import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
+import { type Advised, advise } from '../../../resources/conditions/advice.ts';
+
+type Step = NonNullable<Advice['steps']>[number];
+
+const EARLIER = 'For earlier data, put a time in place of "last moment"';
+
+const startEmpty = (cluster: RaftCluster): Step => ({ words: 'To start empty:', command: startEmptyCommand(cluster) });
+
+/** Screens with room for one command show the last, so that one never gives up data. */
+function offerSteps(why: string, steps: readonly Step[]): Advised {
+  const sentences = steps.map(({ words, command }, at) =>
+    at === steps.length - 1 ? `${words} ${command}` : `${words} "${command}"`,
+  );
+  return { message: [why, ...sentences].join('. '), advice: { words: `${why}. Your choices`, steps: [...steps] } };
+}
+
+/** With several histories, there is a command for each, and then the one that shows them. */
+export function offerData(cluster: RaftCluster, why: string, offers: readonly Offer[]): Advised {
+  const restores = offers.map((offer, at) => ({
+    words: at === 0 ? 'To restore now:' : 'Or:',
+    command: restoreLastCommand(cluster, offer),
+  }));
+  const look = {
+    words: offers.length === 0 ? 'To see its backups:' : 'To compare them first:',
+    command: pluginCommand('snapshots', namedAs(cluster)),
+  };
+  const steps = [startEmpty(cluster), ...restores, ...(offers.length === 1 ? [] : [look])];
+  return offerSteps(offers.length === 0 ? why : `${why}. ${EARLIER}`, steps);
+}
+
+/** For a wait that ends with this very restore. */
+export const offerShortcut = (cluster: RaftCluster, why: string, offer: Offer): Advised =>
+  advise(`${why}. ${EARLIER}. To restore now`, restoreLastCommand(cluster, offer));
+
+/** For a silent store, while no other has a backup. */
+export function offerRepair(cluster: RaftCluster, why: string, { name, silence }: SilentStore): Advised {
+  const named = namedAs(cluster);
+  const look = {
+    StoreNotFound: { words: 'To list the stores:', command: `kubectl get raftsnapshotstores -n ${named.namespace}` },
+    StoreNotReady: { words: 'To look at the store:', command: describeStoreCommand({ ...named, name }) },
+    StoreNotListed: { words: 'To read the logs:', command: pluginCommand('logs', named) },
+  }[silence.reason];
+  return offerSteps(why, [startEmpty(cluster), look]);
+}

@@ -1,0 +1,64 @@
+/** Whether the policies of a cluster send their heartbeat. Pure. */
+import { type Condition, findCondition } from '../../../api/conditions.ts';
+import { HEARTBEAT } from '../../../api/policy.ts';
+import { HEARTBEAT_WITHHELD } from '../../resources/backups/cluster-backups.ts';
+import { declaredNameOf } from '../../resources/labels.ts';
+import { kubectlCommand, namedAs } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import { limitsMs, type Patience } from '../patience.ts';
+import { nameWithKind } from '../related.ts';
+import type { Policy } from '../rows.ts';
+import type { ClusterDetails } from '../shown.ts';
+
+/** `own`: the cluster's policies. `all` has those that select many clusters, which send the heartbeat for their parts. */
+function listSenders(own: readonly Policy[], all: readonly Policy[]): Policy[] {
+  const names = new Set(own.filter(({ kind }) => kind === 'RaftSnapshotPolicy').map(declaredNameOf));
+  return all.filter((one) => one.kind === 'RaftSnapshotPolicy' && one.spec.heartbeat && names.has(one.metadata.name));
+}
+
+/** A heartbeat that reports a trouble by its silence works as it should. */
+export function findFailedHeartbeat({ status }: Policy): Condition | undefined {
+  const beat = findCondition(status?.conditions, HEARTBEAT);
+  return beat?.status === 'False' && beat.reason !== HEARTBEAT_WITHHELD ? beat : undefined;
+}
+
+export function describeHeartbeat(own: readonly Policy[], all: readonly Policy[]): ClusterDetails['heartbeat'] {
+  const beats = listSenders(own, all)
+    .sort((a, b) => Number(!findFailedHeartbeat(a)) - Number(!findFailedHeartbeat(b)))
+    .map(({ metadata, status }) => {
+      const {
+        status: sent,
+        reason,
+        message = 'the operator has not tried yet',
+      } = findCondition(status?.conditions, HEARTBEAT) ?? {};
+      return { isSent: sent === 'True', reason, message: `policy ${metadata.name}: ${message}` };
+    });
+  return beats.find(({ isSent }) => !isSent) ?? beats[0];
+}
+
+export function listHeartbeatFindings(own: readonly Policy[], all: readonly Policy[], patience: Patience): Finding[] {
+  const failing = listSenders(own, all).flatMap((policy): Finding[] => {
+    const failed = findFailedHeartbeat(policy);
+    if (!failed || !patience.hasRunOut(limitsMs.heartbeat, failed.lastTransitionTime)) return [];
+    const command = kubectlCommand('describe', policy.kind, namedAs(policy));
+    const title = `The heartbeat of policy ${policy.metadata.name} fails`;
+    return [
+      {
+        id: 'HeartbeatFails',
+        title,
+        message: failed.message,
+        command,
+        about: nameWithKind(policy),
+        tells: ['heartbeat'],
+      },
+    ];
+  });
+  const { isSent = true, message = '' } = describeHeartbeat(own, all) ?? {};
+  const unsent: Finding = {
+    id: 'HeartbeatNotSent',
+    title: 'heartbeat',
+    message: `not sent by ${message}`,
+    follows: ['heartbeat'],
+  };
+  return isSent ? failing : [...failing, unsent];
+}
