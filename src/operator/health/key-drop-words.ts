@@ -33,7 +33,11 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   const earlier = drops.slice(0, -1).map((one) => `${one.snapshotName} (${one.keysBefore} to ${one.keysAfter})`);
   const more = earlier.length === 0 ? '' : `. Held for earlier drops: ${earlier.join(', ')}`;
   const taken = snapshots.filter((one) => one.spec.storeName === policy.spec.storeName);
-  const { ways, withoutList } = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken);
+  const {
+    ways,
+    withoutList,
+    listsChanges = false,
+  } = listWaysBack({ namespace, name: policy.spec.clusterName }, newest, taken);
   const acceptCommand = formatAcceptance(policy, newest);
   const mistake = describeBadAcceptance(policy);
   const hold = `${fate}${more}${mistake ? `. ${mistake}` : ''}`;
@@ -53,6 +57,7 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
     missingKeys,
     hold,
     diffCommand: ways[0]!.command,
+    listsChanges,
     acceptCommand,
     withoutList,
     steps: [...ways, { words: 'To accept it:', command: acceptCommand }],
@@ -103,7 +108,7 @@ function listWaysBack(
   cluster: Named,
   drop: KeyDrop,
   snapshots: readonly RaftSnapshot[],
-): { readonly ways: Step[]; readonly withoutList?: string } {
+): { readonly ways: Step[]; readonly withoutList?: string; readonly listsChanges?: boolean } {
   const look = (command: string) => ({ words: 'To see what is gone:', command });
   // Vault, Nomad and Consul have no revisions, but their snapshots count the entries of each kind.
   const lastBefore = findLastBefore(drop);
@@ -127,7 +132,7 @@ function listWaysBack(
       words: 'To bring back the objects, after a preview:',
       command: pluginCommand('undelete', cluster, span),
     };
-    return { ways: areTwoHistories ? [undelete] : [look(list), undelete] };
+    return { ways: areTwoHistories ? [undelete] : [look(list), undelete], listsChanges: !areTwoHistories };
   }
   if (areTwoHistories) {
     const command = pluginCommand('restore', cluster, `snapshot ${drop.snapshotName} --prefix /`);
@@ -137,5 +142,6 @@ function listWaysBack(
   return {
     ways: [{ words: 'To see what is gone, and get the command that puts it back:', command: list }],
     withoutList: describeWayWithoutList(cluster),
+    listsChanges: true,
   };
 }

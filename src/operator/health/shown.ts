@@ -378,6 +378,8 @@ export interface ClusterDetails extends ClusterRow {
     /** The end of `message`: what becomes of that snapshot. */
     readonly hold: string;
     readonly diffCommand: string;
+    /** Whether that command lists the deletions, which tell the last values. */
+    readonly listsChanges: boolean;
     readonly acceptCommand: string;
     /** The way back for a user who may not run `diffCommand`. */
     readonly withoutList?: string | undefined;

@@ -42,7 +42,7 @@ export async function openShell(server: Plane, on: Ground) {
 
 export async function readValues(on: Ground): Promise<Record<string, string>> {
   const client = clientOf(on, 'c', 1);
-  const { kvs } = await client.range({ key: Buffer.from('/'), rangeEnd: Buffer.from('0') });
+  const { kvs } = await client.range({ key: Buffer.from('/'), rangeEnd: Buffer.from('z') });
   client.close();
   return Object.fromEntries(kvs.map(({ key, value }) => [`${key}`, `${value}`]));
 }

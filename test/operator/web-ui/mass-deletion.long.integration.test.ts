@@ -72,7 +72,8 @@ async function fill(on: Ground, engine: string, changes: boolean): Promise<Recor
   const values: Record<string, string> = {};
   const write = (keys: readonly string[], value: string) =>
     Promise.all(keys.map((key) => put(client, key, Object.assign(values, { [key]: value })[key]!)));
-  await write([...numbered('/shop/', 300), ...numbered('/users/', 20), '/config'], 'old');
+  // Keys without a common beginning need two put-backs.
+  await write([...numbered('/shop/', 300), ...numbered('users/', 20), '/config'], 'old');
   const place = { clusterName: 'c', storeName: 'archives' };
   await on.create(kinds.policy, 'p', {
     ...place,
@@ -112,7 +113,7 @@ test.concurrent.each([
       const first =
         Number((await client.put({ key: Buffer.from('/config'), value: Buffer.from('before') })).header!.revision) + 1;
       const began = Date.now();
-      if (by === 'request') await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/v') });
+      if (by === 'request') await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('v') });
       else
         for (const key of Object.keys(values))
           if (key !== '/config') await client.deleteRange({ key: Buffer.from(key) });
@@ -145,7 +146,7 @@ test.concurrent.each([
       const putBacks = (await type(line)).find('restore');
       expect(putBacks).toEqual([
         expect.stringContaining('--prefix=/shop/'),
-        expect.stringContaining('--prefix=/users/'),
+        expect.stringContaining('--prefix=users/'),
       ]);
       await type(`${putBacks[0]} --yes`);
       await page.getByText('20 keys are still missing').waitFor();

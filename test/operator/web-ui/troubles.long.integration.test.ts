@@ -66,6 +66,8 @@ beforeAll(async () => {
   open = (hash) => openTab(browser, `http://127.0.0.1:${port}/#/${hash}`, { extraHTTPHeaders });
 
   await createCluster(crowded, 'ledger', 3);
+  // A new cluster waits for the store of a policy that it has from its start, and this one never gets a store.
+  await until('its first pod', () => crowded.setStatus(pods, 'ledger-0', {}).then(() => true));
   await crowded.put(kinds.policy, 'nightly', { clusterName: 'ledger', storeName: 'archives', schedule: '@daily' });
   const message = '0/3 nodes are available: 3 Insufficient memory.';
   const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }];

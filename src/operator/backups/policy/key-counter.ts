@@ -24,6 +24,8 @@ const PAUSE_PER_COUNT = 200;
 const FAILED_PAUSE_MS = 60_000;
 const TIMEOUT_MS = 30_000;
 const AT_ONCE = 8;
+/** A smaller change wakes no policy, since the number of keys of a busy cluster always wavers. */
+const NEWS_SHARE = 0.01;
 /** A member's last answer may be this old. */
 const ANSWER_AGE_MS = 20_000;
 
@@ -31,6 +33,8 @@ interface Pace {
   /** On the monotonic clock. Infinite while a count is under way. */
   notBefore: number;
   lastTookMs: number;
+  /** The last count that differed notably from the one before, and whether it is the newest. */
+  news?: { readonly keys: number; readonly isNewest: boolean };
 }
 
 type CounterDependencies = Pick<Dependencies, 'views' | 'clock' | 'keys' | 'engine' | 'certificates' | 'external'>;
@@ -88,7 +92,7 @@ export class KeyCounter {
       const time = Math.max(last.time, clock.now() - ANSWER_AGE_MS);
       const isQuiet = last.isQuiet || clock.now() - last.countedTime >= LOOK_MS / 2;
       keys.add(key, status.clusterId, { ...last, time, isQuiet });
-      if (isQuiet && !last.isQuiet) this.#wakePolicies(key);
+      if (isQuiet && !last.isQuiet && pace.news?.isNewest) this.#wakePolicies(key);
     } else if (clock.monotonic() >= pace.notBefore) {
       pace.notBefore = Number.POSITIVE_INFINITY;
       this.#due.push(() => this.#count(cluster, name, status.clusterId, pace, signal));
@@ -121,9 +125,12 @@ export class KeyCounter {
       if (endpoint === undefined || isProduct(type)) return;
       const count = await engine(type).countKeys?.(endpoint, { signal, timeoutMs: TIMEOUT_MS });
       if (count?.clusterId !== clusterId || !this.#paces.has(key)) return;
-      const before = keys.of(key)?.counts.at(-1);
       keys.add(key, clusterId, { keys: count.keys, revision: count.revision, time, countedTime: time, isQuiet: false });
-      if (before?.keys !== count.keys || !before.isQuiet) this.#wakePolicies(key);
+      const { news } = pace;
+      const isNews = news === undefined || Math.abs(count.keys - news.keys) > news.keys * NEWS_SHARE;
+      pace.news = { keys: isNews ? count.keys : news.keys, isNewest: isNews };
+      // The count after a change tells whether that has stopped.
+      if (isNews || news.isNewest) this.#wakePolicies(key);
     } catch (error) {
       pauseMs = FAILED_PAUSE_MS;
       this.#log.debug('the keys cannot be counted', { cluster: key, error });

@@ -22,7 +22,7 @@ type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
 type Snapshot = Live<RaftSnapshot>;
 
 export const completedAt = ({ status }: RaftSnapshot): string => status?.completionTime ?? '';
-const isRegular = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[INTERIM] === undefined;
+export const isRegular = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[INTERIM] === undefined;
 
 export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] => [...runs, ...(copies?.made ?? [])];
 
@@ -125,15 +125,21 @@ function dateDrop({ deletionRuns = [] }: Observed, before: Snapshot, next: Snaps
   const { clusterId, revision: after, leasedKeys = 0 } = before.status ?? {};
   const { revision: until } = next.status ?? {};
   if (after === undefined || until === undefined || clusterId !== next.status?.clusterId) return undefined;
-  return findBeginning({ ...countKeys(before, next), after, until, leasedKeys }, fall, deletionRuns);
+  const leases = { leasedBefore: leasedKeys, leasedAfter: next.status?.leasedKeys ?? 0 };
+  return findBeginning({ ...countKeys(before, next), after, until, ...leases }, fall, deletionRuns);
 }
 
-/** Whether a snapshot at this count would show a drop, or extend one, if the keys with a lease are all still there. */
-export function mayBeDrop(observed: Observed, { keys, revision }: KeyCount, now: Date): boolean {
+/** Whether a snapshot at this count would show a drop, or extend one, if no key that has gone had a lease. */
+export function mayBeDrop(observed: Observed, count: KeyCount, now: Date): boolean {
   const earlier = listCounted(observed, now);
   const { clusterId, leasedKeys, ...newest } = earlier[0]?.status ?? {};
-  const isLater = clusterId === observed.counted?.clusterId && revision > (newest.revision ?? revision);
-  if (!isLater || (newest.keys ?? 0) - keys < MIN_DROPPED_KEYS) return false;
+  const { revision } = count;
+  const { revision: first = revision, keys: known = 0 } = newest;
+  if (clusterId !== observed.counted?.clusterId || revision <= first) return false;
+  const since = (observed.counted?.counts ?? []).filter((other) => other.revision > first && other.revision < revision);
+  // The keys that have come since the snapshot may all have a lease.
+  const keys = count.keys - Math.max(0, ...since.map((other) => other.keys - known));
+  if (known - keys < MIN_DROPPED_KEYS) return false;
   const status = { clusterId, revision, keys, leasedKeys };
   return [...listBeforeFall(findFallUntil(observed, status, earlier), earlier), earlier[0]!].some((before) =>
     isDrop(observed, countKeys(before, { status })),
@@ -150,7 +156,10 @@ export function listAfterDrops(observed: Observed, now: Date): readonly Snapshot
   });
 }
 
-function isDrop({ policy }: Observed, { keysBefore, keysAfter }: Pick<KeyDrop, 'keysBefore' | 'keysAfter'>): boolean {
+export function isDrop(
+  { policy }: Observed,
+  { keysBefore, keysAfter }: Pick<KeyDrop, 'keysBefore' | 'keysAfter'>,
+): boolean {
   const { holdBelowPercent = DEFAULT_HOLD_PERCENT } = policy.spec;
   return keysAfter * 100 < keysBefore * holdBelowPercent && keysBefore - keysAfter >= MIN_DROPPED_KEYS;
 }

@@ -7,8 +7,8 @@ import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 
 /** A person may delete with several commands. */
 const SAME_FALL_MS = 5 * MINUTE_MS;
-/** A smaller share of the keys comes and goes in everyday work. */
-const NOTABLE_SHARE = 0.01;
+/** Fewer of so many keys come and go in everyday work. */
+const countNotable = (keys: number): number => Math.min(100, Math.max(1, keys / 100));
 
 export interface Fall {
   /** The last count that is known to be from before it. Absent if the fall was under way at the first count. */
@@ -26,11 +26,11 @@ export function findFall(counts: readonly KeyCount[], after: number, until: numb
 }
 
 function listFalls(counts: readonly KeyCount[]): Fall[] {
-  const notable = NOTABLE_SHARE * Math.max(...counts.map(({ keys }) => keys));
+  const notable = countNotable(Math.max(...counts.map(({ keys }) => keys)));
   const falls: Fall[] = [];
   for (const [at, count] of counts.entries()) {
     const previous = counts[at - 1];
-    if (previous === undefined || previous.keys - count.keys < Math.max(1, notable)) continue;
+    if (previous === undefined || previous.keys - count.keys < notable) continue;
     const open = falls.at(-1);
     if (open && previous.keys < open.highest.keys && previous.time - open.lowest.countedTime < SAME_FALL_MS)
       falls[falls.length - 1] = { ...open, lowest: count.keys < open.lowest.keys ? count : open.lowest };
@@ -44,29 +44,46 @@ export interface DropFacts extends Pick<KeyDrop, 'keysBefore' | 'keysAfter'> {
   /** The revisions of the snapshots on both sides. */
   readonly after: number;
   readonly until: number;
-  /** Those of the earlier snapshot. A count cannot tell which keys have a lease. */
-  readonly leasedKeys: number;
+  /** The keys with a lease in those snapshots. Neither a count nor a deletion tells which keys have one. */
+  readonly leasedBefore: number;
+  readonly leasedAfter: number;
 }
 
 /** Undefined unless the deletions from then on explain the drop: their put-back has to end it. */
 export function findBeginning(drop: DropFacts, fall: Fall | undefined, runs: readonly DeletionRun[]): KeyDrop['began'] {
-  const { keysBefore, keysAfter, after, until, leasedKeys } = drop;
+  const { keysBefore, keysAfter, after, until, leasedBefore, leasedAfter } = drop;
   const explains = (keys: number) => (keys - keysAfter) * 100 >= (keysBefore - keysAfter) * BACK_PERCENT;
-  const rough = fall?.before && explains(fall.highest.keys - leasedKeys) ? { ...fall, before: fall.before } : undefined;
+  const roughKeys = (fall?.highest.keys ?? 0) - Math.max(leasedBefore, leasedAfter);
+  const rough = fall?.before && explains(roughKeys) ? { ...fall, before: fall.before } : undefined;
   const first = Math.max(after, rough?.before.revision ?? 0) + 1;
-  const own = runs.filter(
-    ({ revision, keys }) => revision >= first && revision <= until && keys >= NOTABLE_SHARE * keysBefore,
+  const all = runs.filter(
+    ({ revision, keys }) => revision >= first && revision <= until && keys >= countNotable(keysBefore),
   );
-  const keys = own.reduce((sum, run) => sum + run.keys, keysAfter);
-  if (own[0] && explains(keys))
-    return { revision: own[0].revision, ...toBounds(own[0].time, own.at(-1)!.endTime), keys, isExact: true };
+  const countBefore = (some: readonly DeletionRun[]) => some.reduce((sum, run) => sum + run.keys, keysAfter);
+  const together = selectAroundLargest(all);
+  const own = [together, all].find((some) => some.length > 0 && explains(countBefore(some)));
+  if (own) {
+    const endedLeases = Math.max(0, Math.min(leasedBefore - leasedAfter, countBefore(own) - keysBefore));
+    const began = { revision: own[0]!.revision, ...toBounds(own[0]!.time, own.at(-1)!.endTime) };
+    return { ...began, keys: countBefore(own) - endedLeases, ...(own === together && { isExact: true }) };
+  }
   return (
     rough && {
       revision: Math.min(first, until),
       ...toBounds(rough.before.time, rough.lowest.countedTime),
-      keys: rough.highest.keys - leasedKeys,
+      keys: roughKeys,
     }
   );
+}
+
+/** The runs that belong to the same fall as the largest one. */
+function selectAroundLargest(runs: readonly DeletionRun[]): DeletionRun[] {
+  const falls: DeletionRun[][] = [];
+  for (const [at, run] of runs.entries())
+    if (at > 0 && run.time - runs[at - 1]!.endTime < SAME_FALL_MS) falls.at(-1)!.push(run);
+    else falls.push([run]);
+  const largest = Math.max(...runs.map(({ keys }) => keys));
+  return falls.find((fall) => fall.some(({ keys }) => keys === largest)) ?? [];
 }
 
 /** A status has whole seconds. */

@@ -1,8 +1,11 @@
 /** Finds the drops whose keys are back. A count cannot tell whether these are the same keys, so their holds stay. */
+
 import { BACK_PERCENT, type KeyDrop, MIN_DROPPED_KEYS, type ReturnedKeyDrop } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { completedAt, listCounted } from './key-drops.ts';
+import { listReportedDrops } from '../../resources/key-drops/holds.ts';
+import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
+import { completedAt, isDrop, isRegular, listCounted } from './key-drops.ts';
 import type { PolicyObserved } from './policy-types.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
@@ -47,6 +50,23 @@ export function findReturn(observed: Observed, drops: readonly KeyDrop[], now: D
   );
   const missingKeys = open && afterPutBacks !== undefined ? countBefore(open) - afterPutBacks : 0;
   return { returned, missingKeys: missingKeys > 0 ? missingKeys : undefined };
+}
+
+/**
+ * Whether keys are back that the newest snapshot lacks, and no put-back tells of it. A snapshot then ends the notice.
+ * After an accepted drop, it lets the policy notice the next deletion.
+ */
+export function mayBeReturn(observed: Observed, count: KeyCount, now: Date): boolean {
+  const { policy, counted } = observed;
+  const [newest] = listCounted(observed, now);
+  const { clusterId, revision = count.revision, leasedKeys = 0 } = newest?.status ?? {};
+  if (newest === undefined || clusterId !== counted?.clusterId || count.revision <= revision) return false;
+  const [keysAfter, present] = [countLasting(newest), count.keys - leasedKeys];
+  const reported = listReportedDrops(policy).at(-1);
+  if (reported) return isWhole(reported, present) && !hasRegained(reported, keysAfter, BACK_PERCENT);
+  const { keyDrops = [], snapshotsForFalls } = policy.status ?? {};
+  const isOfFall = snapshotsForFalls !== undefined && !isRegular(newest);
+  return isOfFall && keyDrops.length === 0 && isDrop(observed, { keysBefore: present, keysAfter });
 }
 
 /** The keys without a lease after a snapshot: by the put-backs since, and by a count that is newer than these. */

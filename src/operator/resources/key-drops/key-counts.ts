@@ -19,8 +19,16 @@ export interface CountedKeys {
   readonly counts: readonly KeyCount[];
 }
 
-/** A quarter of an hour for a busy cluster. A longer fall is told by snapshots alone. */
+/** A quarter of an hour for a busy cluster. */
 const MAX_COUNTS = 60;
+/** Of a fall that goes on, the first count stays, and this many of the last. So a slow one adds up, and keeps its beginning. */
+const LAST_OF_FALL = 4;
+
+function thinFall(counts: readonly KeyCount[]): readonly KeyCount[] {
+  const end = counts.slice(-LAST_OF_FALL - 2);
+  const falls = end.every(({ keys }, at) => at === 0 || keys < end[at - 1]!.keys);
+  return falls && end.length > LAST_OF_FALL + 1 ? counts.filter((count) => count !== end[1]) : counts;
+}
 
 export class KeyCounts {
   readonly #clusters = new Map<Key, CountedKeys>();
@@ -34,7 +42,7 @@ export class KeyCounts {
     const known = this.#clusters.get(cluster);
     const earlier =
       known?.clusterId === clusterId ? known.counts.filter(({ revision }) => revision < count.revision) : [];
-    this.#clusters.set(cluster, { clusterId, counts: [...earlier.slice(1 - MAX_COUNTS), count] });
+    this.#clusters.set(cluster, { clusterId, counts: thinFall([...earlier, count]).slice(-MAX_COUNTS) });
   }
 
   forget(cluster: Key): void {

@@ -128,7 +128,7 @@ export function deletedClusterView(cluster: DeletedCluster, now: number): Shown 
   const cure = product
     ? html`<p>Start the servers of ${product} again, and create a RaftCluster with <code>spec.external</code> for them. Then this page has the commands that restore them.</p>`
     : restoreCommand
-      ? html`<p>This creates it again, with the newest data of its backups. Set <code>--size</code> to that of its old volumes. Then apply your RaftCluster.</p>${command(restoreCommand)}`
+      ? html`<p>This creates a cluster that the operator runs, with the newest data of the backups. Set <code>--size</code> to that of the old volumes. Then apply your RaftCluster, unless it had <code>spec.external</code>.</p>${command(restoreCommand)}<p><code>tls.mode</code> cannot change later. If it was not <code>Managed</code>, add <code>--dry-run</code>, put your <code>tls</code> into that manifest, and apply it.</p>`
       : html`<p>None of its snapshots can be restored now. The list below says why.</p>`;
   return html`<div class="title"><h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${badge('Hibernated', 'Deleted')}</div>
     ${section('This cluster is gone, and its backups exist', html`<article class="notice warn">${cure}</article>`)}

@@ -8,7 +8,7 @@ import { formatContextFlag, quoteWord } from '../../health/context-flag.ts';
 export const FILLED = 'filled';
 
 /** Names of Kubernetes have no capitals. */
-const PLACEHOLDER = /(?<=[ =])([A-Z]{2,}(?:[/_][A-Z]+)*)(?= |$)/;
+const PLACEHOLDER = /((?<=[ =])[A-Z]{2,}(?:[/_][A-Z]+)*(?= |$)|(?<=")[A-Z]+_KEY(?="))/;
 /** What the reader has typed. It stays while they choose another point. */
 const values = new Map<string, string>();
 let contextFlag = '';

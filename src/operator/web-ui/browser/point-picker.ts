@@ -87,11 +87,13 @@ function warnOfDrop({ keyDrops: [drop] = [], snapshots }: ClusterDetails, point:
   if (drop === undefined) return undefined;
   const held = snapshots.find(({ name }) => name === drop.snapshotName);
   const { time = held?.time ?? '', endTime = drop.time } = drop.began ?? {};
-  const cure = 'The first command of this notice finds their last values, and keeps later writes.';
+  const cure = drop.listsChanges
+    ? ' The first command of this notice finds their last values, and keeps later writes.'
+    : '';
   if (point.snapshot !== undefined && point.time <= Date.parse(held?.time ?? time))
-    return `This snapshot lacks all writes between it and the deletion: newer keys stay lost, and changed keys get older values. ${cure}`;
+    return `This snapshot lacks all writes between it and the deletion: newer keys stay lost, and changed keys get older values.${cure}`;
   if (point.time < Date.parse(time)) return undefined;
-  return `At this point, the keys ${point.time < Date.parse(endTime) ? 'may be' : 'are'} gone already. ${cure}`;
+  return `At this point, the keys ${point.time < Date.parse(endTime) ? 'may be' : 'are'} gone already.${cure}`;
 }
 
 function commandsFor(cluster: ClusterDetails, point: Point, now: number): Shown {

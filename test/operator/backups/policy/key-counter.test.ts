@@ -18,7 +18,7 @@ async function countFor({ isBusy = true, tookMs = 0, fails = false, snapshotRevi
     snapshots: { byIndex: () => [snapshot] },
     pods: { get: () => ({}) },
   };
-  let [revision, calls] = [1, 0];
+  let [revision, calls, wakes] = [1, 0, 0];
   const countKeys = async () => {
     calls += 1;
     if (tookMs > 0) await new Promise<void>((resolve) => clock.after(tookMs, resolve));
@@ -30,7 +30,9 @@ async function countFor({ isBusy = true, tookMs = 0, fails = false, snapshotRevi
   const members = () => new Map([['c-0', { clusterId: 'a', memberId: '1', leaderId: '1', revision }]]);
   const stop = new AbortController();
   const source = { acts: () => true, members };
-  const running = new KeyCounter(deps as never, source as never, () => {}, createLog({ write() {} })).run(stop.signal);
+  const running = new KeyCounter(deps as never, source as never, () => wakes++, createLog({ write() {} })).run(
+    stop.signal,
+  );
   for (let second = 1; second < 600; second++) {
     await settle();
     if (isBusy) revision += 1;
@@ -38,16 +40,16 @@ async function countFor({ isBusy = true, tookMs = 0, fails = false, snapshotRevi
   }
   stop.abort();
   await running;
-  return [calls, keys.of('default/c')?.counts.at(-1)?.keys];
+  return [calls, keys.of('default/c')?.counts.at(-1)?.keys, wakes];
 }
 
 test.each([
-  ['is busy', {}, [40, 7]],
-  ['rests', { isBusy: false }, [1, 7]],
-  ['rests since its last snapshot', { isBusy: false, snapshotRevision: 1 }, [0, 7]],
-  ['needs a second for a count', { tookMs: 1_000 }, [4, 7]],
-  ['refuses', { fails: true }, [10, undefined]],
-  ['has no policy', { policies: [] }, [0, undefined]],
-])('the counts in ten minutes, if a cluster %s', async (_, how, expected) => {
+  ['is busy', {}, [40, 7, 2]],
+  ['rests', { isBusy: false }, [1, 7, 2]],
+  ['rests since its last snapshot', { isBusy: false, snapshotRevision: 1 }, [0, 7, 0]],
+  ['needs a second for a count', { tookMs: 1_000 }, [4, 7, 2]],
+  ['refuses', { fails: true }, [10, undefined, 0]],
+  ['has no policy', { policies: [] }, [0, undefined, 0]],
+])('the counts and the plans of its policy in ten minutes, if a cluster %s', async (_, how, expected) => {
   expect(await countFor(how)).toEqual(expected);
 });
