@@ -11,7 +11,7 @@ const leftOutReasons = {
   OtherValue: 'The key exists with another value. The modes Overwrite and Exact give it its old one.',
   ChangedSince: 'A client has changed the key since it was put back, so the undo leaves it alone.',
   Exists:
-    'The object still exists. To get its old content, pipe `kubectl raftsman get --for-replace` into `kubectl replace -f -`.',
+    'The object still exists. To undo a change of it, add --diff to `kubectl raftsman changes` or `raftsman archive log`.',
   MadeAgain:
     'A new object has this name. To get the old one, pause the tool that made the new one, delete the new one, and name the earlier time.',
   DeletedLater: 'The object was deleted after the end of the selected time.',
@@ -36,7 +36,7 @@ const leftOutReasons = {
   DefinitionMissing:
     'Its CustomResourceDefinition cannot come back from that moment, or was replaced. If a new one defines the same kind, undelete again.',
   AddressTaken:
-    'Another Service has its cluster IP or node port. Create it from the output of `raftsman archive get --clean`.',
+    'Another Service has its cluster IP or node port. Create it from the output of `raftsman archive get --clean`, without a `nodePort` that is taken.',
   VolumeDeleted: 'The volume had the reclaim policy Delete, so its data are gone.',
   EncryptionKeyUnused:
     'No live object of its kind is encrypted in the same way. If the API server has lost that key, one such object makes every list of the kind fail. ' +

@@ -29,5 +29,6 @@ async function listSeries(program: string): Promise<string[]> {
 test('a member serves the metrics of the last release, with their types and labels', async () => {
   const before = await listSeries(await programAt(released.commit));
   expect(before).toContain('process_resident_memory_bytes');
-  expect(await listSeries(mainFile)).toEqual(before);
+  const isNew = (line: string) => line.includes('raftsman_versions_heap_used_ratio');
+  expect((await listSeries(mainFile)).filter((line) => !isNew(line))).toEqual(before);
 });

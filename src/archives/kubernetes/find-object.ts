@@ -181,7 +181,7 @@ export async function findObject(
     meant.length > 0
       ? `Did you mean ${formatSome(meant.map(formatFound))}?`
       : kind !== undefined && others.size > 0
-        ? `It has: ${formatSome([...others.keys()].sort())}`
+        ? `To list those that it has, name only the kind, such as ${kind}`
         : 'Check kind, name and namespace. If it was deleted before the last compaction, use an older archive';
   const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
   throw new ArchiveError('ARCHIVE_OBJECT_MISSING', `this source has no ${typed}${where}. ${advice}`);

@@ -167,7 +167,7 @@ describe.each(['Embedded', 'Etcd'] as const)('a Kubernetes in a member of %s', (
     expect(list).toMatch(/^seen +Secret +login .* encrypted: aescbc, key one$/m);
     expect((await look('get', 'deploy', 'web', at, '-oyaml')).out).toContain('image: none.test/web');
     expect((await look('get', 'secret/login', at, '-oyaml', decrypting)).out).toContain(`password: ${secret}`);
-    expect((await look('get', 'deploy/wbe')).err).toContain('It has: web');
+    expect((await look('get', 'deploy/wbe')).err).toContain('name only the kind');
     for (const words of [
       ['get', at],
       ['diff', '--since=before-deletion'],

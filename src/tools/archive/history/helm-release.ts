@@ -12,13 +12,15 @@ export interface HelmRelease {
   readonly namespace: string;
   /** The one that was deployed before the change. Undefined if that is not known, or Helm has deleted it. */
   readonly revision: number | undefined;
+  /** False for a change without an author. A release that is stuck stays pending while others change its objects. */
+  readonly isCertain: boolean;
 }
 
 /** Undefined unless Helm has made the change. `prefix`: of the object's Kubernetes. `at`: the revision of the change. */
 export async function findHelmRelease(
   history: ChangeHistory,
   { prefix, at }: { readonly prefix: string; readonly at: number },
-  { after, author }: ObjectChange,
+  { after, author }: Pick<ObjectChange, 'after' | 'author'>,
   signal: AbortSignal,
 ): Promise<HelmRelease | undefined> {
   const { annotations = {} } = after.object.metadata;
@@ -42,7 +44,8 @@ export async function findHelmRelease(
   if (author === undefined && !isUnderway) return undefined;
   const kept = await readRecords(history.newest);
   const [deployed, another] = then.filter(({ number, state }) => state === 'deployed' && kept.has(beginning + number));
-  return { name, namespace, revision: isUnderway && another === undefined ? deployed?.number : undefined };
+  const revision = isUnderway && another === undefined ? deployed?.number : undefined;
+  return { name, namespace, revision, isCertain: author !== undefined };
 }
 
 /** Undefined if the Secret is encrypted. */

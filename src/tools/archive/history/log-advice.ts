@@ -18,7 +18,9 @@ export async function adviseUndo(
   const undo = await planUndo({ ...undoing, formatGet, encryptionConfig: command.encryptionConfig });
   if (undo) return [undo.words, ...(undo.command === undefined ? [] : [`  ${undo.command}`])];
   if (isMixed(way))
-    return ['To undo a change, name its object, and add --diff. For deleted objects, add --what delete.'];
+    return [
+      'To undo a change, name its object and its namespace, and add --diff. For deleted objects, add --what delete.',
+    ];
   // The last write is often one of the status, and only a diff passes over those.
   if (way.object && way.what === 'changed')
     return command.diff ? [] : ['To see what has changed, and how to undo that, add --diff.'];

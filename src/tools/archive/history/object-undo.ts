@@ -1,10 +1,12 @@
 /** How to undo the last listed change of one object, so that its next deploy works as if that had not happened. */
-import { readLastApplied } from '../../../archives/kubernetes/clean-object.ts';
-import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
-import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
-import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { cleanObject, readLastApplied } from '../../../archives/kubernetes/clean-object.ts';
+import { fieldAt } from '../../../archives/kubernetes/object-json.ts';
+import { crdKeyOf, crdResource, formatObjectKey, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
+import { type DecodedObject, decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { readKeysAt } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
+import { formatReplace } from '../../put-back/replace-command.ts';
 import type { ChangedObject } from '../change-lines.ts';
 import { listAppliers } from './change-author.ts';
 import { findHelmRelease, type HelmRelease } from './helm-release.ts';
@@ -36,10 +38,9 @@ export async function planUndo(undoing: Undoing): Promise<Undo | undefined> {
   const { history, way, change, where = '', signal } = undoing;
   const { object, what, lastRevision: at, deletedAt } = way;
   if (object === undefined || way.keyCount > 1 || what === 'deleted') return undefined;
-  if (what === 'created') return deletedAt === undefined ? undefined : planAfterDeletion(undoing, deletedAt);
+  if (what === 'created') return deletedAt === undefined ? undefined : planAfterDeletion(undoing, object, deletedAt);
   if (change === undefined) return undefined;
-  if (change === 'encrypted')
-    return planReplace({ ...undoing, encryptionConfig: 'FILE' }, 'The object is encrypted', '');
+  if (change === 'encrypted') return adviseKeys(undoing);
   const release = await findHelmRelease(history, { prefix: object.prefix, at }, change, signal);
   if (release) return planRollback(release, at, where);
   const patch = formatUndoPatch(object, change, await readAftermath(history, object, at, signal));
@@ -49,15 +50,25 @@ export async function planUndo(undoing: Undoing): Promise<Undo | undefined> {
         'The last write has changed only what Kubernetes keeps. To undo the last other change, leave out --with-status.',
     };
   const next = adviseNextApply(change, 'command' in patch && patch.lacksLastApplied);
-  if ('obstacle' in patch) return planReplace(undoing, patch.obstacle, next);
+  if ('obstacle' in patch) return planReplace(undoing, change, patch.obstacle, next);
   return { words: `${adviseEarlier(way)}${next}To undo the change of revision ${at}${where}:`, command: patch.command };
 }
 
 const adviseEarlier = ({ changeCount }: WayBack): string =>
   changeCount > 1 ? 'To undo an earlier change, add --until with its revision. ' : '';
 
-function planRollback({ name, namespace, revision }: HelmRelease, at: number, where: string): Undo {
-  const made = `Helm has made the change of revision ${at}.`;
+/** Only the content tells which program has made a change, and so which undo is right. */
+const adviseKeys = ({ encryptionConfig }: Undoing): Undo => ({
+  words:
+    encryptionConfig === undefined
+      ? "The object is encrypted. To see its change and the undo, add --encryption-config with the API server's file."
+      : 'No key in that file opens the object, so its undo is not known.',
+});
+
+function planRollback({ name, namespace, revision, isCertain }: HelmRelease, at: number, where: string): Undo {
+  const made = isCertain
+    ? `Helm has made the change of revision ${at}.`
+    : `The change of revision ${at} has no author. Helm has probably made it, since its release was pending.`;
   if (revision === undefined)
     return {
       words: `${made} Undo it with helm rollback, which reverts the whole release. To find the release's revision before it${where}:`,
@@ -69,39 +80,46 @@ function planRollback({ name, namespace, revision }: HelmRelease, at: number, wh
   };
 }
 
-async function planReplace(undoing: Undoing, obstacle: string, next: string): Promise<Undo> {
+function planReplace(undoing: Undoing, { before }: ObjectChange, obstacle: string, next: string): Undo {
   const { way, where = '' } = undoing;
   return {
     words: `${adviseEarlier(way)}${next}${obstacle}. This replaces the whole object${where}, so it takes back revision ${way.lastRevision} and all later changes:`,
-    command: await formatReplace(undoing, '--for-replace', way.lastRevision - 1),
+    command: formatReplaceAt(undoing, '--for-replace', way.lastRevision - 1, before),
   };
 }
 
 /** As after `kubectl replace --force`. The object has another uid now. */
-async function planAfterDeletion(undoing: Undoing, deletedAt: number): Promise<Undo> {
-  const { way, where = '' } = undoing;
+async function planAfterDeletion(undoing: Undoing, object: ChangedObject, deletedAt: number): Promise<Undo> {
+  const { history, way, where = '', signal } = undoing;
+  const story = `The object was deleted at revision ${deletedAt}, and created again.`;
+  if ([namespaceResource, crdResource].includes(object.resource))
+    return { words: `${story} To see which objects went with it, list them with --what delete.` };
+  const key = formatObjectKey(object.prefix, object);
+  const [[before], [after]] = [
+    await readObjects(history, deletedAt - 1, [key], signal),
+    await readObjects(history, way.lastRevision, [key], signal),
+  ];
+  if (before === undefined || after === undefined) return adviseKeys(undoing);
+  if (isDeepStrictEqual(cleanObject(before), cleanObject(after))) return { words: `${story} It has the same content.` };
+  const release = await findHelmRelease(history, { prefix: object.prefix, at: way.lastRevision }, { after }, signal);
+  if (release) return planRollback(release, way.lastRevision, where);
+  // A replace would remove the owners, and Kubernetes lets nobody replace a pod.
+  if (object.resource === 'pods' || after.object.metadata.ownerReferences?.length)
+    return { words: `${story} To get its earlier content, correct what has created it.` };
   return {
-    words: `The object was deleted at revision ${deletedAt}, and created again. This gives it its earlier content${where}, without owners:`,
-    command: await formatReplace(undoing, '--clean', deletedAt - 1, way.isLastDeletion ? 'before-deletion' : undefined),
+    words: `${story} This gives it its earlier content${where}, without owners:`,
+    command: formatReplaceAt(undoing, '--clean', way.isLastDeletion ? 'before-deletion' : deletedAt - 1, before),
   };
 }
 
-/**
- * `kubectl replace` writes the whole manifest into the record of the last apply, so the next apply would remove the
- * owners, and all that other programs have added. Without a record, it would remove nothing. So the old one follows.
- */
-async function formatReplace(
-  { history, way, formatGet, encryptionConfig, signal }: Undoing,
-  manifest: string,
-  revision: number,
-  at: string | number = revision,
-): Promise<string> {
+function formatReplaceAt(
+  { formatGet, encryptionConfig }: Undoing,
+  manifest: '--for-replace' | '--clean',
+  at: string | number,
+  old: DecodedObject,
+): string {
   const get = (flag: string) => formatGet([...toFlags({ at, 'encryption-config': encryptionConfig }), flag]);
-  const replace = `${get(manifest)} | kubectl replace -f -`;
-  const [old] = await readObjects(history, revision, [formatObjectKey(way.object!.prefix, way.object!)], signal);
-  // An encrypted object may have one.
-  if (old && readLastApplied(old) === undefined) return replace;
-  return `${replace} && ${get('--last-applied')} | kubectl apply set-last-applied --create-annotation -f -`;
+  return formatReplace(get, manifest, readLastApplied(old.object) !== undefined);
 }
 
 /** Whole sentences, each with a blank behind it. */
@@ -119,7 +137,7 @@ async function readAftermath(
   signal: AbortSignal,
 ): Promise<Aftermath> {
   const keys = [object, crdKeyOf(object)].map((named) => named && formatObjectKey(object.prefix, named));
-  const [newest, crd] = await readObjects(history, history.newest, keys, signal);
+  const [newest, crd] = (await readObjects(history, history.newest, keys, signal)).map((stored) => stored?.object);
   return {
     newest,
     isLast: newest?.metadata.resourceVersion === `${at}`,
@@ -133,12 +151,12 @@ async function readObjects(
   revision: number,
   keys: readonly (string | undefined)[],
   signal: AbortSignal,
-): Promise<(KubernetesObject | undefined)[]> {
+): Promise<(DecodedObject | undefined)[]> {
   const found = await readKeysAt(history, revision, (key) => keys.includes(key), signal);
   return keys.map((key) => {
     const last = found.get(key ?? '');
     const stored = last && decodeObject(last.value, last);
-    return stored?.kind === 'object' ? stored.object : undefined;
+    return stored?.kind === 'object' ? stored : undefined;
   });
 }
 

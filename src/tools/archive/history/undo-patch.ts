@@ -86,11 +86,16 @@ function listPatches(operations: readonly Operation[], change: ObjectChange, { n
   );
   const version = { op: 'test', path: '/metadata/resourceVersion', value: newest?.metadata.resourceVersion } as const;
   const forms = [operations, ...(isLast ? [[version, ...operations.filter(({ op }) => op !== 'test')]] : [])];
-  // After a later apply, the old record would lack that one's fields.
-  const record = now !== undefined && now === last ? listWrites(old, now, joinPath(ANNOTATIONS, LAST_APPLIED)) : [];
+  const path = joinPath(ANNOTATIONS, LAST_APPLIED);
+  // After a later apply, the old record would lack that one's fields. The history may end before such an apply.
+  const record = now !== undefined && now === last ? listWrites(old, now, path) : [];
+  const guard: Operation[] = record.length > 0 ? [{ op: 'test', path, value: now }] : [];
   const isWhole = old === now || record.length > 0;
   return [
-    ...forms.map((all) => ({ all: [...all, ...record], lacksLastApplied: !isWhole })),
+    ...forms.map((all) => ({
+      all: [...all, ...(all === operations ? guard : []), ...record],
+      lacksLastApplied: !isWhole,
+    })),
     ...forms.map((all) => ({ all, lacksLastApplied: old !== now })),
   ];
 }

@@ -4,6 +4,7 @@ import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import { expectArchive } from '../../../archives/format/check.ts';
 import { type Moment, momentMissing } from '../../../archives/format/moment.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
+import { LAST_APPLIED } from '../../../archives/kubernetes/clean-object.ts';
 import { type FoundObject, findObject } from '../../../archives/kubernetes/find-object.ts';
 import { classifyValue } from '../../../archives/kubernetes/kubernetes-value.ts';
 import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
@@ -25,6 +26,7 @@ import { readWarnings } from '../../../archives/stores/archive-facts.ts';
 import { environmentOf, type StorePart } from '../../../archives/stores/source-and-target.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../../put-back/put-back-way.ts';
+import { formatReplace } from '../../put-back/replace-command.ts';
 import { findDeletionsEnd, type PutBackSelection } from '../../put-back/selection.ts';
 import { type ArchiveWork, type Job, withStore } from '../job.ts';
 import { parseTimes } from '../job-flags.ts';
@@ -239,12 +241,11 @@ async function expectDeleted(
       etcdPrefix && `--etcd-prefix ${etcdPrefix}`,
       `--at ${version > 1 ? modRevision - 1 : 'before-deletion'}`,
     ];
+    const formatGet = (flag: string) => `raftsman archive get ${words.filter(Boolean).join(' ')} ${flag}`;
     throw new PutBackError(
       'PUT_BACK_OBJECT_EXISTS',
       `${typed} exists, and was ${version > 1 ? 'last changed' : 'created'} at revision ${modRevision}. The log of the Job has the command that gives it its earlier content`,
-      {
-        hint: `raftsman archive get ${words.filter(Boolean).join(' ')} ${version > 1 ? '--for-replace' : '--clean'} | kubectl replace -f -`,
-      },
+      { hint: formatReplace(formatGet, version > 1 ? '--for-replace' : '--clean', value.includes(LAST_APPLIED)) },
     );
   }
 }

@@ -436,7 +436,7 @@ function parseStrictly(args: readonly string[], verb: VerbName) {
 
 /** For the end of an advised command, so that it reads the same history. */
 export const formatHistoryFlags = ({ store, 'cluster-id': id }: PluginFlags): string =>
-  id === undefined ? '' : `${store === undefined ? '' : ` --store ${store}`} --cluster-id ${id}`;
+  `${store === undefined ? '' : ` --store ${store}`}${id === undefined ? '' : ` --cluster-id ${id}`}`;
 
 /** `what` names its data by itself. */
 export function refuseClusterId(given: PluginFlags, what: string): void {

@@ -14,13 +14,13 @@ class Cluster extends Story {
   readonly restoreTimes: object[] = [];
   revision = 100;
   interims = 0;
+  lasting: number;
+  leased: number;
+  readonly hasChanges: boolean;
 
-  constructor(
-    public lasting: number,
-    public leased: number,
-    readonly hasChanges: boolean,
-  ) {
+  constructor(lasting: number, leased: number, hasChanges: boolean) {
     super({ suspend: false, schedule: '0 0 29 2 *', retention: { last: 3 } });
+    [this.lasting, this.leased, this.hasChanges] = [lasting, leased, hasChanges];
     this.hoursToTake = SECOND;
     this.#takeSnapshot({}).wait(120);
   }

@@ -251,21 +251,25 @@ describe.each([oldestHelm, readyPackages['kubernetes-helm'].version])('Helm %s',
     expect(await readImage()).toBe('better');
   });
 
-  test('an uninstalled release is put back, and can be upgraded', async () => {
-    const plain = (line: string) => helm(`HELM_DRIVER=configmap helm ${line} -n ${name}`);
-    await plain(`install ${name} ./${name} --set image=good --create-namespace`);
-    await plain(`uninstall ${name}`);
+  test.each([
+    ['can be read', 'configmap', 2],
+    ['are encrypted, after a rollback', 'secret', 3],
+  ])('an uninstalled release is put back, and can be upgraded if its records %s', async (_, driver, next) => {
+    const namespace = `${name}-${driver}`;
+    const run = (line: string) => helm(`HELM_DRIVER=${driver} helm ${line} -n ${namespace}`);
+    await run(`install ${name} ./${name} --set image=good --create-namespace`);
+    await run(`uninstall ${name}`);
     const { changes, newestRevision } = JSON.parse(
-      (await archive('log', '--endpoints', url, `--in=${name}`, '-ojson')).out,
+      (await archive('log', '--endpoints', url, `--in=${namespace}`, '-ojson')).out,
     );
     const { revision } = changes.findLast(
       ({ key, what }: Record<string, string>) => key!.includes('sh.helm') && what === 'put',
     );
-    const span = [`--at=${revision - 1}`, `--until=${newestRevision}`];
-    const putBack = await archive('put-back', '--endpoints', url, '--into', url, `--in=${name}`, ...span, '--yes');
-    expect(putBack).toMatchObject({ status: 0 });
-    await until(() => plain(`status ${name}`), { withinMs: 20_000 });
-    expect(await plain(`upgrade ${name} ./${name} --set image=better`)).toContain('REVISION: 2');
+    const words = [`--in=${namespace}`, `--at=${revision - 1}`, `--until=${newestRevision}`, '--yes'];
+    expect(await archive('put-back', '--endpoints', url, '--into', url, ...words)).toMatchObject({ status: 0 });
+    await until(() => run(`status ${name}`), { withinMs: 20_000 });
+    if (driver === 'secret') await run(`rollback ${name} 1`);
+    expect(await run(`upgrade ${name} ./${name} --set image=better`)).toContain(`REVISION: ${next}`);
   });
 });
 

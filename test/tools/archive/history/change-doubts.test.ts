@@ -82,9 +82,9 @@ test('a write of the status is not undone by replacing the object', async () => 
   expect(out).not.toContain('kubectl');
 });
 
-test('the way back for an encrypted object asks for the keys, and names its cost', async () => {
+test('the undo of an encrypted object needs the keys', async () => {
   for (const one of 'ab') await put('secrets/shop/login', `k8s:enc:aescbc:v1:one:${one.repeat(32)}`);
-  expect((await log('secret/login --diff')).out).toMatch(
-    /takes back revision 4 and all later changes:\n.* --at 3 --encryption-config FILE --for-replace \| kubectl/,
-  );
+  const { out } = await log('secret/login --diff');
+  expect(out).toMatch(/add --encryption-config with the API server's file\.\n$/);
+  expect(out).not.toContain('kubectl');
 });

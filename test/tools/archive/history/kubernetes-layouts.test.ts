@@ -86,7 +86,7 @@ describe('OpenShift', () => {
     await remove(route);
     expect(await listKinds('route/web --at=before-deletion')).toEqual(['Route']);
     expect((await run('diff --in=shop --since=7')).out).toMatch(/deleted +shop +Route +web/);
-    expect((await run('log')).out).toContain('routes.route.openshift.io/web --in shop');
+    expect((await run('log --what=delete')).out).toContain('routes.route.openshift.io/web --in shop');
   });
 
   test("messages and commands tell its Routes from Knative's", async () => {

@@ -162,3 +162,25 @@ test('--help after a verb shows only that verb', async () => {
     ['archive get', '--clean', '--store ', 'archive log ', '--compression'].map((words) => out.includes(words)),
   ).toEqual([true, true, true, false, false]);
 });
+
+const owned = { ownerReferences: [{ kind: 'Certificate', name: 'web', uid: 'o' }] };
+
+test.each([
+  ['configmaps/again/plain', 'ConfigMap', { data: { a: '2' } }, /--clean \| kubectl replace -f -\n$/],
+  ['configmaps/again/same', 'ConfigMap', { metadata: owned, data: { a: '1' } }, /It has the same content\.\n$/],
+  ['secrets/again/owned', 'Secret', { metadata: owned, data: { a: 'Mg==' } }, /correct what has created it\.\n$/],
+  ['pods/again/web-0', 'Pod', { spec: { a: 1 } }, /correct what has created it\.\n$/],
+  ['namespaces/anew', 'Namespace', {}, /list them with --what delete\.\n$/],
+])('%s is deleted and created again, and gets a replace only if that does no harm', async (path, kind, fields, end) => {
+  await put(path, kind, { data: { a: '1' } });
+  await remove(path);
+  await put(path, kind, fields);
+  expect((await type(`log ${kind}/${path.split('/').at(-1)}`)).out).toMatch(end);
+});
+
+test("a patch tests kubectl's record, since an apply may have followed the end of the history", async () => {
+  const name = 'kubectl.kubernetes.io/last-applied-configuration';
+  for (const a of '12')
+    await put('configmaps/guard/guarded', 'ConfigMap', { metadata: { annotations: { [name]: a } }, data: { a } });
+  expect((await type('log cm/guarded --diff')).out).toMatch(/"op":"test","path":"[^"]+configuration","value":"2"/);
+});
