@@ -20,7 +20,7 @@ export interface Vocabulary {
 }
 
 /** Other folders of the operator only read conditions. */
-const WRITES_CONDITIONS = /^src\/operator\/(?!page\/|overview\/|start\/|schedule\/)/;
+const WRITES_CONDITIONS = /^src\/operator\/(?!web-ui\/|health\/|screens\/|start\/|schedule\/)/;
 const REASON = /'([A-Z][a-z]+(?:[A-Z][a-z0-9]*)*)'/g;
 const CODE = /'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)'/g;
 /** A row of the catalogue in src/etcd/errors.ts. */

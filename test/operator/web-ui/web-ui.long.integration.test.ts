@@ -19,7 +19,7 @@ import { createTransport } from '../../../src/kube/api-transport.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { leases, namespaces, pods } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
-import { LEADER } from '../../../src/operator/resources/labels.ts';
+import { INTERIM, LEADER } from '../../../src/operator/resources/labels.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
 import { type PageAnswer, type SampleHistory, TOKEN_HEADER } from '../../../src/operator/screens/web-ui-answers.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
@@ -148,7 +148,8 @@ async function passHalfAnHour(): Promise<void> {
   await once(kinds.policy, 'hourly', ({ status }) => Date.parse(status!.nextScheduleTime!) > clock.now());
   const listUnfinished = async () => {
     const { items } = await client.listAll(kinds.snapshot, { namespace: 'shop' });
-    const originals = items.filter(({ spec }) => spec.copyOf === undefined);
+    // An interim snapshot is not verified.
+    const originals = items.filter(({ spec, metadata }) => !spec.copyOf && !metadata.annotations?.[INTERIM]);
     const isCopied = ({ metadata }: KubeObject) =>
       items.some(({ spec, status }) => spec.copyOf === metadata.name && status?.completionTime);
     return originals.filter((one) => !(one.status?.verification?.time && one.status.keptFor && isCopied(one)));
@@ -351,7 +352,7 @@ test('the timeline shows the second of a mass deletion, long before the next sna
   });
   const { page } = tab;
   await page.locator('.timeline').getByText('−1,389 keys').waitFor();
-  await page.getByRole('img', { name: /It had 1,400 keys at .* UTC, and only 11 at / }).waitFor();
+  await page.getByRole('img', { name: /It fell from 1,400 keys to 11 at .* UTC/ }).waitFor();
   const [top, end] = await Promise.all(
     ['.notice', '.timeline'].map((part) => page.locator(part).first().boundingBox()),
   );

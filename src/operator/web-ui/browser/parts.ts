@@ -21,7 +21,7 @@ import {
 import { formatUtc, fromNow } from '../../health/time-words.ts';
 import { inUnits } from '../../resources/words/units.ts';
 import { command } from './commands.ts';
-import { splitMessage } from './message-words.ts';
+import { formatTimes, splitMessage } from './message-words.ts';
 import { describeSchedule } from './schedule-words.ts';
 
 export type Shown = TemplateResult | string | typeof nothing;
@@ -182,7 +182,7 @@ export function policyTable(rows: readonly PolicyRow[], now: number): Shown {
       { title: 'Last success', cell: (row) => when(row.lastSuccess, now) },
       { title: 'Next', is: 'roomy', cell: (row) => when(row.next, now) },
     ],
-    ({ problem, isSuspended }) => (isSuspended ? undefined : problem),
+    ({ problem, isSuspended }) => (isSuspended ? undefined : problem && formatTimes(problem)),
   );
 }
 
@@ -198,6 +198,6 @@ export function storeTable(rows: readonly StoreRow[], now: number): Shown {
       { title: 'Size', is: 'wide figure', cell: (row) => bytes(row.bytes) },
       { title: 'Newest', is: 'roomy', cell: (row) => when(row.newest, now) },
     ],
-    ({ problem }) => problem,
+    ({ problem }) => problem && formatTimes(problem),
   );
 }
