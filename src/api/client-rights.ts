@@ -8,8 +8,8 @@ const covers = (wider: Right, { prefix, permission }: Right): boolean =>
   prefix.startsWith(wider.prefix) && (wider.permission === 'ReadWrite' || permission === 'Read');
 
 /** The entries of `asked` that are not allowed in full. */
-export const refusedRights = (asked: readonly Right[], allowed: readonly Right[]): Right[] =>
-  asked.filter((right) => !allowed.some((most) => covers(most, right)));
+export const refusedRights = (wanted: readonly Right[], allowed: readonly Right[]): Right[] =>
+  wanted.filter((right) => !allowed.some((most) => covers(most, right)));
 
 /** Empty if the two have no key in common. */
 function overlapOf(a: Right, b: Right): Right[] {
@@ -19,8 +19,8 @@ function overlapOf(a: Right, b: Right): Right[] {
 }
 
 /** The intersection, with each prefix once. It equals `asked` if nothing is refused, so that the role in the members stays as it is. */
-export function commonRights(asked: readonly Right[], allowed: readonly Right[]): Right[] {
-  const parts = asked.flatMap((right) =>
+export function commonRights(wanted: readonly Right[], allowed: readonly Right[]): Right[] {
+  const parts = wanted.flatMap((right) =>
     allowed.some((most) => covers(most, right)) ? [right] : allowed.flatMap((most) => overlapOf(right, most)),
   );
   const byPrefix = new Map<string, Right>();

@@ -2,7 +2,7 @@
 import * as Type from 'typebox';
 import { count, flag, listOf, nameOf, text, time } from './schema.ts';
 
-export const MAX_ASKED_STORES = 64;
+export const MAX_SEARCHED_STORES = 64;
 export const MAX_OTHER_NAMES = 5;
 /** In place of the ID of a history whose archive cannot be read. */
 export const UNREAD = 'unread';
@@ -14,7 +14,7 @@ const data = {
   time: time('The time of their last backup.'),
 };
 
-const askedStore = Type.Object(
+const searchedStore = Type.Object(
   {
     name: nameOf('The name of the RaftSnapshotStore.'),
     location: Type.Optional(text('Its bucket and prefix, or its volume, at the start.', 1024)),
@@ -45,7 +45,7 @@ export const firstStart = Type.Object(
         { description: 'The data that the operator has chosen. Absent if the cluster has started empty.' },
       ),
     ),
-    stores: listOf(askedStore, { description: 'Where the operator has looked.', maxItems: MAX_ASKED_STORES }),
+    stores: listOf(searchedStore, { description: 'Where the operator has looked.', maxItems: MAX_SEARCHED_STORES }),
     missed: Type.Optional(
       Type.Object(data, { description: 'Data that a store has shown since, and that this cluster lacks.' }),
     ),

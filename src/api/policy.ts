@@ -10,7 +10,7 @@ import { scheduleSpec, scheduleStatus } from './scheduled.ts';
 import { count, integer, listOf, nameOf, rules, text } from './schema.ts';
 import { type LabelSelector, labelSelector } from './selector.ts';
 import { deletionPolicy, lockDays } from './snapshot.ts';
-import { policyProofs, verificationSpec } from './verification.ts';
+import { policyVerification, verificationSpec } from './verification.ts';
 
 const defaultKeepDays = fillChangesDefaults({}).keepDays;
 
@@ -122,7 +122,7 @@ export const policyStatus = Type.Object(
         64,
       ),
     ),
-    verification: Type.Optional(policyProofs),
+    verification: Type.Optional(policyVerification),
     retention: Type.Optional(retentionStatus),
     ...keyDropsStatus,
     clusters: Type.Optional(selectedClusters),

@@ -6,7 +6,7 @@ import { conditions } from './conditions.ts';
 import { keyDrop } from './key-drop.ts';
 import type { Resource } from './meta.ts';
 import { choice, count, flag, immutable, integer, listOf, nameOf, rules, text, time } from './schema.ts';
-import { snapshotProofs } from './verification.ts';
+import { snapshotVerification } from './verification.ts';
 
 /** Longest name of a RaftSnapshot or RaftRestore: leaves eleven characters for what is appended to name its Jobs. */
 export const maxRunName = 52;
@@ -180,7 +180,7 @@ export const snapshotStatus = Type.Object(
       time('The time until which the archive is locked: it cannot be deleted or replaced before.'),
     ),
     failureCode: Type.Optional(text('The reason for the failure, as one word for programs, such as STORE_FULL.', 63)),
-    verification: Type.Optional(snapshotProofs),
+    verification: Type.Optional(snapshotVerification),
   },
   { description: 'The progress and result of the snapshot, and what is in the archive.' },
 );

@@ -176,7 +176,7 @@ const unrecorded = Type.Object(
 );
 
 export const MAX_SEEN = 256;
-export const MAX_DOUBTED = 2000;
+export const MAX_UNCHECKED_ARCHIVES = 2000;
 
 const records = Type.Object(
   {
@@ -193,7 +193,7 @@ const records = Type.Object(
     doubted: Type.Optional(
       listOf(text('The first eight digits of its UID.', 8), {
         description: 'The RaftSnapshots that a restore has brought back, and whose archives have not been seen since.',
-        maxItems: MAX_DOUBTED,
+        maxItems: MAX_UNCHECKED_ARCHIVES,
       }),
     ),
   },

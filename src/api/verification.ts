@@ -99,7 +99,7 @@ const mode = choice(modes, `How the archive is verified. ${MODE}`);
 export const CHANGES_VERIFIED = 'ChangesVerified';
 
 /** The condition of a snapshot that says that its archive, or else the changes before it, have failed verification. */
-export function findFailedProof(conditions: readonly Condition[] | undefined): Condition | undefined {
+export function findFailedVerification(conditions: readonly Condition[] | undefined): Condition | undefined {
   return ['Verified', CHANGES_VERIFIED]
     .map((type) => findCondition(conditions, type))
     .find((one) => one?.status === 'False');
@@ -118,7 +118,7 @@ const failure = Type.Object(
 );
 
 /** `status.verification` of a RaftSnapshot. */
-export const snapshotProofs = Type.Object(
+export const snapshotVerification = Type.Object(
   {
     mode: Type.Optional(choice(modes, 'How the archive was last verified successfully.')),
     time: Type.Optional(time('The time when the archive was last verified successfully.')),
@@ -144,7 +144,7 @@ export const snapshotProofs = Type.Object(
 );
 
 /** `status.verification` of a RaftSnapshotPolicy. */
-export const policyProofs = Type.Object(
+export const policyVerification = Type.Object(
   {
     lastTime: Type.Optional(time('The time when an archive was last verified successfully.')),
     lastScheduleTime: Type.Optional(time('The last scheduled time of spec.verification.schedule that was acted on.')),
@@ -154,6 +154,6 @@ export const policyProofs = Type.Object(
 );
 
 export type Verification = Type.Static<typeof verificationSpec>;
-export type ProofMode = Verification['mode'];
-export type SnapshotProofs = Type.Static<typeof snapshotProofs>;
-export type PolicyProofs = Type.Static<typeof policyProofs>;
+export type VerificationMode = Verification['mode'];
+export type SnapshotVerification = Type.Static<typeof snapshotVerification>;
+export type PolicyVerification = Type.Static<typeof policyVerification>;

@@ -39,28 +39,28 @@ export class ClockDifference {
   }
 
   /** Whether more answers may well change the estimate by much. */
-  get isInDoubt(): boolean {
+  get isUncertain(): boolean {
     return this.#isContradicted || this.#votes < MAX_VOTES / 2;
   }
 
   /**
    * The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. It moves far only once most answers
-   * say so, since one of several servers may have a wrong clock. `askedAt`: on the monotonic clock.
+   * say so, since one of several servers may have a wrong clock. `sentAt`: on the monotonic clock.
    */
-  note(date: string | undefined, askedAt: number): void {
+  note(date: string | undefined, sentAt: number): void {
     const now = this.#clock.now();
     const monotonic = this.#clock.monotonic();
     const most = now - Date.parse(date ?? '');
     if (Number.isNaN(most)) return;
-    const least = most - RESOLUTION_MS - (monotonic - askedAt);
-    const told = Math.min(most, Math.max(least, this.#estimate()));
+    const least = most - RESOLUTION_MS - (monotonic - sentAt);
+    const bounded = Math.min(most, Math.max(least, this.#estimate()));
     if (this.jumpMs !== 0) this.#votes = 0;
-    this.#isContradicted = this.#votes > 0 && isNotable(told - this.#aheadMs);
+    this.#isContradicted = this.#votes > 0 && isNotable(bounded - this.#aheadMs);
     if (this.#isContradicted) this.#votes -= 1;
     else {
-      this.#aheadMs = told;
+      this.#aheadMs = bounded;
       // Two clocks are seldom wrong by the same amount, so this machine's own confirms an answer.
-      this.#votes = isNotable(told) ? Math.min(MAX_VOTES, this.#votes + 1) : MAX_VOTES;
+      this.#votes = isNotable(bounded) ? Math.min(MAX_VOTES, this.#votes + 1) : MAX_VOTES;
     }
     this.#origin = now - monotonic;
   }

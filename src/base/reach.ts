@@ -21,7 +21,7 @@ export interface KnockOptions {
 }
 
 /** What has failed, for people. Undefined if the server takes a connection. */
-export async function knock(url: string, options: KnockOptions = {}): Promise<string | undefined> {
+export async function probeServer(url: string, options: KnockOptions = {}): Promise<string | undefined> {
   const { stepMs = 4_000, triesTls = false, signal } = options;
   const { hostname, port: given, protocol } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, '');
@@ -85,7 +85,7 @@ export async function awaitServers(
   endAfter(withinMs);
   const awaitOne = async (url: string) => {
     while (!ended.aborted) {
-      const failed = await knock(url, { stepMs: SLOW_DNS_MS, signal: ended });
+      const failed = await probeServer(url, { stepMs: SLOW_DNS_MS, signal: ended });
       if (failed === undefined) return endAfter(++reached > urls.length / 2 ? 0 : FOR_OTHERS_MS);
       if (!ended.aborted) failures.set(url, failed);
       await pause(keepAliveClock, PAUSE_MS, ended);

@@ -12,7 +12,7 @@ import { status } from '../etcd/status.ts';
 import type { Endpoint } from './engine.ts';
 import { readSpaceMetrics, type SpaceMetrics } from './etcd-quota.ts';
 import type { CallMembers } from './etcd-users.ts';
-import type { Changed, Found, KeyChange, KeyRange, LiveKeys, ReadOptions, Room } from './live-keys.ts';
+import type { Changed, Found, KeyChange, KeyRange, LiveKeys, QuotaUsage, ReadOptions } from './live-keys.ts';
 
 const callMs = 15_000;
 /** An election, and the restart of a member, take less. */
@@ -56,13 +56,13 @@ export class EtcdKeys implements LiveKeys {
     return header?.revision ?? 0;
   }
 
-  async room(): Promise<Room> {
-    const told = await this.#ask((client, limits) => client.status(limits)).catch(ignoreForbidden);
+  async readQuotaUsage(): Promise<QuotaUsage> {
+    const status = await this.#ask((client, limits) => client.status(limits)).catch(ignoreForbidden);
     // The quota is read once. Without a status, the size is read each time, if the metrics have it.
-    if (this.#metrics ? !told && this.#metrics.usedBytes : !told?.dbSizeQuota)
+    if (this.#metrics ? !status && this.#metrics.usedBytes : !status?.dbSizeQuota)
       this.#metrics = await readSpaceMetrics(this.#endpoints[this.#turn % this.#endpoints.length]!, this.#signal);
-    const quota = told?.dbSizeQuota || this.#metrics?.quotaBytes;
-    const usedBytes = told?.dbSizeInUse ?? this.#metrics?.usedBytes;
+    const quota = status?.dbSizeQuota || this.#metrics?.quotaBytes;
+    const usedBytes = status?.dbSizeInUse ?? this.#metrics?.usedBytes;
     if (quota === undefined || usedBytes === undefined) return { freeBytes: undefined, usedBytes };
     return { freeBytes: quota < 0 ? Number.POSITIVE_INFINITY : Math.max(0, quota - usedBytes), usedBytes };
   }

@@ -297,8 +297,8 @@ export abstract class EtcdProtocol implements Engine {
   /** Asks every member, since one that could not read its old data has marked nothing. */
   async #findMarked(endpoints: readonly Endpoint[], options: CallOptions): Promise<ReadonlySet<string>> {
     const soon = { ...options, timeoutMs: listMs };
-    const asked = await Promise.allSettled(endpoints.map((endpoint) => this.call([endpoint], soon, listMarked)));
-    const lists = asked.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    const answers = await Promise.allSettled(endpoints.map((endpoint) => this.call([endpoint], soon, listMarked)));
+    const lists = answers.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     return new Set(lists.length > 0 ? lists.flat() : await this.call(endpoints, options, listMarked));
   }
 
@@ -340,19 +340,19 @@ export abstract class EtcdProtocol implements Engine {
     { timeoutMs = callTimeoutMs, signal }: CallOptions,
     action: (client: EtcdClient, limits: Limits) => Promise<T>,
   ): Promise<T> {
-    const held = this.hold(endpoints);
+    const connection = this.hold(endpoints);
     // Leaves time to find out why there is no answer.
     const only = endpoints.length === 1 ? endpoints[0] : undefined;
     const deadlineMs = only !== undefined && timeoutMs > 2 * knockMs ? timeoutMs - knockMs : timeoutMs;
     try {
-      return await action(held.client, { deadlineMs, signal });
+      return await action(connection.client, { deadlineMs, signal });
     } catch (error) {
       const silent = error instanceof EtcdError && error.code === 'ETCD_DEADLINE_EXCEEDED';
       if (!silent || only === undefined) throw translate(error);
       const reason = await diagnoseTimeout(only.url);
       throw new EngineError('ENGINE_UNAVAILABLE', error.message, { cause: error, reason });
     } finally {
-      held.release();
+      connection.release();
     }
   }
 

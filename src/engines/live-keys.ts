@@ -32,7 +32,7 @@ export interface Changed {
 }
 
 /** A field is undefined if the cluster does not tell it. */
-export interface Room {
+export interface QuotaUsage {
   /** How many more bytes the cluster can store before it refuses all writes. Infinite without a quota. */
   readonly freeBytes: number | undefined;
   readonly usedBytes: number | undefined;
@@ -42,7 +42,7 @@ export interface Room {
 export interface LiveKeys {
   /** Linearizable. */
   revision(): Promise<number>;
-  room(): Promise<Room>;
+  readQuotaUsage(): Promise<QuotaUsage>;
   /** In the order of keys, in pages, and all at one revision. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   read(range: KeyRange, options?: ReadOptions): AsyncIterable<StoredKey>;
   /**

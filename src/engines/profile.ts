@@ -206,7 +206,7 @@ export interface EngineProfile {
    * made of, as `MemberStatus.sizeBytes` or an archive's facts give it. A state of the embedded engine grows when it becomes one of etcd, mostly to
    * less than twice its size: that is not counted here.
    */
-  roomToRenew(sizeBytes: number, fromArchive: boolean): number;
+  bytesToRenew(sizeBytes: number, fromArchive: boolean): number;
   /**
    * What a member needs to start and to get its leader's snapshot, as `make sizing` measures it: memory for each of
    * `Engine.countVersions`, and a multiple of its data on the disk.

@@ -99,11 +99,11 @@ async function currentFirst(
   signal: AbortSignal | undefined,
 ): Promise<readonly Endpoint[]> {
   if (endpoints.length < 2) return endpoints;
-  const asked = endpoints.map(async (endpoint) => {
+  const answers = endpoints.map(async (endpoint) => {
     const status = await engine.status(endpoint, { signal, timeoutMs: lookMs }).catch(() => undefined);
     return { endpoint, status };
   });
-  const members = await Promise.all(asked);
+  const members = await Promise.all(answers);
   const newest = Math.max(...members.map(({ status }) => status?.revision ?? 0));
   const lack = ({ status }: (typeof members)[number]) => {
     if (status === undefined) return 0;

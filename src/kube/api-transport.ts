@@ -85,7 +85,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
     const payload = call.body === undefined ? undefined : Buffer.from(JSON.stringify(call.body));
     return await new Promise<IncomingMessage>((resolve, reject) => {
       requests++;
-      const askedAt = clock.monotonic();
+      const sentAt = clock.monotonic();
       const request = (secure ? https : http).request(new URL(join(connection.server, call.path)), {
         method: call.method,
         agent: agentFor(credentials),
@@ -116,7 +116,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
       };
       request.once('response', (response) => {
         late();
-        difference.note(response.headers.date, askedAt);
+        difference.note(response.headers.date, sentAt);
         response.once('close', settled);
         resolve(response);
       });

@@ -84,12 +84,12 @@ export function createElection(options: ElectionOptions): Election {
   const leading = (): boolean => clock.monotonic() < until;
 
   /** For how much longer another process may lead, by the Lease as last seen. */
-  const heldMs = (): number => {
+  const remainingMs = (): number => {
     const { holderIdentity: holder, leaseDurationSeconds = 0 } = observed?.lease.spec ?? {};
     if (observed === undefined || !holder || holder === identity) return 0;
     return observed.at + Math.max(leaseDurationMs, leaseDurationSeconds * 1000) - clock.monotonic();
   };
-  const held = (): boolean => heldMs() > 0;
+  const held = (): boolean => remainingMs() > 0;
 
   const look = async (timeoutMs: number): Promise<void> => {
     const lease = await client.find(leases, ref, { timeoutMs });
@@ -177,7 +177,7 @@ export function createElection(options: ElectionOptions): Election {
   const run: Election['run'] = async (signal, lead) => {
     while (!(await tryOnce(renewDeadlineMs))) {
       if (signal.aborted) return;
-      const leftMs = heldMs();
+      const leftMs = remainingMs();
       if (leftMs > 0) options.waiting?.(observed?.lease.spec?.holderIdentity ?? '', new Date(clock.now() + leftMs));
       // Out of step, so that candidates do not collide.
       await pause(clock, (leftMs > 0 ? lookPeriodMs : retryPeriodMs) * (1 + random() * 0.2), signal);

@@ -73,10 +73,10 @@ export function createReflector<T extends KubeObject>(options: ReflectorOptions<
   });
 
   const rest = async (error: unknown, signal: AbortSignal): Promise<void> => {
-    const asked = error instanceof ApiError ? error.retryAfterMs : undefined;
+    const retryAfterMs = error instanceof ApiError ? error.retryAfterMs : undefined;
     const own = retry.next();
     // Never sooner than the server asks, and not at the very moment that it has named to all clients.
-    await pause(clock, asked === undefined ? own : asked + random() * Math.min(own, 1000), signal);
+    await pause(clock, retryAfterMs === undefined ? own : retryAfterMs + random() * Math.min(own, 1000), signal);
   };
 
   /** True when the sink now equals the server as of `seen`. */

@@ -62,7 +62,7 @@ test.each([
     ask(2, 2, first === 'wrong' ? 90_000 : 0);
     const errors = fc.sample(fc.noBias(fc.constantFrom(0, 0, 90_000)), { seed: 1, numRuns: 5000 }).map((server) => {
       ask(2, 2, server);
-      return { ms: errorMs(), isInDoubt: difference.isInDoubt };
+      return { ms: errorMs(), isInDoubt: difference.isUncertain };
     });
     const sureAt = errors.findIndex(({ isInDoubt }) => !isInDoubt);
     expect([sureAt >= 0, sureAt < 100]).toEqual([true, true]);
@@ -75,6 +75,6 @@ test('if the clock of the only server is set, the estimate is in doubt until it 
   settle();
   let asked = 0;
   do ask(2, 2, 90_000);
-  while (++asked < 100 && difference.isInDoubt);
+  while (++asked < 100 && difference.isUncertain);
   expect([asked, Math.round(difference.aheadMs / 10_000)]).toEqual([30, -9]);
 });

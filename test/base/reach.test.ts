@@ -4,7 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { AzureStore } from '../../src/archives/stores/azure/azure.ts';
 import { S3Store } from '../../src/archives/stores/s3/s3.ts';
-import { awaitServers, knock } from '../../src/base/reach.ts';
+import { awaitServers, probeServer } from '../../src/base/reach.ts';
 import { startSingle } from '../etcd/single.ts';
 import { newFolder } from '../setup/folder.ts';
 import { freePort } from '../setup/ports.ts';
@@ -33,14 +33,16 @@ const mockDns = (answer?: Error | 'loopback') =>
 test('the step that fails is named', async () => {
   const [closed, silent] = [await freePort(), await freePort()];
   await listen(silent);
-  expect(await knock(`https://127.0.0.1:${silent}`)).toBeUndefined();
-  expect(await knock(`https://127.0.0.1:${silent}`, { triesTls: true, stepMs: 2_000 })).toContain('TLS handshake');
+  expect(await probeServer(`https://127.0.0.1:${silent}`)).toBeUndefined();
+  expect(await probeServer(`https://127.0.0.1:${silent}`, { triesTls: true, stepMs: 2_000 })).toContain(
+    'TLS handshake',
+  );
   mockDns('loopback');
-  expect(await knock(`http://a.test:${closed}`)).toMatch(/connection to a.test:\d+ was refused.*NetworkPolicy/);
+  expect(await probeServer(`http://a.test:${closed}`)).toMatch(/connection to a.test:\d+ was refused.*NetworkPolicy/);
   mockDns(Object.assign(new Error(), { code: 'ENOTFOUND' }));
-  expect(await knock('http://a.test')).toBe('the DNS does not know the name a.test');
+  expect(await probeServer('http://a.test')).toBe('the DNS does not know the name a.test');
   mockDns();
-  expect(await knock('http://a.test', { stepMs: 10 })).toContain('the name a.test was not resolved in time');
+  expect(await probeServer('http://a.test', { stepMs: 10 })).toContain('the name a.test was not resolved in time');
 });
 
 test('a store names a silent DNS, and not its server', async () => {

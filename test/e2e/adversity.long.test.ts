@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { storageClass } from '../../hack/kubernetes/storage.ts';
 import { apiVersion } from '../../src/api/meta.ts';
-import type { SnapshotProofs } from '../../src/api/verification.ts';
+import type { SnapshotVerification } from '../../src/api/verification.ts';
 import { patienceMs } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import { systemNamespace } from './install.ts';
@@ -237,7 +237,7 @@ async function testRestore(snapshot: string, request: string): Promise<string | 
   await kubectl.run(['annotate', '--overwrite', 'raftsnapshot', snapshot, `raftsman.dev/verify=${request}`]);
   await kubectl.until(`the restore test of ${snapshot} to end`, 240_000, async () => {
     const proofs = (await kubectl.get('raftsnapshot', snapshot))?.status?.['verification'] as
-      | SnapshotProofs
+      | SnapshotVerification
       | undefined;
     if (proofs?.request !== request || proofs.running) return false;
     const names = await kubectl.run(['get', 'raftrestore,raftcluster,statefulset,pvc', '-o', 'name']);

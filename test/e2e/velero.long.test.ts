@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type EngineType, engineTypes } from '../../src/api/engine.ts';
 import { apiVersion } from '../../src/api/meta.ts';
-import { CLUSTER, PROOF } from '../../src/operator/resources/labels.ts';
+import { CLUSTER, VERIFIED_SNAPSHOT } from '../../src/operator/resources/labels.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { findFollowPod, policyWithChanges, untilArchived } from './archiving.ts';
@@ -277,7 +277,9 @@ describe('a backup with both engines', () => {
   let saved: KeyValue[][];
 
   const listTested = async () =>
-    (await production.kubectl.list('raftclusters', `--selector=${PROOF}`)).map(({ metadata }) => metadata.name);
+    (await production.kubectl.list('raftclusters', `--selector=${VERIFIED_SNAPSHOT}`)).map(
+      ({ metadata }) => metadata.name,
+    );
 
   beforeAll(async () => {
     await withOperator();

@@ -381,7 +381,7 @@ export async function renewWithinRoom(members: Members): Promise<void> {
     );
     await begun;
     expect(most).toBeGreaterThan(sizeBytes / 2);
-    expect(most).toBeLessThan(profileOf(engine.type).roomToRenew(sizeBytes, fromArchive));
+    expect(most).toBeLessThan(profileOf(engine.type).bytesToRenew(sizeBytes, fromArchive));
     await engine.open(endpointsOf(members));
   }
   client.close();

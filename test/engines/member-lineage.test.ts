@@ -97,7 +97,7 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
 test('an embedded member with the room that its profile names raises no alarm for its new data', () => {
   const sizeBytes = 1 << 20;
   for (const fromArchive of [false, true])
-    expect(embeddedProfile.roomToRenew(sizeBytes, fromArchive) - sizeBytes).toBeGreaterThan(
+    expect(embeddedProfile.bytesToRenew(sizeBytes, fromArchive) - sizeBytes).toBeGreaterThan(
       logReserveBytes + sizeBytes,
     );
 });

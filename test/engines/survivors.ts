@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { readAt } from '../../src/archives/format/file.ts';
-import { readHeldFacts } from '../../src/archives/state/etcd/users-and-alarms.ts';
+import { readStateFacts } from '../../src/archives/state/etcd/users-and-alarms.ts';
 import type { EngineError } from '../../src/base/engine-error.ts';
 import { type LastWords, type Lineage, parseLastWords, raisedAbove } from '../../src/base/lineage.ts';
 import type { MemberStatus } from '../../src/engines/engine.ts';
@@ -199,7 +199,7 @@ async function shutAndAlone(members: Members, survivor: string): Promise<MemberS
 async function untilAlarmIsStored(members: Members, name: string): Promise<void> {
   const database = databaseIn(join(members.disk(name), members.data));
   await until('the alarm in the database', async () => {
-    const facts = await withFile(database, (file) => readHeldFacts((at, length) => readAt(file, at, length)));
+    const facts = await withFile(database, (file) => readStateFacts((at, length) => readAt(file, at, length)));
     return (facts?.alarms?.length ?? 0) > 0;
   });
 }

@@ -2,7 +2,7 @@
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { diskRoom } from '../../src/member/storage/disk.ts';
+import { readDiskSize } from '../../src/member/storage/disk.ts';
 import { sampleState } from '../archives/format/samples.ts';
 import { until } from '../setup/until.ts';
 import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
@@ -57,7 +57,7 @@ test('every value is read, overwritten, compacted, sent and found again after a 
   const [first] = members as [TestMember];
   await write(first, 0, 1);
   // Values are moved to a file only if the disk has enough room.
-  const { free, total } = (await diskRoom(cluster.folder))!;
+  const { free, total } = (await readDiskSize(cluster.folder))!;
   if (free > total / 6)
     await until('values in files', async () => members.every((member) => aside(member) > 5_000_000));
   for (const member of members) {

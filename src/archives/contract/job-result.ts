@@ -1,6 +1,6 @@
 import { isObject } from '../../base/is-object.ts';
 import { inHex } from '../format/checksum.ts';
-import { type HeldFacts, heldIn } from '../format/held.ts';
+import { type EtcdStateFacts, parseStateFacts } from '../format/etcd-state-facts.ts';
 import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 import type { TrialResult } from '../stores/store-trial.ts';
@@ -44,7 +44,7 @@ export interface JobProgress {
  * `revision`, `keys`, `hash`, `engine`, `engineVersion` and `clusterId` are absent for an archive that was not taken by
  * Raftsman, converted ones included. Of these, an archive of Vault, Nomad or Consul has what can be known, and `keys` counts its entries.
  */
-export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
+export interface ArchiveResult extends EtcdStateFacts, Partial<MomentFacts> {
   /** For a restore: why the data may be wrong, although the archive is whole. */
   readonly warnings?: readonly string[];
   readonly key: string;
@@ -336,7 +336,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
       'lockedUntil',
       'kubernetesId',
     ]),
-    ...heldIn(value),
+    ...parseStateFacts(value),
     ...notesIn(value),
     ...(Array.isArray(value['warnings']) && { warnings: value['warnings'].map(String) }),
     ...changesIn(value),

@@ -19,7 +19,7 @@ export interface LeasedKey {
 }
 
 /** For each lease of a state, by its decimal id, what `encodeLeasedKeys` returns for its keys. */
-export type HeldKeys = ReadonlyMap<string, string>;
+export type KeysByLease = ReadonlyMap<string, string>;
 
 export interface LeaseEnds {
   /** Leases that the new data begin without. They have no keys there. */
@@ -51,9 +51,9 @@ export const findMarked = (ids: ReadonlySet<string>): string[] => [...ids].filte
 /** What the new data are compared with. */
 export interface Earlier {
   /** The member's own data that the new ones are made of, as they were at their end. Absent: the new data come from an archive. */
-  readonly source?: HeldKeys | undefined;
+  readonly source?: KeysByLease | undefined;
   /** The data of the lineage before. Absent: these are the source, or the member cannot read them. */
-  readonly givenUp?: HeldKeys | undefined;
+  readonly givenUp?: KeysByLease | undefined;
 }
 
 /**
@@ -75,7 +75,7 @@ export const mayEndLeases = ({ source, givenUp }: Earlier, lineage: Lineage): bo
  * A member whose given-up data are damaged may mark fewer leases than the others. That does no harm, because all marks go through the log in
  * the end. A dropped lease does not, so only the source decides that, which is the same on all members.
  */
-export function planLeaseEnds(restored: HeldKeys, { source, givenUp }: Earlier, lineage: Lineage): LeaseEnds {
+export function planLeaseEnds(restored: KeysByLease, { source, givenUp }: Earlier, lineage: Lineage): LeaseEnds {
   const [dropped, marks]: [string[], string[]] = [[], []];
   const takesLock = findLockTakers(givenUp);
   for (const [id, keys] of restored) {
@@ -93,18 +93,18 @@ export function planLeaseEnds(restored: HeldKeys, { source, givenUp }: Earlier, 
  * Tells whether a lease that has ended comes back with a key that a living lease has held since. Its former holder may find its own name
  * there, and act as the leader without an election.
  */
-function findLockTakers(givenUp: HeldKeys = new Map()): (id: string, keys: string) => boolean {
-  let held: ReadonlySet<string> | undefined;
+function findLockTakers(givenUp: KeysByLease = new Map()): (id: string, keys: string) => boolean {
+  let leasedKeys: ReadonlySet<string> | undefined;
   return (id, keys) => {
     if (givenUp.has(id) || keys === noKeys) return false;
     // No client has seen a lease that still has its mark.
-    held ??= new Set([...givenUp].flatMap(([living, its]) => (givenUp.has(markOf(living)) ? [] : namesIn(its))));
-    return namesIn(keys).some((name) => held!.has(name));
+    leasedKeys ??= new Set([...givenUp].flatMap(([living, its]) => (givenUp.has(markOf(living)) ? [] : namesIn(its))));
+    return namesIn(keys).some((name) => leasedKeys!.has(name));
   };
 }
 
 /** Whether the lease's holder knows other keys than these. */
-function differsFrom(givenUp: HeldKeys, id: string, keys: string, lineage: Lineage): boolean {
+function differsFrom(givenUp: KeysByLease, id: string, keys: string, lineage: Lineage): boolean {
   const before = givenUp.get(id);
   if (before === undefined) return keys !== noKeys && marksEnded(lineage);
   // A mark that is still there means that clients were never let in. The same keys are a second attempt, and other keys are the way back.

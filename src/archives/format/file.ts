@@ -118,8 +118,7 @@ export function withPlace(error: unknown, place: string): unknown {
 }
 
 /** Whether `withPlace` has named something in this folder. It takes the message, since other errors may quote that. */
-export const lacksRoomIn = (message: string, folder: string): boolean =>
-  message.includes(` in ${folder}: ${FREE_SPACE}`);
+export const isFullAt = (message: string, folder: string): boolean => message.includes(` in ${folder}: ${FREE_SPACE}`);
 
 /** Opens a file without a name. It disappears with this process, even after a crash. */
 export async function openNameless(folder: string): Promise<FileHandle> {

@@ -126,7 +126,7 @@ const largestKey = 4096;
 
 /** The keys in a folder, or the key in a file. */
 export function keysAt(path: string): Keys {
-  return { place: path, held: () => heldAt(path) };
+  return { place: path, held: () => readKeysIn(path) };
 }
 
 /** The keys of a Secret in Kubernetes. Its cures are commands of kubectl. */
@@ -139,7 +139,7 @@ export async function keysNamed(path: string): Promise<Keys> {
   return { ...keysAt(path), isAny: (await stat(path)).isFile() };
 }
 
-async function heldAt(path: string): Promise<ReadonlyMap<string, Uint8Array> | undefined> {
+async function readKeysIn(path: string): Promise<ReadonlyMap<string, Uint8Array> | undefined> {
   const found = await stat(path).catch(unlessMissing);
   if (found === undefined) return undefined;
   if (found.isFile()) return new Map([[basename(path), await readKey(path)]]);

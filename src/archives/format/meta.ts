@@ -1,5 +1,5 @@
 import { decodeTimes, encodeTimes, thinTimes } from '../../base/revision-times.ts';
-import { heldIn } from './held.ts';
+import { parseStateFacts } from './etcd-state-facts.ts';
 import { exactJson, JsonFields, parseJson, uint64Limit } from './json.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveServer, type Suffrage } from './types.ts';
 
@@ -107,7 +107,7 @@ function decodeFacts(value: unknown): ArchiveFacts {
     createdAt: facts.string('createdAt'),
     ...(facts.has('takenFrom') ? { takenFrom: facts.string('takenFrom') } : {}),
     ...(facts.has('changes') ? { changes: facts.get('changes') } : {}),
-    ...heldIn({ users: facts.get('users'), alarms: facts.get('alarms') }),
+    ...parseStateFacts({ users: facts.get('users'), alarms: facts.get('alarms') }),
     ...(storageVersion === '' ? {} : { storageVersion }),
     ...(facts.has('dbSizeInUse') ? { dbSizeInUse: facts.safe('dbSizeInUse') } : {}),
     ...(facts.has('recordsHash') ? { recordsHash: facts.safe('recordsHash') } : {}),

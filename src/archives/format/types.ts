@@ -1,7 +1,7 @@
 /** The nouns of the portable archive: a compressed tar of `meta.json`, `state.bin` and `SHA256SUMS` (NS-01). */
 
 import type { RevisionTimes } from '../../base/revision-times.ts';
-import type { HeldFacts } from './held.ts';
+import type { EtcdStateFacts } from './etcd-state-facts.ts';
 
 export type Suffrage = 'voter' | 'nonvoter' | 'staging';
 
@@ -15,7 +15,7 @@ export interface ArchiveServer {
 export type ArchiveFacts = TakenFacts | ConvertedFacts;
 
 /** Facts about a snapshot of a member, whether Raftsman or another program saved it. */
-export interface TakenFacts extends HeldFacts {
+export interface TakenFacts extends EtcdStateFacts {
   /** The engine in whose form `state.bin` is, such as `Embedded`. */
   readonly engine: string;
   readonly engineVersion: string;

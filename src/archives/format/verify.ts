@@ -127,12 +127,12 @@ export async function* readArchive(
   if (meta === undefined) throw new ArchiveError('ARCHIVE_FILE_MISSING', 'file missing for "meta.json"');
   if (meta.size !== seen.stateBytes) throw wrongSizeError(meta.size, seen.stateBytes);
   report();
-  const held = contents?.end();
+  const counted = contents?.end();
   return {
     meta,
     sizeBytes: received.bytes,
     checksum: received.checksum(),
-    ...(held && { contents: held }),
+    ...(counted && { contents: counted }),
     ...(present.has(sealedSums) && { hasSealedSums: true }),
   };
 }

@@ -1,7 +1,7 @@
 /** Finds a Kubernetes, and one of its objects, in a history. What was deleted since the last compaction counts too. */
 import { nearest } from '../../base/did-you-mean.ts';
 import { ArchiveError } from '../format/types.ts';
-import { inTurns } from '../state/digest/digest-file.ts';
+import { runYielding } from '../state/digest/digest-file.ts';
 import type { StateHistory } from '../state/state-history.ts';
 import type { KindNames } from './built-in-resources.ts';
 import { fieldAt } from './object-json.ts';
@@ -43,7 +43,7 @@ const readKeys = (
   signal: AbortSignal | undefined,
   onKey: (key: string, read?: () => Buffer) => void,
 ) =>
-  inTurns(
+  runYielding(
     history.changes((buffer, { keyAt, keyEnd }, _, isDeletion, readValue) =>
       onKey(buffer.toString('latin1', keyAt, keyEnd), isDeletion ? undefined : readValue),
     ),

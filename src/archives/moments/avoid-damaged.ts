@@ -4,7 +4,7 @@ import type { MomentPlan } from '../state/open-history.ts';
 import { DAMAGED_WORDS, listWarnings } from '../stores/judge-use.ts';
 import { isColdError } from '../stores/store.ts';
 import { type ClusterPast, findHistoryOf } from './cluster-past.ts';
-import { isBadArchive, isSealed, MAX_READ } from './newest-first.ts';
+import { isBadArchive, isKeyError, MAX_READ } from './newest-first.ts';
 import { planMoment } from './plan-moment.ts';
 import { planBehind } from './plans.ts';
 
@@ -34,7 +34,7 @@ export async function avoidDamaged<T>(
         return { found: await attempt(next.value), notes: [`${key} was left out: it ${DAMAGED_WORDS}`], warnings: [] };
       isDone = true;
     } catch (error) {
-      if (!isBadArchive(error) && !isColdError(error) && !isSealed(error)) throw error;
+      if (!isBadArchive(error) && !isColdError(error) && !isKeyError(error)) throw error;
     }
   return { found: await attempt(plan), notes: [], warnings: listWarnings(key, { facts: { damaged: true } }) };
 }

@@ -12,9 +12,9 @@ import { newestIsCold } from '../stores/cold-objects.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { judgeUse } from '../stores/judge-use.ts';
 import { isColdError, type Store, type StoredObject, StoreError } from '../stores/store.ts';
-import { type HeldArchive, type KnownArchive, survey } from '../stores/survey-archives.ts';
+import { type KnownArchive, type StoredArchive, survey } from '../stores/survey-archives.ts';
 import { type Candidate, type ClusterHistory, clusterIdIn, type Folder, groupHistories } from './histories.ts';
-import { isBadArchive, isSealed, MAX_SEEN, newestFirst } from './newest-first.ts';
+import { isBadArchive, isKeyError, MAX_SEEN, newestFirst } from './newest-first.ts';
 
 export interface PastOptions {
   /** For archives that are encrypted. */
@@ -37,7 +37,7 @@ export interface ClusterPast {
   /** The newest first. */
   readonly histories: readonly ClusterHistory[];
   /** By the store's list alone, so it may be in none of the histories. */
-  readonly newestArchive?: HeldArchive | undefined;
+  readonly newestArchive?: StoredArchive | undefined;
   /** What a user has to know about any moment that is found. */
   readonly notes: readonly string[];
   /** They are in none of the histories. The newest first. */
@@ -156,7 +156,7 @@ async function readEnd(store: Store, { folder, opening }: Folder, reaching: numb
 /** The newest first. */
 async function readSnapshots(
   store: Store,
-  archives: readonly HeldArchive[],
+  archives: readonly StoredArchive[],
   options: PastOptions,
   notes: string[],
   cold: ColdObject[],
@@ -177,7 +177,7 @@ async function readSnapshots(
       if (isBadArchive(error) && snapshots.length === 0) notes.push(`${known.held.key}: ${error.message}`);
       if (isColdError(error) || isBadArchive(error)) continue;
       // An older archive would hide that the key of the newest one is missing.
-      if (!isSealed(error) || (snapshots.length === 0 && !skipsEncrypted)) throw error;
+      if (!isKeyError(error) || (snapshots.length === 0 && !skipsEncrypted)) throw error;
       sealed ??= known.held.key;
     }
   }
@@ -211,9 +211,12 @@ async function readCandidate(
     };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys);
-  const told = meta?.raftsman;
+  const recorded = meta?.raftsman;
   const last = meta && timesIn(meta).at(-1);
-  if (told === undefined || !isTaken(told) || last === undefined) return undefined;
-  const revisions = { revision: Math.max(last.revision, told.compactedRevision ?? 0), oldest: told.compactedRevision };
-  return { key, clusterId: told.clusterId, time: last.time, keys: told.keys, ...revisions };
+  if (recorded === undefined || !isTaken(recorded) || last === undefined) return undefined;
+  const revisions = {
+    revision: Math.max(last.revision, recorded.compactedRevision ?? 0),
+    oldest: recorded.compactedRevision,
+  };
+  return { key, clusterId: recorded.clusterId, time: last.time, keys: recorded.keys, ...revisions };
 }

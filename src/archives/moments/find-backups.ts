@@ -72,7 +72,7 @@ export async function findBackups(store: Store, prefix: string, options: PastOpt
     .filter((one) => one === newest || !isBlank(one))
     .slice(0, MAX_SPANS)
     .map((one) => ({ ...toSpan(one), ...(one === newest && end) }));
-  const why = findDoubt(past);
+  const why = explainUnclearBackup(past);
   if (why === undefined) {
     const times = {
       datedAt: end.until,
@@ -129,7 +129,7 @@ async function hasChanges(past: ClusterPast): Promise<boolean> {
   return false;
 }
 
-function findDoubt(past: ClusterPast): string | undefined {
+function explainUnclearBackup(past: ClusterPast): string | undefined {
   const { histories, newestArchive: archive } = past;
   if (archive === undefined) return 'it has archived changes, but no snapshot that they build on';
   if (findHistoryOf(past, archive.key) === undefined)

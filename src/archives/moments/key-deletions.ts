@@ -3,7 +3,7 @@
  * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
  */
 import { classifyValue } from '../kubernetes/kubernetes-value.ts';
-import { inTurns } from '../state/digest/digest-file.ts';
+import { runYielding } from '../state/digest/digest-file.ts';
 import type { IsWanted } from '../state/records-at.ts';
 import type { ChangeHistory, OnChange } from '../state/state-history.ts';
 
@@ -50,8 +50,8 @@ export class KeyDeletions {
     this.#created = createRevision;
     this.#markedAt = state === 'terminating' ? (this.#markedAt ?? revision) : undefined;
     // Kubernetes creates no object with a `deletionTimestamp`, so a first version needs no reading.
-    const isInDoubt = state === 'encrypted' && version > 1;
-    this.#unreadable = isInDoubt ? { revision } : undefined;
+    const isUnknown = state === 'encrypted' && version > 1;
+    this.#unreadable = isUnknown ? { revision } : undefined;
   };
 
   /** The newest last. That one may not have ended. */
@@ -88,7 +88,7 @@ export async function findDeletions(
     ofKeys.set(key, ofKey);
     ofKey.note(buffer, record, revision, isDeletion, readValue);
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   return new Map([...ofKeys].flatMap(([key, { all }]) => (all.length === 0 ? [] : [[key, all] as const])));
 }
 

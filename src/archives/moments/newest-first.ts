@@ -1,7 +1,7 @@
 /** Goes through the archives of a cluster from the newest on, and tells which errors let a search continue with the next one. */
 import { ArchiveError } from '../format/types.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../stores/store.ts';
-import { type HeldArchive, type KnownArchive, withFacts } from '../stores/survey-archives.ts';
+import { type KnownArchive, type StoredArchive, withFacts } from '../stores/survey-archives.ts';
 
 /** How many archives are looked at, and how many bad ones are read before the choice is left to the user. */
 export const MAX_SEEN = 1000;
@@ -20,10 +20,10 @@ const step = 8;
  */
 export async function* newestFirst(
   store: Store,
-  archives: readonly HeldArchive[],
+  archives: readonly StoredArchive[],
   options: StoreCallOptions = {},
 ): AsyncGenerator<KnownArchive> {
-  const latest = ({ takenAt, modifiedAt = new Date(8.64e15) }: HeldArchive) =>
+  const latest = ({ takenAt, modifiedAt = new Date(8.64e15) }: StoredArchive) =>
     Math.max(takenAt.getTime(), modifiedAt.getTime()) + MARGIN_MS;
   const left = archives.toSorted((a, b) => latest(b) - latest(a));
   const known: KnownArchive[] = [];
@@ -48,5 +48,5 @@ export function isBadArchive(error: unknown): error is ArchiveError | StoreError
 }
 
 /** Whether an archive cannot be read because of its encryption key. */
-export const isSealed = (error: unknown): boolean =>
+export const isKeyError = (error: unknown): boolean =>
   error instanceof ArchiveError && error.code.startsWith('ARCHIVE_KEY_');

@@ -3,7 +3,7 @@ import { eachChangeObject } from '../changes/list-changes.ts';
 import { ChangeRange, openChanges } from '../changes/read-range.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
 import { type KubernetesTraits, readNotedTraits, TraitCollector } from '../kubernetes/kubernetes-traits.ts';
-import { inTurns } from '../state/digest/digest-file.ts';
+import { runYielding } from '../state/digest/digest-file.ts';
 import { openHistory } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
 import type { PastOptions } from './cluster-past.ts';
@@ -50,7 +50,7 @@ async function readSnapshot(
     const changes = history.changes((buffer, { keyAt, keyEnd }, _revision, isDeletion, readValue) =>
       collector.note(buffer.toString('latin1', keyAt, keyEnd), isDeletion, readValue),
     );
-    await inTurns(changes, signal);
+    await runYielding(changes, signal);
     return collector.traits;
   } finally {
     await close();

@@ -19,7 +19,7 @@ import { type ClusterPast, expectNoNewerCold, type PastOptions, readPast } from 
 import { readExaminedPast } from './examined-past.ts';
 import { narrowMoment } from './find-moment.ts';
 import { idOfFolder } from './histories.ts';
-import { isBadArchive, isSealed, MAX_READ } from './newest-first.ts';
+import { isBadArchive, isKeyError, MAX_READ } from './newest-first.ts';
 import { planMoment } from './plan-moment.ts';
 import type { Plans, SafePoint, Shortfall } from './plans.ts';
 
@@ -137,7 +137,7 @@ async function* planEach(
 /** Whether another plan can still give this moment, and not an earlier one. */
 function allowsNextPlan(error: unknown, { kind }: Moment): error is ArchiveError | StoreError {
   // For `last` and `beforeDeletion`, any other plan would end earlier, or find an earlier deletion.
-  if (error instanceof MissingChanges || isSealed(error)) return kind !== 'last' && kind !== 'beforeDeletion';
+  if (error instanceof MissingChanges || isKeyError(error)) return kind !== 'last' && kind !== 'beforeDeletion';
   return isColdError(error) ? kind !== 'beforeDeletion' : isBadArchive(error);
 }
 
@@ -157,7 +157,7 @@ async function tryInTurn<T>(plans: Plans, moment: Moment, attempt: Attempt<T>) {
       return { found: await attempt(plan, wanted), refusals: [...refusals, ...(plan.notes ?? [])] };
     } catch (error) {
       if (!allowsNextPlan(error, moment)) throw error;
-      if (isColdError(error) || isSealed(error)) closed ??= error;
+      if (isColdError(error) || isKeyError(error)) closed ??= error;
       if (error instanceof MissingChanges) missing = error;
       wanted = narrowMoment(wanted, error);
       // The result of a Job has little room, so the last one takes the place of the one before it.

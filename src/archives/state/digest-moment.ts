@@ -5,7 +5,7 @@ import { RecordEncoder } from '../format/key-hash.ts';
 import { KeySum } from '../format/key-sum.ts';
 import { Piles } from '../format/piles.ts';
 import type { DigestOptions } from './digest/digest-file.ts';
-import { canSortAtOnce } from './digest/sorting-room.ts';
+import { canSortAtOnce } from './digest/sort-buffer.ts';
 import type { KeyRanks } from './rebuild/kept-records.ts';
 import type { OnLive, StateHistory } from './state-history.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the keys that a history had at one revision. Only the wanted keys are kept in memory. */
 import { expectRevision } from '../format/moment.ts';
-import { inTurns } from './digest/digest-file.ts';
+import { runYielding } from './digest/digest-file.ts';
 import type { ChangeHistory } from './state-history.ts';
 
 export interface StoredKey {
@@ -81,6 +81,6 @@ export async function mapKeysAt<T>(
       yield;
     }
   }
-  await inTurns(untilPast(), signal);
+  await runYielding(untilPast(), signal);
   return found;
 }

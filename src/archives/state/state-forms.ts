@@ -2,17 +2,17 @@
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../api/cluster.ts';
 import type { ReadAt } from '../format/etcd/bolt.ts';
-import type { HeldFacts } from '../format/held.ts';
+import type { EtcdStateFacts } from '../format/etcd-state-facts.ts';
 import { digestState, openEmbeddedHistory } from './embedded/embedded-history.ts';
 import { openEtcdHistory } from './etcd/etcd-history.ts';
-import { readHeldFacts } from './etcd/users-and-alarms.ts';
+import { readStateFacts } from './etcd/users-and-alarms.ts';
 import type { StateHistory } from './state-history.ts';
 
 export interface StateForm {
   /** `file`: a whole state. */
   openHistory(file: FileHandle): Promise<StateHistory>;
   /** What a state in a file holds beside the keys. Absent where states hold nothing that the archive does not tell. */
-  readonly heldIn?: (read: ReadAt) => Promise<HeldFacts>;
+  readonly readFacts?: (read: ReadAt) => Promise<EtcdStateFacts>;
   /** For archives of earlier releases whose hash differs from that of today's members. Absent where there are none. */
   readonly earlierHash?: EarlierHash;
 }
@@ -30,5 +30,5 @@ export const stateForms: Readonly<Record<EngineType, StateForm>> = {
     openHistory: openEmbeddedHistory,
     earlierHash: { is: (hash) => hash.length === 8, renew: async (...state) => (await digestState(...state)).hash },
   },
-  Etcd: { openHistory: openEtcdHistory, heldIn: readHeldFacts },
+  Etcd: { openHistory: openEtcdHistory, readFacts: readStateFacts },
 };

@@ -55,7 +55,7 @@ export async function checkRights(
 const OR_ONLY_MISSING = 'or its server refuses only objects that do not exist';
 
 /** Whether this note of `checkRights` is wrong once an object has been read. */
-export const isDoubtAboutReading = (note: string): boolean => note.endsWith(OR_ONLY_MISSING);
+export const isNoteAboutReading = (note: string): boolean => note.endsWith(OR_ONLY_MISSING);
 
 /** Some servers refuse a missing object in spite of the right to read. Only an existing one shows the difference. */
 async function explainRefusedRead({ listObjects, read, rights }: Probes, within: string): Promise<readonly string[]> {
@@ -74,9 +74,9 @@ async function firstKeyOf(objects: AsyncIterable<StoredObject>): Promise<string 
 }
 
 /** The refusal, if the credentials are valid but may not list. Other errors are thrown. */
-async function refusalOf(asked: Promise<unknown>): Promise<StoreError | undefined> {
+async function refusalOf(request: Promise<unknown>): Promise<StoreError | undefined> {
   try {
-    await asked;
+    await request;
     return undefined;
   } catch (error) {
     if (error instanceof StoreError && error.lacksRight) return error;
@@ -88,9 +88,9 @@ async function refusalOf(asked: Promise<unknown>): Promise<StoreError | undefine
  * Whether the credentials have the right. The server has answered before and knows them, so any error but a missing right means yes: some
  * servers have errors of their own for a missing object, and slow ones exceed the caller's time.
  */
-async function isAllowed(asked: Promise<unknown>): Promise<boolean> {
+async function isAllowed(request: Promise<unknown>): Promise<boolean> {
   try {
-    await asked;
+    await request;
     return true;
   } catch (error) {
     const { code, cause, lacksRight } = error as StoreError;

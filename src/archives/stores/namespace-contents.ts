@@ -5,9 +5,9 @@ import { confirmPresence, type ExpectedArchive, isDenied, type Presence, readPre
 import { RecentArchives, type RecentQuestion } from './recent-archives.ts';
 import { type Store, type StoreCallOptions, StoreError } from './store.ts';
 import {
-  type HeldArchive,
   type KnownArchive,
   listOnce,
+  type StoredArchive,
   type SurveyOptions,
   survey,
   withFacts,
@@ -73,17 +73,17 @@ export async function takeInventory(
   const byKey = new Map(expected.map((archive) => [archive.key, archive]));
   const unexpected = storeCreatedAt && new UnrecordedArchives(storeCreatedAt);
   const recent = question && new RecentArchives(question);
-  const note = (held: HeldArchive) => {
-    const archive = byKey.get(held.key);
-    if (archive) listed.set(held.key, readPresence(held, archive));
-    else if (only(held) && !recent?.take(held)) unexpected?.add(held);
-    return only(held);
+  const note = (stored: StoredArchive) => {
+    const archive = byKey.get(stored.key);
+    if (archive) listed.set(stored.key, readPresence(stored, archive));
+    else if (only(stored) && !recent?.take(stored)) unexpected?.add(stored);
+    return only(stored);
   };
   try {
     const contents = await contentsOf(store, namespace, { ...options, only: note });
     const returned = (contents.earlier ?? []).map(({ held }) => held).filter(({ key }) => !listed.has(key));
     const { own, others = [] } = (await recent?.read(store, { signal: options.signal })) ?? {};
-    for (const held of others) unexpected?.add(held);
+    for (const stored of others) unexpected?.add(stored);
     for (const { held } of own ?? []) unexpected?.add(held, true);
     const unrecorded = await unexpected?.sumUp(store, returned, { signal: options.signal });
     return {
@@ -122,13 +122,13 @@ export async function contentsOf(
   namespace: string,
   { before, only, signal }: ContentsOptions,
 ): Promise<Contents> {
-  const isEarlier = ({ takenAt }: HeldArchive) => before !== undefined && takenAt < before;
+  const isEarlier = ({ takenAt }: StoredArchive) => before !== undefined && takenAt < before;
   const { count, bytes, pages, newest } = await survey(store, {
     prefix: `${namespace}/`,
     only,
     max: before === undefined ? 1 : MAX_OF_EACH,
     // Later archives are one group, of which only the newest is needed.
-    group: (held) => (isEarlier(held) ? held.cluster : ''),
+    group: (stored) => (isEarlier(stored) ? stored.cluster : ''),
     signal,
   });
   const last = newest.at(-1);
@@ -139,7 +139,7 @@ export async function contentsOf(
   const share = Math.max(1, Math.floor(MAX_OF_ALL / Math.max(1, clusters.size)));
   const kept = new Set([...clusters.values()].flatMap((archives) => archives.slice(-share)));
   const earlier: KnownArchive[] = [];
-  const archives = found.filter((held) => kept.has(held));
+  const archives = found.filter((stored) => kept.has(stored));
   // Leaves out files of other programs: each result becomes a RaftSnapshot, and deleting that may delete the file.
   for await (const known of withFacts(store, archives, { signal })) if (!known.stranger) earlier.push(known);
   return { ...sums, earlier };

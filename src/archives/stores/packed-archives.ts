@@ -7,11 +7,11 @@ import { type Presence, presences } from './archive-presence.ts';
 import type { KeyResult, KeyTrial } from './key-trial.ts';
 import type { Contents, Earlier } from './namespace-contents.ts';
 import { timeOf } from './parse-answers.ts';
-import { heldAs } from './survey-archives.ts';
+import { parseStoredArchive } from './survey-archives.ts';
 import { isUnrecorded } from './unrecorded-archives.ts';
 
 /** Characters for archives: the whole message can have 4096 bytes. */
-const room = 3000;
+const maxLength = 3000;
 
 export interface PackedContents {
   readonly count: number;
@@ -32,8 +32,8 @@ export function packContents(
   { count, bytes, changesBytes, pages, newest, earlier, unrecorded, recent }: Contents,
   taken = 0,
 ): PackedContents {
-  const others = unrecorded && packFirst(unrecorded, (room - taken) / 3);
-  const free = room - taken - (others?.length ?? 0);
+  const others = unrecorded && packFirst(unrecorded, (maxLength - taken) / 3);
+  const free = maxLength - taken - (others?.length ?? 0);
   const latest = recent && pack(recent, earlier ? free / 2 : free);
   const recentLeft = recent && latest ? recent.length - inflate(latest).length : 0;
   const packed = earlier && pack(earlier, free - (latest?.length ?? 0));
@@ -98,9 +98,9 @@ function inflate(text: string): readonly unknown[] {
   }
 }
 
-function packFirst(list: readonly unknown[], room: number): string {
+function packFirst(list: readonly unknown[], maxLength: number): string {
   const text = deflate(list);
-  return text.length <= room || list.length === 0 ? text : packFirst(list.slice(0, -1), room);
+  return text.length <= maxLength || list.length === 0 ? text : packFirst(list.slice(0, -1), maxLength);
 }
 
 /** Packs as many of the first keys as one Job can look for. */
@@ -133,13 +133,13 @@ export function unpackChoice(keys: readonly string[], text: string): ReadonlySet
 }
 
 /** Archives with the same result mostly follow one another, so thousands fit. */
-const KEY_TRIAL_ROOM = 1000;
+const KEY_TRIAL_LENGTH = 1000;
 
 export function packKeyTrial({ entries, results }: KeyTrial): string {
   const text = deflate([entries?.slice(0, MAX_KEY_ENTRIES) ?? null, ...results]);
-  if (text.length <= KEY_TRIAL_ROOM) return text;
+  if (text.length <= KEY_TRIAL_LENGTH) return text;
   const shorten = <T>(list: readonly T[]) => list.slice(0, Math.floor(list.length * 0.8));
-  const hasLongNames = entries !== undefined && deflate(entries).length > KEY_TRIAL_ROOM / 2;
+  const hasLongNames = entries !== undefined && deflate(entries).length > KEY_TRIAL_LENGTH / 2;
   return packKeyTrial(hasLongNames ? { entries: shorten(entries), results } : { entries, results: shorten(results) });
 }
 
@@ -158,7 +158,7 @@ export function unpackKeyTrial(text: string): KeyTrial | undefined {
  * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is in the archive
  * itself.
  */
-export function pack(archives: readonly Earlier[], room: number): string {
+export function pack(archives: readonly Earlier[], maxLength: number): string {
   for (let kept = archives; ; kept = kept.slice(Math.ceil(kept.length / 10))) {
     const rows = kept.map(({ held, facts, changes, writtenBytes }) => [
       held.key,
@@ -168,7 +168,7 @@ export function pack(archives: readonly Earlier[], room: number): string {
       ...(facts && changes ? [changes.revision, changes.safeUntil] : []),
     ]);
     const text = deflate(rows);
-    if (text.length <= room || kept.length === 0) return text;
+    if (text.length <= maxLength || kept.length === 0) return text;
   }
 }
 
@@ -183,10 +183,10 @@ export function unpack(text: string): readonly Earlier[] {
   return inflate(text).flatMap((row: unknown) => {
     const [key, sizeBytes, seconds, facts, revision, safeUntil] = Array.isArray(row) ? (row as unknown[]) : [];
     if (typeof key !== 'string' || typeof sizeBytes !== 'number' || typeof seconds !== 'number') return [];
-    const held = heldAs({ key, sizeBytes });
+    const stored = parseStoredArchive({ key, sizeBytes });
     const takenAt = new Date(seconds * 1000);
-    if (held === undefined || Number.isNaN(takenAt.getTime())) return [];
-    const known = { held: { ...held, takenAt }, facts: typeof facts === 'string' ? parseFacts(facts) : undefined };
+    if (stored === undefined || Number.isNaN(takenAt.getTime())) return [];
+    const known = { held: { ...stored, takenAt }, facts: typeof facts === 'string' ? parseFacts(facts) : undefined };
     const isTime = isCount(safeUntil) && !Number.isNaN(new Date(safeUntil).getTime());
     return [isCount(revision) && isTime ? { ...known, changes: { revision, safeUntil } } : known];
   });

@@ -1,7 +1,7 @@
 /** Finds the recent archives that were written through one RaftSnapshotStore, and have no RaftSnapshot. */
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Store, StoreCallOptions } from './store.ts';
-import { type HeldArchive, type KnownArchive, withFacts } from './survey-archives.ts';
+import { type KnownArchive, type StoredArchive, withFacts } from './survey-archives.ts';
 
 /** Each costs a request. */
 const MAX_READ = 2000;
@@ -17,22 +17,22 @@ export interface RecentQuestion {
 
 export class RecentArchives {
   readonly #question: RecentQuestion;
-  readonly #listed: HeldArchive[] = [];
+  readonly #listed: StoredArchive[] = [];
 
   constructor(question: RecentQuestion) {
     this.#question = question;
   }
 
   /** Returns whether the archive may be one of them, as far as a list can tell. */
-  take(held: HeldArchive): boolean {
-    const isOld = (held.modifiedAt ?? held.takenAt).getTime() < this.#question.since.getTime() - SKEW_MS;
+  take(stored: StoredArchive): boolean {
+    const isOld = (stored.modifiedAt ?? stored.takenAt).getTime() < this.#question.since.getTime() - SKEW_MS;
     if (isOld || this.#listed.length === MAX_READ) return false;
-    this.#listed.push(held);
+    this.#listed.push(stored);
     return true;
   }
 
   /** Divides the archives that were taken by their facts. `own`: the oldest first. */
-  async read(store: Store, options: StoreCallOptions): Promise<{ own: KnownArchive[]; others: HeldArchive[] }> {
+  async read(store: Store, options: StoreCallOptions): Promise<{ own: KnownArchive[]; others: StoredArchive[] }> {
     const own: KnownArchive[] = [];
     for await (const known of withFacts(store, this.#listed, options)) if (this.#isOwn(known)) own.push(known);
     const keys = new Set(own.map(({ held }) => held.key));

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { knock, NEW_POD_MS } from '../../base/reach.ts';
+import { NEW_POD_MS, probeServer } from '../../base/reach.ts';
 import { checkKey, readFirst, readingsOf } from './archive-key.ts';
 import { detectContentType } from './content-type.ts';
 import { checkRights, type Probes } from './credential-rights.ts';
@@ -108,7 +108,7 @@ export abstract class RemoteStore implements Store {
   /** Begins an upload that is never completed. The server refuses it if it would refuse a real one. */
   protected abstract beginNothing(operation: StoreOperation): Promise<unknown>;
   /** Whether the server really locks the archive. Some servers accept the request for a lock and ignore it. */
-  protected abstract isHeld(operation: StoreOperation): Promise<boolean>;
+  protected abstract holdsObject(operation: StoreOperation): Promise<boolean>;
   protected abstract readonly rights: Probes['rights'];
   /** What users have to turn on if the store locks nothing. */
   protected abstract readonly lockCure: string;
@@ -213,7 +213,7 @@ export abstract class RemoteStore implements Store {
 
   async confirmLock(key: string, { signal }: StoreCallOptions = {}): Promise<void> {
     const operation: StoreOperation = { verb: 'look up', key: checkKey(key), signal };
-    const holds = await this.attempt(operation, () => this.isHeld(operation)).catch((error: unknown) => {
+    const holds = await this.attempt(operation, () => this.holdsObject(operation)).catch((error: unknown) => {
       if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return true;
       throw error;
     });
@@ -230,12 +230,12 @@ export abstract class RemoteStore implements Store {
   }
 
   async check(options: CheckOptions = {}): Promise<readonly string[]> {
-    const asked = { signal: options.signal, now: true };
+    const requestOptions = { signal: options.signal, now: true };
     const probes: Probes = {
-      list: (prefix) => this.lookInto({ verb: 'reach', key: '', ...asked }, prefix),
-      write: (key) => this.beginNothing({ verb: 'write', key, ...asked }),
-      read: (key) => this.readHead({ verb: 'look up', key, ...asked }),
-      listObjects: this.hidesMissing ? (prefix) => this.list(prefix, asked) : undefined,
+      list: (prefix) => this.lookInto({ verb: 'reach', key: '', ...requestOptions }, prefix),
+      write: (key) => this.beginNothing({ verb: 'write', key, ...requestOptions }),
+      read: (key) => this.readHead({ verb: 'look up', key, ...requestOptions }),
+      listObjects: this.hidesMissing ? (prefix) => this.list(prefix, requestOptions) : undefined,
       rights: this.rights,
     };
     return checkRights(probes, options);
@@ -280,7 +280,7 @@ export abstract class RemoteStore implements Store {
     const server = this.server ?? '';
     // Behind a proxy, the direct way may be closed on purpose.
     if (!URL.canParse(server) || proxyFrom(undefined, process.env, server)) return undefined;
-    return knock(server, { triesTls: true, signal });
+    return probeServer(server, { triesTls: true, signal });
   }
 
   /** A timeout does not tell how far the request has come. */

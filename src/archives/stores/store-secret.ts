@@ -71,13 +71,13 @@ export function credentialsIn<Name extends string>(
   names: readonly Name[],
 ): { readonly [N in Name]?: string } {
   const given = names.filter((name) => environment[name] !== undefined);
-  const held = given.filter((name) => bareText(environment[name]) !== '');
-  if (given.length > 0 && held.length === 0)
+  const present = given.filter((name) => bareText(environment[name]) !== '');
+  if (given.length > 0 && present.length === 0)
     throw new StoreError(
       'STORE_ACCESS_DENIED',
       `${given.join(' and ')} ${given.length === 1 ? 'is' : 'are'} empty: put the credentials into the Secret that the store names`,
     );
-  return Object.fromEntries(held.map((name) => [name, bareText(environment[name])])) as {
+  return Object.fromEntries(present.map((name) => [name, bareText(environment[name])])) as {
     readonly [N in Name]?: string;
   };
 }

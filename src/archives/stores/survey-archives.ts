@@ -16,7 +16,7 @@ import {
 } from './store.ts';
 
 /** An archive of a RaftSnapshot. */
-export interface HeldArchive extends StoredObject {
+export interface StoredArchive extends StoredObject {
   readonly namespace: string;
   readonly cluster: string;
   readonly snapshot: string;
@@ -32,16 +32,16 @@ export interface StoreHoldings {
   /** Pages of a thousand keys: what another look costs. */
   readonly pages: number;
   /** The newest ones, the oldest of them first. */
-  readonly newest: readonly HeldArchive[];
+  readonly newest: readonly StoredArchive[];
 }
 
 export interface SurveyOptions extends StoreCallOptions {
   /** Only keys that begin with this. Default: all. */
   readonly prefix?: string;
-  readonly only?: (held: HeldArchive) => boolean;
+  readonly only?: (held: StoredArchive) => boolean;
   /** How many archives of each group are returned. Without `group`, all are one group. */
   readonly max: number;
-  readonly group?: (held: HeldArchive) => string;
+  readonly group?: (held: StoredArchive) => string;
 }
 
 const name = /^([^/]+)\/([^/]+)\/([^/]+)-[0-9a-f]{8}\.snap$/;
@@ -53,7 +53,7 @@ export async function survey(
   store: Store,
   { prefix = '', only = () => true, max, group = () => '', signal }: SurveyOptions,
 ): Promise<StoreHoldings> {
-  const groups = new Map<string, HeldArchive[]>();
+  const groups = new Map<string, StoredArchive[]>();
   let objects = 0;
   let count = 0;
   let bytes = 0;
@@ -61,7 +61,7 @@ export async function survey(
   for await (const object of listOnce(store, prefix, { signal })) {
     objects += 1;
     if (isKeyOfFacts(object.key) || isKeyOfChanges(object.key)) continue;
-    const held = heldAs(object);
+    const held = parseStoredArchive(object);
     if (held === undefined) others += 1;
     if (held === undefined || !only(held)) continue;
     count += 1;
@@ -98,7 +98,7 @@ export async function* listOnce(
 }
 
 /** Undefined if the key does not have the form of our archives' names. */
-export function heldAs(object: StoredObject): HeldArchive | undefined {
+export function parseStoredArchive(object: StoredObject): StoredArchive | undefined {
   const [, namespace, cluster, snapshot] = name.exec(object.key) ?? [];
   if (namespace === undefined || cluster === undefined || snapshot === undefined) return undefined;
   const { sizeBytes } = object;
@@ -127,12 +127,12 @@ export function dueAt(snapshot: string, modifiedAt = new Date()): Date | undefin
   return at >= first && at <= modifiedAt.getTime() + DAY_MS ? new Date(at) : undefined;
 }
 
-function byAge(a: HeldArchive, b: HeldArchive): number {
+function byAge(a: StoredArchive, b: StoredArchive): number {
   return a.takenAt.getTime() - b.takenAt.getTime() || (a.key < b.key ? -1 : 1);
 }
 
 export interface KnownArchive {
-  readonly held: HeldArchive;
+  readonly held: StoredArchive;
   readonly facts?: ArchiveFacts;
   /** What the file is, if another program has written it under a name like ours. */
   readonly stranger?: string;
@@ -143,14 +143,14 @@ export interface KnownArchive {
 /** Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed. */
 export async function* withFacts(
   store: Store,
-  archives: readonly HeldArchive[],
+  archives: readonly StoredArchive[],
   options: StoreCallOptions = {},
 ): AsyncGenerator<KnownArchive> {
   for (let at = 0; at < archives.length; at += atOnce)
     yield* await Promise.all(archives.slice(at, at + atOnce).map((held) => readKnown(store, held, options)));
 }
 
-async function readKnown(store: Store, listed: HeldArchive, options: StoreCallOptions): Promise<KnownArchive> {
+async function readKnown(store: Store, listed: StoredArchive, options: StoreCallOptions): Promise<KnownArchive> {
   const held = listed.isCold ? { ...listed, isCold: await confirmCold(store, listed, options) } : listed;
   const facts = await readFactsOfKey(store, held.key, options);
   if (facts?.sizeBytes === held.sizeBytes)

@@ -6,7 +6,7 @@ import { MAX_UNRECORDED } from '../../api/store.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { readFacts } from './archive-facts.ts';
 import type { Store, StoreCallOptions } from './store.ts';
-import type { HeldArchive } from './survey-archives.ts';
+import type { StoredArchive } from './survey-archives.ts';
 
 const schema = Type.Object({
   clusterName: text('The name that they have in their keys.', 253),
@@ -27,14 +27,14 @@ export const isUnrecorded = (value: unknown): value is Unrecorded => Check(schem
 
 export class UnrecordedArchives {
   readonly #storeCreatedAt: Date;
-  readonly #clusters = new Map<string, { earlier: number; newer: number; later?: HeldArchive }>();
+  readonly #clusters = new Map<string, { earlier: number; newer: number; later?: StoredArchive }>();
 
   constructor(storeCreatedAt: Date) {
     this.#storeCreatedAt = storeCreatedAt;
   }
 
   /** `isOwn`: it is known to be of this RaftSnapshotStore. */
-  add(held: HeldArchive, isOwn = false): void {
+  add(held: StoredArchive, isOwn = false): void {
     const sum = this.#clusters.get(held.cluster) ?? { earlier: 0, newer: 0 };
     this.#clusters.set(held.cluster, sum);
     if (!isOwn && held.takenAt < this.#storeCreatedAt) {
@@ -46,7 +46,7 @@ export class UnrecordedArchives {
   }
 
   /** `returned`: those that are about to get a RaftSnapshot. The clusters with the latest writes come first. */
-  async sumUp(store: Store, returned: readonly HeldArchive[], options: StoreCallOptions): Promise<Unrecorded[]> {
+  async sumUp(store: Store, returned: readonly StoredArchive[], options: StoreCallOptions): Promise<Unrecorded[]> {
     const sums = [...this.#clusters]
       .map(([clusterName, { earlier, newer, later }]) => ({
         clusterName,
@@ -64,7 +64,7 @@ export class UnrecordedArchives {
 
 async function describeLater(
   store: Store,
-  held: HeldArchive,
+  held: StoredArchive,
   options: StoreCallOptions,
 ): Promise<Pick<Unrecorded, 'later'>> {
   const { clusterId, createdAt, descent } = (await readFacts(store, held, options)) ?? {};

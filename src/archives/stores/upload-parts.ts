@@ -43,20 +43,20 @@ export async function sendInParts(
 
 async function* partsOf(source: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Part> {
   let chunks: Uint8Array[] = [];
-  let held = 0;
+  let bufferedBytes = 0;
   let start = 0;
   for await (const chunk of source) {
     let rest = chunk;
-    while (held + rest.length > size) {
-      const head = rest.subarray(0, size - held);
+    while (bufferedBytes + rest.length > size) {
+      const head = rest.subarray(0, size - bufferedBytes);
       yield { chunks: [...chunks, head], sizeBytes: size, start, last: false };
       start += size;
       rest = rest.subarray(head.length);
       chunks = [];
-      held = 0;
+      bufferedBytes = 0;
     }
     chunks.push(rest);
-    held += rest.length;
+    bufferedBytes += rest.length;
   }
-  yield { chunks, sizeBytes: held, start, last: true };
+  yield { chunks, sizeBytes: bufferedBytes, start, last: true };
 }

@@ -90,7 +90,7 @@ export const embeddedProfile: EngineProfile = {
   writeConfig,
   readConfig,
   quotaBounds: 'sizeInUseBytes',
-  roomToRenew,
+  bytesToRenew,
   // A version takes 300 bytes of heap, twice while a snapshot replaces the state. V8's heap gets half of the limit.
   needs: { bytesPerVersion: 1200, copiesOnDisk: 4 },
   restoredRevision,
@@ -107,7 +107,7 @@ const reserveBytes = 81 << 20;
  * The new data are one snapshot. A member takes writes only while it has room for another one, and for its reserve. Before that, the archive
  * is on the volume too, and so is the database in it, if it is one of etcd.
  */
-function roomToRenew(sizeBytes: number, fromArchive: boolean): number {
+function bytesToRenew(sizeBytes: number, fromArchive: boolean): number {
   return logBytes + Math.max(2 * sizeBytes + reserveBytes, fromArchive ? 3 * sizeBytes : 0);
 }
 

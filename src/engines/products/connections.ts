@@ -129,7 +129,7 @@ export class Connections {
       request.setTimeout(silentMs, () => giveUp(silentMs, 'SILENT'));
       request.on('error', reject);
       request.once('response', resolve);
-      if (archive) sendWhenAsked(request, archive.chunks);
+      if (archive) sendAfterContinue(request, archive.chunks);
       else request.end(body);
     }).catch((error: unknown) => {
       throw unavailable(url, error);
@@ -167,7 +167,7 @@ export class Connections {
   }
 }
 
-function sendWhenAsked(request: ClientRequest, chunks: () => AsyncIterable<Uint8Array>): void {
+function sendAfterContinue(request: ClientRequest, chunks: () => AsyncIterable<Uint8Array>): void {
   let timer: NodeJS.Timeout | undefined;
   const cancel = () => {
     clearTimeout(timer);

@@ -14,7 +14,7 @@ export class Tokens {
   readonly #dialect: Dialect;
   readonly #identities: readonly ProductIdentity[];
   readonly #places: Places;
-  #held: { readonly token: string; readonly identity: ProductIdentity } | undefined;
+  #cached: { readonly token: string; readonly identity: ProductIdentity } | undefined;
 
   constructor(dialect: Dialect, identities: readonly ProductIdentity[], places: Places) {
     this.#dialect = dialect;
@@ -31,18 +31,18 @@ export class Tokens {
    * day, and no others. Undefined without an identity.
    */
   async get(calls: Calls): Promise<string | undefined> {
-    for (const identity of this.#held ? [] : this.#identities) {
+    for (const identity of this.#cached ? [] : this.#identities) {
       const isLast = identity === this.#identities.at(-1);
       try {
         const token = 'token' in identity ? this.#checked(identity.token) : await logIn(calls(undefined), identity);
         if (!isLast && 'token' in identity && !(await this.#dialect.knows(calls(token)))) continue;
-        this.#held = { token, identity };
+        this.#cached = { token, identity };
         break;
       } catch (error) {
         if (isLast || !(error instanceof NotAllowedError)) throw error;
       }
     }
-    return this.#held?.token;
+    return this.#cached?.token;
   }
 
   #checked(token: string): string {
@@ -52,23 +52,24 @@ export class Tokens {
 
   /** Drops the token if the servers do not know it any more. Resolves to whether they do. */
   async areKnown(calls: Calls): Promise<boolean> {
-    if (await this.#dialect.knows(calls(this.#held?.token))) return true;
-    this.#held = undefined;
+    if (await this.#dialect.knows(calls(this.#cached?.token))) return true;
+    this.#cached = undefined;
     return false;
   }
 
   /** For people: whose token it is. */
   get bearer(): string {
-    const identity = this.#held?.identity;
+    const identity = this.#cached?.identity;
     if (identity === undefined || 'token' in identity) return 'the token';
     return 'role' in identity ? `role "${identity.role}" of auth/${identity.path}` : 'the AppRole';
   }
 
   /** Ends a token that a login has issued. If that fails, it ends with its time. */
   async revoke(calls: Calls): Promise<void> {
-    const held = this.#held;
-    this.#held = undefined;
-    if (held && !('token' in held.identity)) await calls(held.token)('POST', 'auth/token/revoke-self').catch(() => {});
+    const cached = this.#cached;
+    this.#cached = undefined;
+    if (cached && !('token' in cached.identity))
+      await calls(cached.token)('POST', 'auth/token/revoke-self').catch(() => {});
   }
 }
 

@@ -9,7 +9,7 @@ const LARGE_BYTES = 262_144;
 /** This many bytes of large messages within a period are bulk traffic. */
 const BULK_BYTES = 8 << 20;
 const PERIOD_MS = 2_000;
-const ROOM_BYTES = 64 << 20;
+const BULK_BUFFER_BYTES = 64 << 20;
 /** A large heap would get less room than V8 gives it under writes, so it is left alone. V8 itself never allows more than the upper bound. */
 const MIN_PERCENT = 50;
 const MAX_PERCENT = 300;
@@ -39,7 +39,7 @@ export function watchBulkTraffic(heap: Heap): (bytes: number) => void {
     counted += bytes;
     if (counted < BULK_BYTES) return;
     isBulk = true;
-    const percent = Math.round((100 * ROOM_BYTES) / heap.usedBytes());
+    const percent = Math.round((100 * BULK_BUFFER_BYTES) / heap.usedBytes());
     heap.setGrowth(percent < MIN_PERCENT ? 0 : Math.min(percent, MAX_PERCENT));
   };
 }

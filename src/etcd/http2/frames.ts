@@ -116,8 +116,8 @@ export type OnFrame = (type: number, flags: number, stream: number, payload: Buf
 export class FrameReader {
   readonly #onFrame: OnFrame;
   /** The parts of an incomplete frame or preface. */
-  #held: Buffer[] = [];
-  #heldBytes = 0;
+  #buffered: Buffer[] = [];
+  #bufferedBytes = 0;
   /** How many bytes the incomplete frame or preface has at least. */
   #wantedBytes = preface.length;
   #hasPreface = false;
@@ -129,15 +129,15 @@ export class FrameReader {
   /** Calls `onFrame` for each frame that is complete now. Its payload may be a part of `chunk`. */
   push(chunk: Buffer): void {
     // Only the incomplete frame is copied. A long message has one at the end of every chunk.
-    while (this.#heldBytes > 0) {
-      const missing = this.#wantedBytes - this.#heldBytes;
-      this.#held.push(chunk);
-      this.#heldBytes += chunk.length;
+    while (this.#bufferedBytes > 0) {
+      const missing = this.#wantedBytes - this.#bufferedBytes;
+      this.#buffered.push(chunk);
+      this.#bufferedBytes += chunk.length;
       // Joined only when there is enough to read. Otherwise a client that sends single bytes would cause a copy for each.
       if (chunk.length < missing) return;
-      const joined = Buffer.concat(this.#held, this.#wantedBytes);
-      this.#held = [];
-      this.#heldBytes = 0;
+      const joined = Buffer.concat(this.#buffered, this.#wantedBytes);
+      this.#buffered = [];
+      this.#bufferedBytes = 0;
       this.#read(joined);
       chunk = chunk.subarray(missing);
     }
@@ -147,8 +147,8 @@ export class FrameReader {
   #read(chunk: Buffer): void {
     const at = this.#readFrames(chunk, this.#hasPreface ? 0 : this.#readPreface(chunk));
     if (at === chunk.length) return;
-    this.#held.push(at === 0 ? chunk : chunk.subarray(at));
-    this.#heldBytes = chunk.length - at;
+    this.#buffered.push(at === 0 ? chunk : chunk.subarray(at));
+    this.#bufferedBytes = chunk.length - at;
   }
 
   /** Returns where the preface ends, or 0 while it is incomplete. */

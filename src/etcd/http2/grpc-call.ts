@@ -5,10 +5,10 @@ import { EtcdError } from '../errors.ts';
 import { type Caller, type Route, statusOf } from '../routes.ts';
 import { status } from '../status.ts';
 import type { Unread } from '../unread.ts';
+import type { BufferedRequests, Holder } from './buffered-requests.ts';
 import type { Http2Connection } from './connection.ts';
 import { type Deadlines, timeoutMs } from './deadlines.ts';
 import { acceptedEncodings, MessageReader } from './grpc-messages.ts';
-import type { HeldRequests, Holder } from './held-requests.ts';
 import type { Fields } from './hpack-encoder.ts';
 import type { RequestHeaders } from './request-headers.ts';
 import type { Http2Stream, StreamHandler } from './stream.ts';
@@ -17,7 +17,7 @@ export interface GrpcOptions {
   readonly routes: readonly Route[];
   readonly calls: Calls;
   readonly unread: Unread;
-  readonly held: HeldRequests;
+  readonly held: BufferedRequests;
   readonly deadlines: Deadlines;
   readonly maxMessageBytes: number;
 }
@@ -46,7 +46,7 @@ export function trailersOf(error: unknown): { readonly code: status; readonly fi
 export const grpcType = ['content-type', 'application/grpc'] as const;
 
 export const malformed = (why: string): EtcdError => new EtcdError('ETCD_MALFORMED', status.INTERNAL, `grpc: ${why}`);
-const tooManyHeldBytes = (): EtcdError =>
+const tooManyBufferedBytes = (): EtcdError =>
   new EtcdError('ETCD_REQUEST_TOO_LARGE', status.RESOURCE_EXHAUSTED, 'grpc: too much is on its way on this connection');
 const evicted = (): EtcdError =>
   new EtcdError('ETCD_TOO_MANY_REQUESTS', status.RESOURCE_EXHAUSTED, 'grpc: too much is on its way to this member');
@@ -64,7 +64,7 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
   #onGone: (() => void) | undefined;
   #isEnded = false;
   /** This call's part of the connection's `heldBytes`. */
-  #heldBytes = 0;
+  #bufferedBytes = 0;
 
   constructor(served: ServedMethod<R>, stream: Http2Stream, { headers }: RequestHeaders, connection: Http2Connection) {
     this.served = served;
@@ -131,10 +131,10 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
   protected end(code: status): boolean {
     if (this.#isEnded) return false;
     this.#isEnded = true;
-    this.connection.heldBytes -= this.#heldBytes;
-    if (this.#heldBytes > 0) this.served.options.held.set(this, 0);
+    this.connection.heldBytes -= this.#bufferedBytes;
+    if (this.#bufferedBytes > 0) this.served.options.held.set(this, 0);
     // The stream outlives the call for as long as its client does not read.
-    if (this.reader.heldBytes > 0) this.reader.clear();
+    if (this.reader.bufferedBytes > 0) this.reader.clear();
     this.#cancelDeadline?.();
     this.served.counts.end(this.#began, code);
     return true;
@@ -162,11 +162,11 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
 
   /** Counts the bytes of requests that are incomplete or wait for their turn. The call fails when its connection holds too many. */
   protected hold(): void {
-    const bytes = this.reader.heldBytes + this.waitingBytes;
-    if (this.#isEnded || bytes === this.#heldBytes) return;
-    this.connection.heldBytes += bytes - this.#heldBytes;
-    this.#heldBytes = bytes;
-    if (this.connection.heldBytes > this.served.options.unread.maxBytes) this.fail(tooManyHeldBytes());
+    const bytes = this.reader.bufferedBytes + this.waitingBytes;
+    if (this.#isEnded || bytes === this.#bufferedBytes) return;
+    this.connection.heldBytes += bytes - this.#bufferedBytes;
+    this.#bufferedBytes = bytes;
+    if (this.connection.heldBytes > this.served.options.unread.maxBytes) this.fail(tooManyBufferedBytes());
     else this.served.options.held.set(this, bytes);
   }
 

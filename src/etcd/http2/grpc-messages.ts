@@ -29,8 +29,8 @@ const refused = (code: status, message: string): EtcdError => new EtcdError('ETC
 export class MessageReader {
   readonly #maxBytes: number;
   readonly #encoding: string | undefined;
-  #held: Buffer[] = [];
-  #heldBytes = 0;
+  #buffered: Buffer[] = [];
+  #bufferedBytes = 0;
 
   /** `encoding`: the header `grpc-encoding`, which says how compressed messages are compressed. */
   constructor(maxBytes: number, encoding: string | undefined) {
@@ -39,48 +39,48 @@ export class MessageReader {
   }
 
   /** Bytes of a message that is not complete yet. */
-  get heldBytes(): number {
-    return this.#heldBytes;
+  get bufferedBytes(): number {
+    return this.#bufferedBytes;
   }
 
   /** Calls `onMessage` for each message that is complete now. Throws an EtcdError for one that is malformed or too large. */
   push(bytes: Buffer, onMessage: (message: Buffer) => void): void {
-    this.#held.push(bytes);
-    this.#heldBytes += bytes.length;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
     this.#read(onMessage);
-    const last = this.#held.at(-1);
+    const last = this.#buffered.at(-1);
     // A copy: a small part that is kept would keep the whole chunk in memory.
-    if (last && 2 * last.length < last.buffer.byteLength) this.#held[this.#held.length - 1] = Buffer.from(last);
+    if (last && 2 * last.length < last.buffer.byteLength) this.#buffered[this.#buffered.length - 1] = Buffer.from(last);
   }
 
   /** Frees the incomplete message. */
   clear(): void {
-    this.#held.length = 0;
-    this.#heldBytes = 0;
+    this.#buffered.length = 0;
+    this.#bufferedBytes = 0;
   }
 
   #read(onMessage: (message: Buffer) => void): void {
     for (;;) {
-      if (this.#heldBytes < prefixBytes) return;
-      const first = this.#held[0]!.length < prefixBytes ? this.#join() : this.#held[0]!;
+      if (this.#bufferedBytes < prefixBytes) return;
+      const first = this.#buffered[0]!.length < prefixBytes ? this.#join() : this.#buffered[0]!;
       const length = first.readUInt32BE(1);
       // Checked before the rest of the message arrives.
       if (length > this.#maxBytes) throw tooLarge(length, this.#maxBytes);
       const end = prefixBytes + length;
-      if (this.#heldBytes < end) return;
+      if (this.#bufferedBytes < end) return;
       const all = first.length < end ? this.#join() : first;
       const message = all.subarray(prefixBytes, end);
-      if (all.length > end) this.#held[0] = all.subarray(end);
-      else this.#held.shift();
-      this.#heldBytes -= end;
+      if (all.length > end) this.#buffered[0] = all.subarray(end);
+      else this.#buffered.shift();
+      this.#bufferedBytes -= end;
       countMessage(length);
       onMessage(all[0] === 0 ? message : this.#decompress(message));
     }
   }
 
   #join(): Buffer {
-    const all = Buffer.concat(this.#held, this.#heldBytes);
-    this.#held = [all];
+    const all = Buffer.concat(this.#buffered, this.#bufferedBytes);
+    this.#buffered = [all];
     return all;
   }
 

@@ -1,7 +1,7 @@
 /** Passes requests of browsers, curl and the like to a listener for Node's HTTP/1. Requests and responses look the same to it. */
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener, ServerResponse } from 'node:http';
 import { Readable, Writable } from 'node:stream';
-import type { HeldRequests } from './held-requests.ts';
+import type { BufferedRequests } from './buffered-requests.ts';
 import type { Fields } from './hpack-encoder.ts';
 import type { RequestHeaders } from './request-headers.ts';
 import type { Http2Stream, StreamHandler } from './stream.ts';
@@ -12,13 +12,13 @@ class CompatRequest extends Readable {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly #stream: Http2Stream;
-  readonly #held: HeldRequests;
+  readonly #buffered: BufferedRequests;
   #unread = 0;
 
-  constructor(stream: Http2Stream, { method, path, authority, headers }: RequestHeaders, held: HeldRequests) {
+  constructor(stream: Http2Stream, { method, path, authority, headers }: RequestHeaders, held: BufferedRequests) {
     super();
     this.#stream = stream;
-    this.#held = held;
+    this.#buffered = held;
     this.method = method;
     this.url = path;
     this.headers = { ...Object.fromEntries(headers), ...(authority === undefined ? {} : { host: authority }) };
@@ -31,14 +31,14 @@ class CompatRequest extends Readable {
   receive(bytes: Buffer): void {
     this.#unread += bytes.length;
     if (this.push(bytes)) this._read();
-    else if (!this.#stream.isClosed) this.#held.set(this.#stream, this.#unread);
+    else if (!this.#stream.isClosed) this.#buffered.set(this.#stream, this.#unread);
   }
 
   override _read(): void {
     if (this.#unread === 0) return;
     this.#stream.consumed(this.#unread);
     this.#unread = 0;
-    this.#held.set(this.#stream, 0);
+    this.#buffered.set(this.#stream, 0);
   }
 }
 
@@ -98,7 +98,7 @@ class CompatResponse extends Writable {
 const maxConcurrentRequests = 100;
 
 /** Returns a function that makes the handlers of one connection. */
-export function http1Handler(listener: RequestListener, held: HeldRequests) {
+export function http1Handler(listener: RequestListener, held: BufferedRequests) {
   let open = 0;
   return (stream: Http2Stream, headers: RequestHeaders): StreamHandler => {
     const request = new CompatRequest(stream, headers, held);

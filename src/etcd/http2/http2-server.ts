@@ -2,12 +2,12 @@
 import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Keepalive, KeepaliveMonitor, pingLimitFor } from '../keepalive.ts';
+import { BufferedRequests } from './buffered-requests.ts';
 import { type ConnectionLimits, Http2Connection } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import type { GrpcOptions } from './grpc-call.ts';
 import { grpcHandler, isGrpc } from './grpc-handler.ts';
 import { prefixBytes } from './grpc-messages.ts';
-import { HeldRequests } from './held-requests.ts';
 import { http1Handler } from './http1-compat.ts';
 
 export interface Http2Options extends Omit<GrpcOptions, 'deadlines' | 'held'> {
@@ -20,7 +20,7 @@ export class Http2Server {
   readonly #options: Http2Options;
   readonly #connections = new Set<Http2Connection>();
   readonly #deadlines = new Deadlines();
-  readonly #held: HeldRequests;
+  readonly #buffered: BufferedRequests;
   readonly #keepalive: KeepaliveMonitor | undefined;
   readonly #handleCall: ReturnType<typeof grpcHandler>;
 
@@ -28,14 +28,14 @@ export class Http2Server {
     this.#options = options;
     const { intervalMs, timeoutMs } = options.keepalive;
     this.#keepalive = intervalMs > 0 && timeoutMs > 0 ? new KeepaliveMonitor(timeoutMs, intervalMs) : undefined;
-    this.#held = new HeldRequests(options.unread.maxBytes);
-    this.#handleCall = grpcHandler({ ...options, deadlines: this.#deadlines, held: this.#held });
+    this.#buffered = new BufferedRequests(options.unread.maxBytes);
+    this.#handleCall = grpcHandler({ ...options, deadlines: this.#deadlines, held: this.#buffered });
   }
 
   serve(socket: Socket): void {
     const { limits, keepalive } = this.#options;
     const pings = pingLimitFor(socket, keepalive);
-    const handleOther = http1Handler(this.#options.pages, this.#held);
+    const handleOther = http1Handler(this.#options.pages, this.#buffered);
     const connection = new Http2Connection({
       socket,
       limits,

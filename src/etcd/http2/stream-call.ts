@@ -53,7 +53,7 @@ export class StreamCall extends GrpcCall<StreamRoute<unknown, unknown>> {
     if (this.#isPaused) return;
     this.#attempt(() => {
       const isMissing = !this.#hasRequest && !this.served.route.method.requestStream;
-      if (isMissing || this.reader.heldBytes > 0) throw malformed('the message ends too early');
+      if (isMissing || this.reader.bufferedBytes > 0) throw malformed('the message ends too early');
       this.#listener?.onHalfClose();
     });
   }

@@ -24,7 +24,7 @@ export class UnaryCall extends GrpcCall<UnaryRoute<unknown, unknown>> implements
     if (this.isEnded) return;
     try {
       const message = this.#message;
-      if (message === undefined || this.reader.heldBytes > 0) throw malformed('the message ends too early');
+      if (message === undefined || this.reader.bufferedBytes > 0) throw malformed('the message ends too early');
       this.#message = undefined;
       this.hold();
       this.#isRunning = this.served.route.performFast?.(message, this) === true;

@@ -44,7 +44,7 @@ export function parseWords(argv: readonly string[]): Values {
 }
 
 /** The flags that decide what is read at all: `--version` and `--config-file`. Throws as `parseWords` does. */
-export function askedFirst(
+export function readFirstFlags(
   argv: readonly string[],
   environment: NodeJS.ProcessEnv,
 ): { readonly version: boolean; readonly configFile: string | undefined } {

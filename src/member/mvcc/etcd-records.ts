@@ -20,7 +20,7 @@ const bytesPerChange = 64;
 const bytesPerLook = 16;
 
 /** The most bytes that `writeRecordKey` writes. */
-export const headRoom = (change: Change): number => bucketKeyBytes + fieldOverhead + change.key.length;
+export const maxHeadBytes = (change: Change): number => bucketKeyBytes + fieldOverhead + change.key.length;
 
 /** Writes the bucket's key, and the record up to its value. Returns where the value belongs. */
 export function writeRecordKey(bytes: Uint8Array, from: number, change: Change): number {

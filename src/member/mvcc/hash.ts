@@ -4,7 +4,7 @@
  * agree whatever their memory looks like, and an etcd with the same history agrees too.
  */
 import { crc32c } from '../../base/crc/crc32c.ts';
-import { headRoom, writeLeaseField, writeRecordKey } from './etcd-records.ts';
+import { maxHeadBytes, writeLeaseField, writeRecordKey } from './etcd-records.ts';
 import { changesOf, type HistoryView, survives } from './history.ts';
 import { type Load, SlabReader } from './slabs.ts';
 import type { StateHash } from './types.ts';
@@ -49,16 +49,16 @@ export function* hashSteps(view: HistoryView, revision: number, compactRevision:
     }
     const load = reader.planLoad(change);
     if (load) yield load;
-    const room = headRoom(change) + change.size;
-    if (used + room > scratch.length) {
+    const maxBytes = maxHeadBytes(change) + change.size;
+    if (used + maxBytes > scratch.length) {
       crc = crc32c(crc, scratch, 0, used);
       used = 0;
-      if (scratch.length < room) scratch = new Uint8Array(room);
+      if (scratch.length < maxBytes) scratch = new Uint8Array(maxBytes);
     }
     used = writeRecordKey(scratch, used, change);
     scratch.set(reader.read(change), used);
     used = writeLeaseField(scratch, used + change.size, change);
-    work += room;
+    work += maxBytes;
   }
   return { hash: crc32c(crc, scratch, 0, used), hashRevision: revision, compactRevision };
 }

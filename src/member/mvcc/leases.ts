@@ -13,13 +13,13 @@ export interface Lease {
   readonly keys: ReadonlySet<Key>;
 }
 
-interface Held extends Lease {
+interface LiveLease extends Lease {
   remaining: number;
   readonly keys: Set<Key>;
 }
 
 export class Leases {
-  readonly #byId = new Map<LeaseId, Held>();
+  readonly #byId = new Map<LeaseId, LiveLease>();
 
   get size(): number {
     return this.#byId.size;

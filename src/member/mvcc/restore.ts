@@ -74,11 +74,11 @@ export class Restorer {
    * Holds the beginning of a record that ends in a later piece. One buffer for all of them: new ones would make the garbage collector run,
    * and stall everything (D17).
    */
-  #room = new Uint8Array(2 * joinedBytes);
+  #buffer = new Uint8Array(2 * joinedBytes);
   /** Bytes of `#room` that are in use. */
   #torn = 0;
   /** The bytes that are being read, and the next position in them. */
-  #bytes: Uint8Array = this.#room;
+  #bytes: Uint8Array = this.#buffer;
   #at = 0;
   /** Offset of `#bytes[0]` in the snapshot. */
   #base = 0;
@@ -176,7 +176,7 @@ export class Restorer {
     const before = this.#torn;
     const joined = Math.min(chunk.length - at, Math.max(before, joinedBytes));
     this.#hold(chunk.subarray(at, at + joined));
-    this.#bytes = this.#room.subarray(0, this.#torn);
+    this.#bytes = this.#buffer.subarray(0, this.#torn);
     this.#base = this.#received + at - before;
     // Reads only what was torn: the rest can be read in place.
     this.#parse(before);
@@ -187,12 +187,12 @@ export class Restorer {
 
   #hold(bytes: Uint8Array): void {
     const length = this.#torn + bytes.length;
-    if (length > this.#room.length) {
-      const room = new Uint8Array(Math.max(length, this.#room.length * 2));
-      room.set(this.#room.subarray(0, this.#torn));
-      this.#room = room;
+    if (length > this.#buffer.length) {
+      const buffer = new Uint8Array(Math.max(length, this.#buffer.length * 2));
+      buffer.set(this.#buffer.subarray(0, this.#torn));
+      this.#buffer = buffer;
     }
-    this.#room.set(bytes, this.#torn);
+    this.#buffer.set(bytes, this.#torn);
     this.#torn = length;
   }
 

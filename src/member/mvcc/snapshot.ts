@@ -54,23 +54,26 @@ export function takeSnapshot(
   const sizeBytes = preambleBytes + json.length + view.bytes + beside + trailerBytes;
   const header: SnapshotHeader = { ...described, sizeBytes };
   let kept: HistoryView | undefined = view;
-  const held = (): HistoryView => {
+  const keptView = (): HistoryView => {
     if (kept === undefined) throw new MvccError('MVCC_SNAPSHOT_RELEASED', `the snapshot at ${index} was released`);
     return kept;
   };
   return {
     header,
-    slices: (inPlace = false) => skipLoads(slices(header, json, held(), sections, inPlace)),
-    stream: () => awaitLoads(slices(header, json, held(), sections, true)),
-    fill: (bucket, hasContent) => fillBucket(bucket, held(), state.compactRevision, hasContent),
+    slices: (inPlace = false) => skipLoads(slices(header, json, keptView(), sections, inPlace)),
+    stream: () => awaitLoads(slices(header, json, keptView(), sections, true)),
+    fill: (bucket, hasContent) => fillBucket(bucket, keptView(), state.compactRevision, hasContent),
     adopt: (path, owner) => {
       const file = slabs.adopt(path, sizeBytes, owner);
       return (
-        file && { file, moveValues: (which) => history.moveValues(held(), file, preambleBytes + json.length, which) }
+        file && {
+          file,
+          moveValues: (which) => history.moveValues(keptView(), file, preambleBytes + json.length, which),
+        }
       );
     },
     release: () => {
-      held();
+      keptView();
       kept = undefined;
     },
   };
@@ -166,16 +169,16 @@ function* slices(
   for (const change of changesOf(view)) {
     const load = reader.planLoad(change);
     if (load) yield load;
-    const room = recordOverhead + change.key.length;
-    if (room + change.size <= sliceBytes) {
-      if (used + room + change.size > sliceBytes) yield seal();
+    const maxBytes = recordOverhead + change.key.length;
+    if (maxBytes + change.size <= sliceBytes) {
+      if (used + maxBytes + change.size > sliceBytes) yield seal();
       used = writeRecordHead(slice, used, change);
       if (change.size > 0) {
         slice.set(reader.read(change), used);
         used += change.size;
       }
     } else {
-      const head = new Uint8Array(room);
+      const head = new Uint8Array(maxBytes);
       yield* copy(head.subarray(0, writeRecordHead(head, 0, change)));
       yield* copy(reader.read(change));
     }

@@ -37,8 +37,8 @@ export class Raft {
   /** As last handed to the disk. */
   #hardState: HardState;
   /** As last told to the driver. */
-  #told: { role: Role; term: Term; leader: MemberId | null };
-  #toldConfiguration: Configuration;
+  #reported: { role: Role; term: Term; leader: MemberId | null };
+  #reportedConfiguration: Configuration;
   /** Handed out for apply and not reported yet, oldest first. */
   #applying: { last: Index; bytes: number }[] = [];
   #applyingBytes = 0;
@@ -52,8 +52,8 @@ export class Raft {
     this.#core = new Core(settings, restored, log, term, vote);
     this.#released = asIndex(log.first - 1);
     this.#hardState = restored.hardState;
-    this.#told = { role: 'follower', term, leader: null };
-    this.#toldConfiguration = this.#core.configuration;
+    this.#reported = { role: 'follower', term, leader: null };
+    this.#reportedConfiguration = this.#core.configuration;
     // A sole voter elects itself: no other member has a vote (GR-12).
     if (this.#core.alone && election.mayStand(this.#core)) election.campaign(this.#core);
   }
@@ -211,14 +211,14 @@ export class Raft {
     const { commands } = core;
     core.commands = [];
     const { role, term, leader } = core;
-    const told = this.#told;
-    if (told.role !== role || told.term !== term || told.leader !== leader) {
-      this.#told = { role, term, leader };
+    const reported = this.#reported;
+    if (reported.role !== role || reported.term !== term || reported.leader !== leader) {
+      this.#reported = { role, term, leader };
       commands.unshift({ type: 'roleChanged', role, term, leader });
     }
     const { configuration, configurationIndex } = core;
-    if (this.#toldConfiguration !== configuration) {
-      this.#toldConfiguration = configuration;
+    if (this.#reportedConfiguration !== configuration) {
+      this.#reportedConfiguration = configuration;
       commands.unshift({ type: 'configurationChanged', configuration, configurationIndex });
     }
     return commands;
@@ -361,7 +361,7 @@ export class Raft {
   #trim(): void {
     const core = this.#core;
     const { maxKeptEntries, maxKeptBytes } = core.settings;
-    const allowed = replication.unneeded(core, replication.heldBack(core, core.log.applied));
+    const allowed = replication.unneeded(core, replication.findLastDeletable(core, core.log.applied));
     const through = core.log.surplus(allowed, maxKeptEntries, maxKeptBytes);
     if (through !== null) core.log.compact(through);
   }
@@ -376,7 +376,7 @@ export class Raft {
       throw new RaftError('RAFT_DRIVER_ORDER', `snapshotTaken at ${meta.index}, applied only through ${log.applied}`);
     }
     core.snapshot = meta;
-    const allowed = replication.heldBack(core, meta.index);
+    const allowed = replication.findLastDeletable(core, meta.index);
     const through = compactThrough(log.first, log.last, allowed, core.settings.trailingLogs);
     if (through !== null) log.compact(through);
     // Memory may hold fewer entries than that. The disk must keep all that the snapshot does not hold.
@@ -422,9 +422,9 @@ export class Raft {
   #apply(): void {
     const { log, settings } = this.#core;
     const through = asIndex(Math.min(log.commit, log.stable));
-    const room = settings.maxApplyingBytes - this.#applyingBytes;
-    if (log.applying >= through || room <= 0) return;
-    const entries = log.slice(asIndex(log.applying + 1), through, room);
+    const freeBytes = settings.maxApplyingBytes - this.#applyingBytes;
+    if (log.applying >= through || freeBytes <= 0) return;
+    const entries = log.slice(asIndex(log.applying + 1), through, freeBytes);
     const last = entries[entries.length - 1]!.index;
     let bytes = 0;
     for (const entry of entries) bytes += entrySize(entry);

@@ -207,7 +207,7 @@ export function unneeded(core: Core, through: Index): Index {
 }
 
 /** The last position up to `through` that may be deleted: members that get a snapshot need the entries after it (etcd issue 5317). */
-export function heldBack(core: Core, through: Index): Index {
+export function findLastDeletable(core: Core, through: Index): Index {
   let allowed: number = through;
   for (const { snapshotIndex } of core.progress.values()) {
     if (snapshotIndex > 0) allowed = Math.min(allowed, snapshotIndex);

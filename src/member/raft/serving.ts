@@ -23,7 +23,7 @@ type ReadIndexResponse = Extract<Message, { type: 'readIndexResponse' }>;
 const maxLearnerLag = 1000;
 
 /** Whether the limit for uncommitted bytes allows this proposal. One always fits, or a large one could never be accepted. */
-function hasRoom(core: Core, data: Uint8Array): boolean {
+function fitsUncommitted(core: Core, data: Uint8Array): boolean {
   return core.uncommittedBytes === 0 || core.uncommittedBytes + data.length <= core.settings.maxUncommittedBytes;
 }
 
@@ -32,7 +32,7 @@ function refusal(core: Core, proposal: Proposal): DropReason | null {
   if (core.transfer !== null) return 'transferring';
   switch (proposal.kind) {
     case 'normal':
-      return hasRoom(core, proposal.data) ? null : 'tooManyUncommitted';
+      return fitsUncommitted(core, proposal.data) ? null : 'tooManyUncommitted';
     case 'change':
       return changeRefusal(core, proposal);
   }

@@ -26,7 +26,7 @@ export interface ReadsOptions {
 export class Reads {
   readonly #options: ReadsOptions;
   /** Rounds without an answer, by every id under which they were asked. */
-  readonly #asked = new Map<number, Round>();
+  readonly #rounds = new Map<number, Round>();
   /** Confirmed, and waiting for this index to be applied. */
   #confirmed: { readonly index: Index; readonly round: Round }[] = [];
   /** The round that reads of this turn still join. */
@@ -57,7 +57,7 @@ export class Reads {
 
   onReady(ids: readonly number[], index: Index): void {
     for (const id of ids) {
-      const round = this.#asked.get(id);
+      const round = this.#rounds.get(id);
       if (!round) continue;
       this.#forget(round);
       if (index <= this.#applied) release(round);
@@ -77,7 +77,7 @@ export class Reads {
   /** Asks again for rounds without an answer, and gives up those that have waited too long. */
   tick(): void {
     const now = this.#options.now();
-    for (const round of new Set(this.#asked.values())) {
+    for (const round of new Set(this.#rounds.values())) {
       if (round.deadline <= now) this.#fail(round);
       else if (now - round.askedAt >= this.#options.retryMs) this.#ask(round);
     }
@@ -87,12 +87,12 @@ export class Reads {
 
   /** There is a new leader: the old one's answers will not come. */
   askAgain(): void {
-    for (const round of new Set(this.#asked.values())) this.#ask(round);
+    for (const round of new Set(this.#rounds.values())) this.#ask(round);
   }
 
   failAll(error: EtcdError): void {
-    const rounds = new Set([...this.#asked.values(), ...this.#confirmed.map(({ round }) => round)]);
-    this.#asked.clear();
+    const rounds = new Set([...this.#rounds.values(), ...this.#confirmed.map(({ round }) => round)]);
+    this.#rounds.clear();
     this.#confirmed = [];
     for (const round of rounds) for (const { reject } of round.waiting) reject(error);
   }
@@ -100,13 +100,13 @@ export class Reads {
   #ask(round: Round): void {
     const id = ++this.#lastId;
     round.askedAt = this.#options.now();
-    this.#asked.set(id, round);
+    this.#rounds.set(id, round);
     this.#options.step(id);
   }
 
   #forget(round: Round): void {
     if (this.#open === round) this.#open = undefined;
-    for (const [id, other] of this.#asked) if (other === round) this.#asked.delete(id);
+    for (const [id, other] of this.#rounds) if (other === round) this.#rounds.delete(id);
   }
 
   #fail(round: Round): void {

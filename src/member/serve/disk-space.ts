@@ -8,7 +8,7 @@ import { defaultMaxUncommittedBytes } from '../raft/settings.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import type { KeyValues } from '../state/kv.ts';
-import type { DiskRoom } from '../storage/disk.ts';
+import type { DiskSize } from '../storage/disk.ts';
 import { defaultAllocationBytes, defaultSegmentBytes, type Wal } from '../storage/wal.ts';
 
 const checkEveryMs = 2000;
@@ -26,7 +26,7 @@ export interface DiskSpaceOptions {
   readonly wal: Pick<Wal, 'isFull' | 'isStuck'>;
   readonly log: Log;
   /** Undefined if the file system does not tell. */
-  readonly look: () => Promise<DiskRoom | undefined>;
+  readonly look: () => Promise<DiskSize | undefined>;
 }
 
 export class DiskSpace {
@@ -36,7 +36,7 @@ export class DiskSpace {
   #checking: Promise<void> | undefined;
   #unchecked = 0;
   #stopped = false;
-  #room: DiskRoom | undefined;
+  #size: DiskSize | undefined;
   #saidStuck = false;
 
   constructor(options: DiskSpaceOptions) {
@@ -46,7 +46,7 @@ export class DiskSpace {
 
   /** At the last check; undefined if it is not known. */
   get freeBytes(): number | undefined {
-    return this.#room?.free;
+    return this.#size?.free;
   }
 
   /** A write waits for room. Meanwhile, nothing that is proposed here is applied here, and nothing committed since can be read here. */
@@ -62,7 +62,7 @@ export class DiskSpace {
 
   /** With less free space than this, the alarm is raised: room for the log's reserve, and for a snapshot of the state, own or received. */
   get floorBytes(): number {
-    const quarter = (this.#room?.total ?? Number.POSITIVE_INFINITY) / 4;
+    const quarter = (this.#size?.total ?? Number.POSITIVE_INFINITY) / 4;
     return Math.floor(Math.min(logReserveBytes, quarter)) + this.#options.keyValues.sizeBytes;
   }
 
@@ -108,7 +108,7 @@ export class DiskSpace {
     const { keyValues, driver, log, look } = this.#options;
     try {
       this.#tellStuck();
-      this.#room = await look();
+      this.#size = await look();
       const action = this.#due();
       if (action === undefined || this.#stopped) return;
       await keyValues.alarm(driver, action);

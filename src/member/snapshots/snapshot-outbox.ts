@@ -24,7 +24,7 @@ export interface SnapshotOutboxOptions {
 
 export class SnapshotOutbox {
   readonly #options: SnapshotOutboxOptions;
-  #held: OpenSnapshot | undefined;
+  #opened: OpenSnapshot | undefined;
   #inUse = false;
   /** From the start of a preparation to its end or, after a failure, until another attempt makes sense. */
   #preparing = false;
@@ -42,14 +42,14 @@ export class SnapshotOutbox {
    */
   get(atLeast: number): OpenSnapshot | undefined {
     if (this.#inUse || this.#stopped) return undefined;
-    if (this.#held && this.#held.meta.index < atLeast) this.#clear();
-    if (!this.#held) {
+    if (this.#opened && this.#opened.meta.index < atLeast) this.#clear();
+    if (!this.#opened) {
       this.#prepare(atLeast);
       return undefined;
     }
     this.#cancelTimer();
     this.#inUse = true;
-    return this.#held;
+    return this.#opened;
   }
 
   /** Resolves when the preparation under way has ended, well or not; at once if there is none. */
@@ -68,7 +68,7 @@ export class SnapshotOutbox {
    * stays until `clearUsed`.
    */
   closeBefore(index: number): boolean {
-    if (!this.#held || this.#inUse || this.#held.meta.index > index) return false;
+    if (!this.#opened || this.#inUse || this.#opened.meta.index > index) return false;
     this.#clear();
     return true;
   }
@@ -76,7 +76,7 @@ export class SnapshotOutbox {
   /** From now on, `get` returns nothing. A snapshot in use stays open until `clearUsed`. */
   stop(): void {
     this.#stopped = true;
-    if (this.#held && !this.#inUse) this.#clear();
+    if (this.#opened && !this.#inUse) this.#clear();
   }
 
   #prepare(atLeast: number): void {
@@ -97,7 +97,7 @@ export class SnapshotOutbox {
 
   #hold(snapshot: OpenSnapshot): void {
     this.#preparing = false;
-    this.#held = snapshot;
+    this.#opened = snapshot;
     if (this.#stopped) {
       this.#clear();
       return;
@@ -110,12 +110,12 @@ export class SnapshotOutbox {
   #clear(): void {
     this.#cancelTimer();
     this.#cancelTimer = () => {};
-    const held = this.#held!;
-    this.#held = undefined;
+    const opened = this.#opened!;
+    this.#opened = undefined;
     this.#inUse = false;
     // The caller could do nothing about a failure, so it is logged, not returned (ES-12).
-    held.close().catch((error: unknown) => {
-      this.#options.log.warn('could not close a snapshot', { id: held.meta.id, error });
+    opened.close().catch((error: unknown) => {
+      this.#options.log.warn('could not close a snapshot', { id: opened.meta.id, error });
     });
   }
 }

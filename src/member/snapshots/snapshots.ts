@@ -81,7 +81,7 @@ export class Snapshots {
   readonly #stopping = new AbortController();
   #openChannel: ((to: MemberId) => Promise<Channel>) | undefined;
   /** Snapshots that wait for Raft's decision. Raft passes back the very `meta` object about which it was asked. */
-  readonly #asked = new Map<SnapshotMeta, (verdict: OfferVerdict) => void>();
+  readonly #pendingOffers = new Map<SnapshotMeta, (verdict: OfferVerdict) => void>();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -132,7 +132,7 @@ export class Snapshots {
   async stop(): Promise<void> {
     this.#stopping.abort(new Error(stops.reason));
     this.#outbox.stop();
-    for (const meta of [...this.#asked.keys()]) this.#answer(meta, stops);
+    for (const meta of [...this.#pendingOffers.keys()]) this.#answer(meta, stops);
     await Promise.all([this.snapshotter.stop(), this.#receiver.stop()]);
     await this.#compaction.catch(() => {});
   }
@@ -170,7 +170,7 @@ export class Snapshots {
       ok = true;
     } catch (error) {
       // The receiver checks every byte. It may have found damage that is newer than this member's check.
-      if (!(error instanceof BrokenError)) this.#options.store.doubt(snapshot.meta.id);
+      if (!(error instanceof BrokenError)) this.#options.store.forgetCheck(snapshot.meta.id);
       this.counters.failedSnapshotSends++;
       log.warn('could not send a snapshot', { to, error });
     }
@@ -271,7 +271,7 @@ export class Snapshots {
   #ask(message: SnapshotMessage, type: 'snapshotOffered' | 'snapshotReceived'): Promise<OfferVerdict> {
     if (this.#stopping.signal.aborted) return Promise.resolve(stops);
     return new Promise((resolve) => {
-      this.#asked.set(message.meta, resolve);
+      this.#pendingOffers.set(message.meta, resolve);
       this.#options.step({ type, message });
     });
   }
@@ -292,8 +292,8 @@ export class Snapshots {
   }
 
   #answer(meta: SnapshotMeta, verdict: OfferVerdict): void {
-    this.#asked.get(meta)?.(verdict);
-    this.#asked.delete(meta);
+    this.#pendingOffers.get(meta)?.(verdict);
+    this.#pendingOffers.delete(meta);
   }
 }
 

@@ -121,7 +121,7 @@ async function firstToKnow(
   withinMs: number,
   peers: Peers,
 ): Promise<MemberIdentity | Error> {
-  const asked = urls.map(async (url) => {
+  const answers = urls.map(async (url) => {
     try {
       return await peers.askToJoin(url, request, withinMs);
     } catch (error) {
@@ -130,7 +130,7 @@ async function firstToKnow(
     }
   });
   try {
-    return await Promise.any(asked);
+    return await Promise.any(answers);
   } catch (error) {
     return (error as AggregateError).errors[0] as Error;
   }

@@ -28,7 +28,7 @@ import { Services } from '../serve/services.ts';
 import { leastIndexToServe, StartGate } from '../serve/start-gate.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
-import { diskRoom, realDisk } from '../storage/disk.ts';
+import { readDiskSize, realDisk } from '../storage/disk.ts';
 import { ValueFile } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
@@ -215,7 +215,7 @@ export class RunningMember {
       heapBytes: limitOwnStateHeap(),
       isStuck: () => wal.isStuck,
     });
-    this.#diskSpace = new DiskSpace({ ...space, wal, look: () => diskRoom(options.dataDir) });
+    this.#diskSpace = new DiskSpace({ ...space, wal, look: () => readDiskSize(options.dataDir) });
     this.#services = new Services({
       ...space,
       options,

@@ -50,7 +50,7 @@ export async function openMember(open: OpenOptions): Promise<OpenedMember> {
     if (!isNew) await checkUnusedArchive(options, await readBeganWith(paths), log);
     const opened = await readDataDir(paths, open, files.begun);
     await discardArchive(open);
-    return { ...(isNew ? opened : await aloneWhenAsked(opened, paths, open)), paths, lock, isNew };
+    return { ...(isNew ? opened : await aloneIfForced(opened, paths, open)), paths, lock, isNew };
   } catch (error) {
     lock.release();
     throw error;
@@ -75,7 +75,7 @@ async function discardArchive({ options, log }: OpenOptions): Promise<void> {
 }
 
 /** See force-new-cluster.ts. */
-async function aloneWhenAsked(opened: OpenedData, paths: DataPaths, open: OpenOptions): Promise<OpenedData> {
+async function aloneIfForced(opened: OpenedData, paths: DataPaths, open: OpenOptions): Promise<OpenedData> {
   const { options, certificates, log } = open;
   const mark = join(paths.member, markName);
   const isMarked = await existsOnDisk(realDisk, mark);

@@ -5,7 +5,7 @@ import { findMisplaced } from '../../base/namespace-guard.ts';
 import { spareMemoryAtRest } from '../../base/release-memory.ts';
 import { version } from '../../base/version.ts';
 import type { ConfigFile } from '../flags/config-file.ts';
-import { askedFirst } from '../flags/flag-sources.ts';
+import { readFirstFlags } from '../flags/flag-sources.ts';
 import { nodeUsage } from '../flags/flag-table.ts';
 import { openOutputs } from '../flags/log-outputs.ts';
 import { NodeError } from '../flags/node-error.ts';
@@ -65,12 +65,12 @@ export async function runNode(argv: readonly string[], io: NodeIo = processIo())
   try {
     const misplaced = findMisplaced(io.environment);
     if (misplaced) throw new NodeError(misplaced.code, misplaced.message);
-    const asked = askedFirst(argv, io.environment);
-    if (asked.version) {
+    const firstFlags = readFirstFlags(argv, io.environment);
+    if (firstFlags.version) {
       io.stdout(`raftsman ${version}\n`);
       return 0;
     }
-    const file = asked.configFile === undefined ? undefined : await configuration(asked.configFile);
+    const file = firstFlags.configFile === undefined ? undefined : await configuration(firstFlags.configFile);
     const parsed = parseFlags(argv, io.environment, file?.values);
     if (parsed.help) {
       io.stdout(nodeUsage());

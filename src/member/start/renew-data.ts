@@ -1,12 +1,12 @@
 /** Gives a member the data of the lineage that its cluster wants: made of its own older ones, or of an archive. */
 
-import type { HeldKeys } from '../../archives/format/changed-leases.ts';
+import type { KeysByLease } from '../../archives/format/changed-leases.ts';
 import { type Lineage, leaseLimitOf, notShutWords, survivorRevision } from '../../base/lineage.ts';
 import { hashRootPassword } from '../../etcd/root-password.ts';
 import type { Restored } from '../mvcc/restore.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
 import { configurationOf } from '../raft/configuration.ts';
-import { prepareLeaseEnds, readHeldKeys } from '../state/end-leases.ts';
+import { prepareLeaseEnds, readKeysByLease } from '../state/end-leases.ts';
 import { type FirstState, writeFirstState } from '../state/restored-state.ts';
 import { type Beginning, type Seed, seed, seedFromArchive } from '../state/seed-from-archive.ts';
 import type { UsersView } from '../state/users/users.ts';
@@ -78,7 +78,7 @@ interface Renewal {
   readonly open: DataOptions;
   readonly lineage: Lineage;
   readonly beginning: Beginning;
-  readonly givenUp: HeldKeys | undefined;
+  readonly givenUp: KeysByLease | undefined;
 }
 
 /** A text: why the data cannot be made. `users`: those of the member's own data that they were made of. */
@@ -106,7 +106,7 @@ async function renewFromOwn(
   const { users, revision: own, store } = old.keyValues;
   const raised = isSurvivor
     ? { ...beginning, revision: revision && survivorRevision(revision, own) }
-    : { ...beginning, endLeases: prepareLeaseEnds({ source: readHeldKeys(store), givenUp }, lineage) };
+    : { ...beginning, endLeases: prepareLeaseEnds({ source: readKeysByLease(store), givenUp }, lineage) };
   return {
     state: await fillDataDir(into, identity, open, (snapshots) => seedFromAside(old, snapshots, raised)),
     users,
@@ -138,7 +138,7 @@ async function readReplaced(
   root: string,
   from: string | undefined,
   open: DataOptions,
-): Promise<{ readonly givenUp?: HeldKeys; readonly present?: UsersView | undefined }> {
+): Promise<{ readonly givenUp?: KeysByLease; readonly present?: UsersView | undefined }> {
   const place = [embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk] as const;
   const withUsers = await findPresentUsers(...place);
   const folder = withUsers ?? (open.options.lineage!.endsLeases ? undefined : await findGivenUp(...place));
@@ -147,7 +147,7 @@ async function readReplaced(
   try {
     const { store, users, alarms } = (await readOld(dataPaths(root, folder), { ...open, values })).keyValues;
     if (withUsers && !alarms.isShut) throw new Error(notShutWords);
-    return { givenUp: readHeldKeys(store), present: withUsers ? users : undefined };
+    return { givenUp: readKeysByLease(store), present: withUsers ? users : undefined };
   } catch (error) {
     if (withUsers) throw lacksPresentUsers(error);
     // Damage may be the reason for the restore. The other members mark the leases.

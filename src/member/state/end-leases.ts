@@ -2,7 +2,7 @@
 import {
   type Earlier,
   encodeLeasedKeys,
-  type HeldKeys,
+  type KeysByLease,
   markSeconds,
   mayEndLeases,
   planLeaseEnds,
@@ -17,11 +17,11 @@ export type EndLeases = (restored: MvccStore) => void;
 export function prepareLeaseEnds(earlier: Earlier, lineage: Lineage): EndLeases | undefined {
   if (!mayEndLeases(earlier, lineage)) return undefined;
   return (restored) => {
-    const { dropped, marks } = planLeaseEnds(readHeldKeys(restored), earlier, lineage);
+    const { dropped, marks } = planLeaseEnds(readKeysByLease(restored), earlier, lineage);
     for (const id of dropped) restored.revokeLease(id);
     for (const id of marks) restored.grantLease(id, markSeconds);
   };
 }
 
-export const readHeldKeys = (store: Pick<MvccStore, 'leases' | 'leasedKeys'>): HeldKeys =>
+export const readKeysByLease = (store: Pick<MvccStore, 'leases' | 'leasedKeys'>): KeysByLease =>
   new Map(Array.from(store.leases.values(), ({ id }) => [id, encodeLeasedKeys(store.leasedKeys(id))]));

@@ -50,7 +50,7 @@ let slab = Buffer.allocUnsafeSlow(0);
 let used = 0;
 
 /** Not from Buffer's pool: the log keeps its entries, and each would keep a whole chunk of the pool. */
-function room(length: number): Buffer {
+function allocate(length: number): Buffer {
   if (length > slabBytes / 8) return Buffer.allocUnsafeSlow(length);
   if (used + length > slab.length) {
     slab = Buffer.allocUnsafeSlow(slabBytes);
@@ -81,7 +81,7 @@ export function encodeEntry(
 ): Uint8Array {
   const name = identity && Buffer.from(identity.user);
   const at = headBytes + (name === undefined ? 0 : identityBytes + name.length);
-  const bytes = room(at + payload.length);
+  const bytes = allocate(at + payload.length);
   bytes[0] = entryKinds[kind];
   bytes.writeUInt32LE(process, 1);
   bytes.writeUInt32LE(sequence, 5);

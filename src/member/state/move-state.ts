@@ -21,7 +21,7 @@ interface Undo {
 export const undoPathOf = (fetched: string): string => `${fetched}.undo`;
 
 /** Whether a header with this attachment fits where the file has its own. */
-export async function hasRoomFor(path: string, attachment: unknown): Promise<boolean> {
+export async function fitsHeader(path: string, attachment: unknown): Promise<boolean> {
   await using file = await open(path);
   const length = Buffer.from(await readAt(file, 0, preambleBytes)).readUInt32LE(headerLengthAt);
   const fields = headerIn(await readAt(file, 0, preambleBytes + length));

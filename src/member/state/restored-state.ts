@@ -20,7 +20,7 @@ import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
 import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
 import type { EndLeases } from './end-leases.ts';
-import { hasRoomFor, moveState } from './move-state.ts';
+import { fitsHeader, moveState } from './move-state.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
 import { piecesOf, type StatePiece } from './state-pieces.ts';
 import { Users } from './users/users.ts';
@@ -98,7 +98,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
     expectSaid(state.header, meta, facts);
     return await writeFirstState(state, lastOf(meta), taking);
   }
-  const isMoved = form === 'snapshot' && taking.isMovable && (await hasRoomFor(archive, attachment));
+  const isMoved = form === 'snapshot' && taking.isMovable && (await fitsHeader(archive, attachment));
   let archived: SnapshotHeader | undefined;
   const renew = (header: SnapshotHeader) => {
     archived = header;

@@ -101,7 +101,7 @@ export async function syncAnew(disk: Disk, folder: string): Promise<void> {
   await disk.syncFolder(folder);
 }
 
-export interface DiskRoom {
+export interface DiskSize {
   /** Bytes that may still be written. */
   readonly free: number;
   /** Bytes of the whole file system. */
@@ -109,11 +109,11 @@ export interface DiskRoom {
 }
 
 /** Of the file system that holds `path`. Undefined if it does not say how large it is. */
-export const diskRoom = async (path: string): Promise<DiskRoom | undefined> => roomOf(await statfs(path));
+export const readDiskSize = async (path: string): Promise<DiskSize | undefined> => toDiskSize(await statfs(path));
 
-export const diskRoomNow = (path: string): DiskRoom | undefined => roomOf(statfsSync(path));
+export const readDiskSizeNow = (path: string): DiskSize | undefined => toDiskSize(statfsSync(path));
 
-const roomOf = ({ bavail, bsize, blocks }: StatsFs): DiskRoom | undefined =>
+const toDiskSize = ({ bavail, bsize, blocks }: StatsFs): DiskSize | undefined =>
   blocks === 0 ? undefined : { free: bavail * bsize, total: blocks * bsize };
 
 /**

@@ -65,7 +65,7 @@ export async function settleData(order: StartOrder, files: DataFiles, place: Sta
   const disarmed = await findDisarmed(order, files, place);
   if (disarmed !== undefined)
     return addWords({ state: 'old', found: disarmed, why: formatDisarmed(disarmed) }, folders, files);
-  await freeRoom(order, place);
+  await freeDiskSpace(order, place);
   if (origin && 'logEnd' in origin) throw await reportLogEnd(order, files, disk);
   if (files.continueAlone && isSurvivor(order)) await keepData(folders, number, files.continueAlone, disk);
   const entered = await enterLineage(folders, lineage, name, files.make, disk);
@@ -121,7 +121,10 @@ const isSurvivor = ({ lineage, name }: StartOrder): boolean =>
   lineage?.origin !== undefined && 'survivor' in lineage.origin && lineage.origin.survivor === name;
 
 /** Deletes what is not needed any more. A member that cannot delete something starts all the same. */
-export async function freeRoom({ folders, lineage, keepAside }: StartOrder, { disk, log }: StartPlace): Promise<void> {
+export async function freeDiskSpace(
+  { folders, lineage, keepAside }: StartOrder,
+  { disk, log }: StartPlace,
+): Promise<void> {
   const { origin, number = 1 } = lineage ?? {};
   const found = await presentLineage(folders, number, disk);
   if (lineage === undefined) return;

@@ -131,7 +131,7 @@ export class FolderSnapshotStore implements SnapshotStore {
   }
 
   /** Makes the next `open` check this snapshot again. */
-  doubt(id: string): void {
+  forgetCheck(id: string): void {
     this.#checked.delete(id);
   }
 

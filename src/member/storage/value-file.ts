@@ -6,7 +6,7 @@
 import type { Log } from '../../base/log.ts';
 import { collectGarbage } from '../../base/release-memory.ts';
 import { CheckedBytes, type CheckedFile, inBlocks } from './checked-bytes.ts';
-import { type Disk, type DiskRoom, diskRoomNow, type NamelessFile, type OpenFile, realDisk } from './disk.ts';
+import { type Disk, type DiskSize, type NamelessFile, type OpenFile, readDiskSizeNow, realDisk } from './disk.ts';
 import type { SegmentPart, SummedSegment } from './left-entries.ts';
 import { ReadQueue } from './read-queue.ts';
 import { retainedSnapshots } from './snapshots.ts';
@@ -40,7 +40,7 @@ export interface ValueFileOptions {
   /** Tests put faults here. */
   readonly disk?: Disk;
   readonly isSlow?: () => boolean;
-  readonly look?: (folder: string) => DiskRoom | undefined;
+  readonly look?: (folder: string) => DiskSize | undefined;
 }
 
 interface AdoptedFile {
@@ -164,7 +164,7 @@ export class ValueFile {
 
   /** The loan is short, so the state grows little meanwhile. Half of the room stays for new values. */
   lendRoom(wantedBytes: number, stateBytes: number): { readonly folder: string; readonly bytes: number } & Disposable {
-    const room = this.#measureRoom(Math.min(this.#options.dataBytes, 1.25 * stateBytes));
+    const room = this.#measureFreeBytes(Math.min(this.#options.dataBytes, 1.25 * stateBytes));
     const bytes = Math.max(0, Math.min(wantedBytes, Math.floor(room / 2) - this.#lentBytes));
     this.#lentBytes += bytes;
     const giveBack = () => {
@@ -235,12 +235,12 @@ export class ValueFile {
   }
 
   #fits(room: number): boolean {
-    return room <= this.#measureRoom();
+    return room <= this.#measureFreeBytes();
   }
 
   /** Below 0 if log and snapshots are short of room already. */
-  #measureRoom(dataBytes = this.#options.dataBytes): number {
-    const { folder, reservedBytes = 0, look = diskRoomNow } = this.#options;
+  #measureFreeBytes(dataBytes = this.#options.dataBytes): number {
+    const { folder, reservedBytes = 0, look = readDiskSizeNow } = this.#options;
     const disk = look(folder);
     if (disk === undefined) return -1;
     const own = computeMaxBytes(disk.total, dataBytes) - this.#end - this.#removedBytes;

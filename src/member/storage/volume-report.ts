@@ -3,7 +3,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VolumeReport } from '../../base/lineage.ts';
 import { lineageAside } from './aside-folders.ts';
-import { type Disk, diskRoom } from './disk.ts';
+import { type Disk, readDiskSize } from './disk.ts';
 import { type MemberFolders, readMark } from './lineage-folders.ts';
 
 export interface Meter {
@@ -15,7 +15,7 @@ export interface Meter {
 
 export const realMeter: Meter = {
   // A file system that does not say how large it is has no limit that we could know.
-  freeBytes: async (folder) => Math.min((await diskRoom(folder))?.free ?? Infinity, Number.MAX_SAFE_INTEGER),
+  freeBytes: async (folder) => Math.min((await readDiskSize(folder))?.free ?? Infinity, Number.MAX_SAFE_INTEGER),
   usedBytes,
 };
 

@@ -282,7 +282,7 @@ export class Wal {
     const number = this.#segments.at(-1)!.number;
     const bytes = encodeBatch(records, number, this.#end, this.#lastBatch + 1);
     await this.#allocate(this.#end + bytes.length + headerBytes);
-    await this.#untilThereIsRoom(async () => {
+    await this.#retryWhileFull(async () => {
       const began = performance.now();
       await this.#file.write(bytes, this.#end);
       this.#goOn();
@@ -299,7 +299,7 @@ export class Wal {
     this.#goOn();
     if (upTo <= this.#allocated) return;
     const to = Math.ceil(upTo / this.#allocationBytes) * this.#allocationBytes;
-    await this.#untilThereIsRoom(() => this.#file.zero(this.#allocated, to));
+    await this.#retryWhileFull(() => this.#file.zero(this.#allocated, to));
     this.#allocated = to;
   }
 
@@ -307,7 +307,7 @@ export class Wal {
    * Repeats a write until there is room. Each try writes all bytes, so it does not matter what the kernel has done with those of the last
    * one.
    */
-  async #untilThereIsRoom(write: () => Promise<void>): Promise<void> {
+  async #retryWhileFull(write: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
         await write();

@@ -15,7 +15,7 @@ import { CHANGES, followerLabels, objectLabels, operatorPeer } from '../resource
 import { avoidOddMembers } from '../resources/members/odd-members.ts';
 import { memberHost, memberNames } from '../resources/names.ts';
 import { mergeInherited, withInherited } from '../resources/pods/inheritance.ts';
-import { listHeldFolders } from '../resources/stores/held-changes.ts';
+import { listFoldersInUse } from '../resources/stores/changes-in-use.ts';
 import { isUsable } from '../resources/stores/store-readiness.ts';
 import { jobRoles } from '../resources/tls/certificates.ts';
 import { hashOf } from '../runtime/manifests.ts';
@@ -150,7 +150,7 @@ function describeCluster(
   stores: readonly Store[],
 ): FollowedCluster {
   const prefix = changesPrefix(namespace, name);
-  const heldFolders = listHeldFolders(restores, prefix);
+  const heldFolders = listFoldersInUse(restores, prefix);
   const copies = stores.flatMap((other, at) => {
     const copy = asked.find(({ storeName }) => storeName === other.metadata.name);
     return copy ? [{ store: at + 1, keepDays, lockDays: copy.lockDays, keepsBefore: readKeepsBefore(other) }] : [];

@@ -64,11 +64,11 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
   if (pod === undefined || blocked !== undefined) {
     const state = readJob(job, pods, now, refusedPods);
     const [refusal] = [...live, job].flatMap(({ metadata }) => refusedPods?.[metadata.uid] ?? []);
-    const told = state.kind === 'failed' ? state.message : refusal;
+    const reason = state.kind === 'failed' ? state.message : refusal;
     return {
       ...without,
       stage: live.length === 0 ? 'podless' : 'starting',
-      obstacle: blocked ? inShort(blocked) : told,
+      obstacle: blocked ? inShort(blocked) : reason,
       isMisplaced: live.some((stuck) => isMisplaced(stuck, refusedPods)),
     };
   }

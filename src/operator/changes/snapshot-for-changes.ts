@@ -12,7 +12,7 @@ import { continueSeries, elapsed, MAX_PAUSE_MS } from './snapshot-series.ts';
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
 /** The same for a pod that is told of it, or whose need is younger than the archive. */
-const TOLD_MS = 15_000;
+const NOTIFIED_MS = 15_000;
 /** Between any snapshot and an interim one. */
 const INTERIM_PAUSE_MS = 5 * MINUTE_MS;
 
@@ -46,7 +46,9 @@ export function planSnapshotForChanges(
   if (needsSnapshotAfter !== undefined || isFirst) {
     const unnoticed = complete
       .filter(({ revision = -1 }) => revision >= (needsSnapshotAfter ?? Number.POSITIVE_INFINITY))
-      .map(({ completionTime: time = '' }) => (time < lastTransitionTime ? TOLD_MS : NOTICED_MS) - elapsed(time, now));
+      .map(
+        ({ completionTime: time = '' }) => (time < lastTransitionTime ? NOTIFIED_MS : NOTICED_MS) - elapsed(time, now),
+      );
     const own = (series?.historyId ?? historyId) === historyId ? series : undefined;
     const { notBefore, next } = continueSeries(own, unnoticed, now);
     const why = 'the archived changes need a snapshot to build on';
@@ -56,7 +58,7 @@ export function planSnapshotForChanges(
   if (wantsSnapshotFor === undefined || series === undefined) return undefined;
   if (wantsSnapshotFor === 'Size') return planInterim({ spec, status }, runs, now);
   // A series of its own: users that change all day must not delay the snapshot after a gap.
-  const unnoticed = complete.map(({ completionTime }) => TOLD_MS - elapsed(completionTime, now));
+  const unnoticed = complete.map(({ completionTime }) => NOTIFIED_MS - elapsed(completionTime, now));
   const { notBefore, next } = continueSeries(series.wanted, unnoticed, now);
   const why = wantsSnapshotFor === 'Users' ? 'users or roles have changed' : 'some archived changes lack their times';
   return { notBefore, why, status: { snapshotsForChanges: { ...series, wanted: next } } };

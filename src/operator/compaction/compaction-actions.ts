@@ -14,7 +14,7 @@ import type { Maintained } from '../clusters/managed/members/ask-members.ts';
 import { writeRecord } from '../resources/conditions/outcome.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
 import { writeLock } from '../resources/replacement/lock.ts';
-import { inUnits } from '../resources/words/units.ts';
+import { formatSize } from '../resources/words/units.ts';
 import { carryOut } from '../runtime/carry-out.ts';
 import { note } from '../runtime/event-words.ts';
 import type { ReconcileContext } from '../runtime/runtime-types.ts';
@@ -146,7 +146,7 @@ export async function performStep(
         event: note(
           'MemberDefragmented',
           'Defragment',
-          `${step.member}: ${inUnits(won)} freed in ${durationMilliseconds} ms`,
+          `${step.member}: ${formatSize(won)} freed in ${durationMilliseconds} ms`,
         ),
       };
     }

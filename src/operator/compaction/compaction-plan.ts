@@ -147,8 +147,8 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
       actions: past && compaction.metadata.deletionTimestamp === undefined ? [...unlock, ...over(past)] : unlock,
     };
   }
-  const doubt = mayHaveRun(compaction);
-  if (doubt !== undefined) return fail(observed, `it may have run before: ${doubt}`, now, 'Rejected');
+  const earlierRun = mayHaveRun(compaction);
+  if (earlierRun !== undefined) return fail(observed, `it may have run before: ${earlierRun}`, now, 'Rejected');
   const product = productOf(cluster);
   if (product)
     return fail(observed, `${product} keeps no old revisions, and compacts its log by itself`, now, 'Rejected');
@@ -366,11 +366,11 @@ function patiently(
   const lock = cluster?.status?.operation;
   const patience = lock?.member === undefined ? PATIENCE_MS : DEFRAGMENT_TIMEOUT_MS + PATIENCE_MS;
   // The lock's time may be of another machine's clock, or of a clock that has been set back since.
-  const held =
+  const lockedMs =
     lock && holdsLock(cluster, compaction)
       ? Math.abs(now.getTime() - Date.parse(lock.since))
       : Number.POSITIVE_INFINITY;
-  if (held > patience) return wait(observed, why, now, requeueAfterMs, facts);
+  if (lockedMs > patience) return wait(observed, why, now, requeueAfterMs, facts);
   // A wait that ends by itself is not worth an event; a failure is.
   const events = why.reason === 'Retrying' || why.reason === 'AuthenticationRequired' ? telling(observed, why) : [];
   return { actions: [...saying(observed, why, now, facts), ...events], requeueAfterMs };

@@ -10,7 +10,7 @@ import { type ConditionStatus, setRun } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { RunExplanation } from '../resources/conditions/run-reasons.ts';
-import { inUnits } from '../resources/words/units.ts';
+import { formatSize } from '../resources/words/units.ts';
 import { type LiveView, NOT_ALL_SERVE, type PresentMember, untouchable } from './compaction-work.ts';
 
 export interface CompactionReport extends RunExplanation {
@@ -103,7 +103,7 @@ function defragmented({ members = [], reclaimedBytes = 0 }: RaftCompactionStatus
   const left = judged.filter((one) => one.why !== undefined && !done.includes(one.name));
   const byReason = Map.groupBy(left, ({ why }) => why);
   return [
-    ...(done.length > 0 ? [`${were(done)} defragmented, ${inUnits(reclaimedBytes)} freed`] : []),
+    ...(done.length > 0 ? [`${were(done)} defragmented, ${formatSize(reclaimedBytes)} freed`] : []),
     ...(done.length === 0 && left.length < judged.length
       ? ['no member had enough free space to be worth defragmenting']
       : []),

@@ -12,7 +12,7 @@ import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } fr
 import { chooseSuccessor } from '../resources/members/successor.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
 import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../resources/space/space.ts';
-import { counted, inUnits } from '../resources/words/units.ts';
+import { counted, formatSize } from '../resources/words/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
 export interface PresentMember {
@@ -133,7 +133,7 @@ function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): stri
     const quota = status.quotaBytes ?? bytes;
     if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;
     const cure = `delete keys, keep fewer old revisions, defragment, or ${raise}`;
-    return `${name} uses ${inUnits(status[bounds])}, more than ${DISARM_BELOW_PERCENT} % of its quota: ${cure}`;
+    return `${name} uses ${formatSize(status[bounds])}, more than ${DISARM_BELOW_PERCENT} % of its quota: ${cure}`;
   }
   return undefined;
 }
@@ -311,7 +311,7 @@ function defragmentation(
   const free = next.status.sizeBytes - next.status.sizeInUseBytes;
   const why = isFull
     ? 'the alarm NoSpace is active'
-    : `${inUnits(free)} of ${inUnits(next.status.sizeBytes)} were free`;
+    : `${formatSize(free)} of ${formatSize(next.status.sizeBytes)} were free`;
   if (next.name !== live.leader?.name) return { kind: 'defragment', member: next.name, why };
   // A member does nothing else while it is defragmented: without its leader the cluster would stand still.
   const others = live.present.filter(({ name }) => name !== next.name);
@@ -335,7 +335,7 @@ function notWorth(
 ): string | undefined {
   const free = Math.max(0, sizeBytes - sizeInUseBytes);
   if (free < minReclaimBytes || free === 0)
-    return `${inUnits(free)} are free, less than defragment.minReclaimBytes (${inUnits(minReclaimBytes)})`;
+    return `${formatSize(free)} are free, less than defragment.minReclaimBytes (${formatSize(minReclaimBytes)})`;
   const percent = (free / sizeBytes) * 100;
   if (percent < freeRatioPercent)
     return `${percent.toFixed(1)} % are free, less than defragment.freeRatioPercent (${freeRatioPercent} %)`;

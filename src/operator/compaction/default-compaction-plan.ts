@@ -11,8 +11,8 @@ import { note } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import { hasEnded } from './compaction-plan.ts';
 import {
+  describeBlocked,
   describeRefusal,
-  heldUp,
   LOOK_EVERY_MS,
   nameUrgentRun,
   planNearQuota,
@@ -48,14 +48,14 @@ export function planDefaultCompaction({ cluster, guarded, refused }: DefaultObse
   if (!run)
     return { actions: [...record(cluster, { tried, trouble: trouble ?? failure }), ...expired], requeueAfterMs };
   const create = { kind: 'create', run: makeRun(cluster, run, now) } as const;
-  const told = `${create.run.metadata.name}, because ${run.urgentBecause}`;
+  const story = `${create.run.metadata.name}, because ${run.urgentBecause}`;
   return {
     actions: [
       ...(refused === undefined ? [] : record(cluster, { tried: before?.tried, trouble: describeRefusal(refused) })),
       create,
       // If this write is lost, the open run still keeps a second one from starting.
       ...(refused === undefined ? record(cluster, { tried, trouble }) : []),
-      { kind: 'event', event: note('CompactionScheduled', 'Schedule', told) },
+      { kind: 'event', event: note('CompactionScheduled', 'Schedule', story) },
     ],
     requeueAfterMs,
   };
@@ -72,7 +72,7 @@ function listEnded(compactions: readonly Live<RaftCompaction>[]): Live<RaftCompa
 function findFailure(run: RaftCompaction | undefined, since: string): Explanation | undefined {
   const { completionTime = '', conditions } = run?.status ?? {};
   if (completionTime < since || isTrue(conditions, 'Complete')) return undefined;
-  return heldUp(findCondition(conditions, 'Complete')?.message ?? 'the compaction failed');
+  return describeBlocked(findCondition(conditions, 'Complete')?.message ?? 'the compaction failed');
 }
 
 function makeRun(cluster: Live<RaftCluster>, spec: RaftCompactionSpec, now: Date): RaftCompaction {
@@ -86,7 +86,7 @@ function record(
   { status }: RaftCluster,
   { tried, trouble }: NonNullable<RaftClusterStatus['nearQuota']>,
 ): DefaultAction[] {
-  const told = trouble && { reason: trouble.reason, message: upTo(1024, trouble.message) };
-  const nearQuota = (tried || told) && { ...(tried && { tried }), ...(told && { trouble: told }) };
+  const story = trouble && { reason: trouble.reason, message: upTo(1024, trouble.message) };
+  const nearQuota = (tried || story) && { ...(tried && { tried }), ...(story && { trouble: story }) };
   return same(nearQuota, status?.nearQuota) ? [] : [{ kind: 'status', status: { ...status, nearQuota } }];
 }

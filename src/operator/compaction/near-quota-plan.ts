@@ -18,7 +18,7 @@ import type { Live } from '../../kube/objects.ts';
 import { identityOf } from '../resources/names.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
 import { describeFullVolumes, findFullest, findQuota, type MemberSpace, percentOf } from '../resources/space/space.ts';
-import { inUnits } from '../resources/words/units.ts';
+import { formatSize } from '../resources/words/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
 import { type Archiving, findSlowest, MAX_SPARING_PERCENT } from './compaction-work.ts';
@@ -92,7 +92,7 @@ export function describePressure(
 ): string | undefined {
   if (isFull(answers)) return 'the alarm NoSpace is active';
   if (!fullest || percentOf(fullest) < fillNearQuota(spec).percent) return undefined;
-  const limit = fullest.isOfHeap ? 'limit on versions' : `quota of ${inUnits(fullest.quotaBytes)}`;
+  const limit = fullest.isOfHeap ? 'limit on versions' : `quota of ${formatSize(fullest.quotaBytes)}`;
   return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its ${limit}`;
 }
 
@@ -181,7 +181,7 @@ export const nameUrgentRun = (maker: string, now: Date): string =>
 
 /** Each try has another name. In the status, that would cause the next try at once. */
 export const describeRefusal = (refusal: string): Explanation =>
-  heldUp(`no RaftCompaction can be created: ${refusal.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…')}`);
+  describeBlocked(`no RaftCompaction can be created: ${refusal.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…')}`);
 
 const countsFile = (cluster: AnyCluster): boolean => profileOf(engineTypeOf(cluster)!).quotaBounds === 'sizeBytes';
 
@@ -289,7 +289,7 @@ function recallTrouble({ trouble }: Guard): NearQuotaPlan['trouble'] {
     : undefined;
 }
 
-export const heldUp = (why: string) => ({
+export const describeBlocked = (why: string) => ({
   reason: 'CompactionHeldUp',
   message: `the cluster is short of space, but ${why}`,
 });
@@ -298,7 +298,7 @@ function findHoldUp({ metadata, status }: Live<RaftCompaction>, now: Date): Near
   const complete = findCondition(status?.conditions, 'Complete');
   if (!complete || ['Running', 'Settling'].includes(complete.reason)) return undefined;
   if (msSince(metadata.creationTimestamp, now) < MAX_QUIET_WAIT_MS) return undefined;
-  return heldUp(`RaftCompaction "${metadata.name}" waits: ${complete.message}`);
+  return describeBlocked(`RaftCompaction "${metadata.name}" waits: ${complete.message}`);
 }
 
 /** Why the last run has not helped. The message has no sizes, since each change of it costs a write. */
@@ -309,24 +309,25 @@ function explainPressure(
   now: Date,
 ): NearQuotaPlan['trouble'] {
   const { cluster, answers, archiving } = observed;
-  const withoutRoom = [...answers].flatMap(([name, { room }]) => (room?.isDiskFull ? name : []));
-  if (withoutRoom.length > 0) return heldUp(describeFullVolumes(withoutRoom));
+  const shortOfSpace = [...answers].flatMap(([name, { room }]) => (room?.isDiskFull ? name : []));
+  if (shortOfSpace.length > 0) return describeBlocked(describeFullVolumes(shortOfSpace));
   const keep = fillNearQuota(spec);
   const slowest = findSlowest(archiving, cluster.status?.clusterId);
   if (!isFull(answers) && slowest && slowest.archived < findTarget(spec, observed, now))
-    return heldUp(
+    return describeBlocked(
       `RaftSnapshotPolicy "${slowest.policy}" has not archived all old changes: read its condition ChangesArchived. At ${MAX_SPARING_PERCENT} % of the quota they are compacted anyway`,
     );
   const learners = [...answers.values()]
     .flatMap(({ members }) => members.filter(({ isLearner }) => isLearner))
     .map((member) => identityOf(cluster, member)?.name ?? member.name);
   const learning = learners.find((name) => answers.has(name));
-  if (learning && countsFile(cluster)) return heldUp(`members are not defragmented until ${learning} has caught up`);
+  if (learning && countsFile(cluster))
+    return describeBlocked(`members are not defragmented until ${learning} has caught up`);
   const absent = cluster.status?.members?.find(({ name }) => !answers.has(name) && !learners.includes(name));
   if (absent && countsFile(cluster))
-    return heldUp(`members are not defragmented while ${absent.name} does not answer. Bring that member back`);
+    return describeBlocked(`members are not defragmented while ${absent.name} does not answer. Bring that member back`);
   if (fullest && percentOf(fullest) < keep.percent)
-    return heldUp(
+    return describeBlocked(
       spec.disarm
         ? 'no member is near its quota. Check whether a volume is full, or a client sends a write that does not fit'
         : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',

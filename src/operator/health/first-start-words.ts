@@ -53,17 +53,17 @@ export const isWorthTelling = ({ stores, acceptedUntil }: FirstStart): boolean =
 const describeSilent = ({ stores }: FirstStart): string[] =>
   stores.flatMap(({ name, message }) => (message ? `Store ${name} did not tell what it has: ${message}` : []));
 
-/** The screens show it for a week. `isTold`: another line says which data the cluster was restored with. */
+/** The screens show it for a week. `isRestoreShown`: another line says which data the cluster was restored with. */
 export function describeRecentStart(
   { status }: AnyCluster,
   now: number,
-  isTold: boolean,
+  isRestoreShown: boolean,
 ): Pick<ClusterDetails, 'firstStart' | 'startNote'> {
   const { firstStart } = status ?? {};
   if (firstStart === undefined || !isWorthTelling(firstStart) || now - Date.parse(firstStart.time) >= 7 * DAY_MS)
     return {};
   const whole = describeFirstStart(firstStart);
-  return { firstStart: whole, startNote: isTold ? describeSilent(firstStart).join('. ') || undefined : whole };
+  return { firstStart: whole, startNote: isRestoreShown ? describeSilent(firstStart).join('. ') || undefined : whole };
 }
 
 export function findMissedData(cluster: AnyCluster): Trouble | undefined {

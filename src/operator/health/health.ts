@@ -98,9 +98,9 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
     const archive = run.kind === 'RaftSnapshot' && judgeArchive(run);
     const status = run.kind === 'RaftSnapshot' ? run.status : undefined;
     const failure = status?.verification?.running?.failure;
-    const proof = `${failure?.needsYou && failure.time} ${status?.verification?.time}`;
+    const verified = `${failure?.needsYou && failure.time} ${status?.verification?.time}`;
     return {
-      summary: `${outcomeOf(run)} ${archive} ${trouble?.title} ${proof}`,
+      summary: `${outcomeOf(run)} ${archive} ${trouble?.title} ${verified}`,
       endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY,
     };
   });

@@ -66,8 +66,8 @@ export function listLostHistories(
       // All keys may have been written after the last snapshot.
       if (keys === 0 && !followed) return [];
       const time = formatUtc(new Date(takenAt(newest)).toISOString());
-      const held = keys === undefined ? '' : `, with ${counted(keys, 'key')}`;
-      const message = `Store ${store} has the data of an earlier cluster with this name, which this one does not continue. Its last snapshot is of ${time}${held}.${followed ? ' Archived changes may go further.' : ''} To restore them:`;
+      const contents = keys === undefined ? '' : `, with ${counted(keys, 'key')}`;
+      const message = `Store ${store} has the data of an earlier cluster with this name, which this one does not continue. Its last snapshot is of ${time}${contents}.${followed ? ' Archived changes may go further.' : ''} To restore them:`;
       const flags = `last moment --store ${store} --cluster-id ${quoteWord(clusterId)}${into}`;
       return [{ clusterId, store, message, command: pluginCommand('restore', namedAs(cluster), flags) }];
     })

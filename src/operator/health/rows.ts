@@ -80,12 +80,12 @@ export function describeSource(run: RaftRestore): string {
   const cluster = moment.namespace === undefined ? '' : ` of ${qualifiedName(moment)}`;
   const where = cluster + changes;
   if (moment.revision !== undefined) return `revision ${moment.revision}${where}`;
-  const asked = moment.before
+  const wanted = moment.before
     ? `the moment before ${isPutBack(run) ? 'a deletion' : `the deletion of ${moment.before.deletionOf}`}`
     : moment.time === undefined
       ? 'the last revision'
       : formatUtc(moment.time);
-  return status?.moment ? `${asked}, which is revision ${status.moment.revision}${where}` : asked + cluster;
+  return status?.moment ? `${wanted}, which is revision ${status.moment.revision}${where}` : wanted + cluster;
 }
 
 /** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */

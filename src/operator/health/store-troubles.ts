@@ -38,14 +38,14 @@ export function withStoreCure(finding: Finding, stores: readonly RaftSnapshotSto
 /** `message`: that of `BackedUp`. After a failed snapshot, it has the failure in place of the store's message, which is the one to act on. */
 export function blameStoresOf(policies: readonly AnySnapshotPolicy[], message: string) {
   const waiting = policies.filter(waitsForStore);
-  const untold = waiting
+  const unquoted = waiting
     .filter((policy) => troubleOf(policy)?.reason !== 'StoreNotReady')
     .map(({ status }) => findCondition(status?.conditions, 'Ready')!.message);
   return (
     waiting[0] && {
       ...blameStore(waiting[0], waiting[0].spec.storeName),
       stores: waiting.map(({ spec }) => spec.storeName),
-      message: [message, ...new Set(untold)].join('. '),
+      message: [message, ...new Set(unquoted)].join('. '),
     }
   );
 }

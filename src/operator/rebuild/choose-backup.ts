@@ -2,7 +2,7 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
-import type { AskedStore } from './asked-stores.ts';
+import type { SearchedStore } from './searched-stores.ts';
 
 interface Silence {
   readonly reason: 'StoreNotFound' | 'StoreNotReady' | 'StoreNotListed';
@@ -14,7 +14,7 @@ interface Silence {
 }
 
 /** With neither `found` nor `silence`, its answer is under way. */
-export interface StoreAnswer extends Pick<AskedStore, 'name' | 'field' | 'copyOf'> {
+export interface StoreAnswer extends Pick<SearchedStore, 'name' | 'field' | 'copyOf'> {
   readonly found?: FoundBackups | undefined;
   readonly silence?: Silence | undefined;
 }
@@ -146,8 +146,8 @@ function isPastFork(history: HistorySpan, other: HistorySpan): boolean {
 
 /** A store's survey has judged the histories that it holds whole, and knows more about them. */
 function hasJudged(store: Holder, history: HistorySpan): boolean {
-  const held = spanIn(store, history);
-  return held !== undefined && held.revision >= history.revision && !(held.lacksSnapshot && !history.lacksSnapshot);
+  const span = spanIn(store, history);
+  return span !== undefined && span.revision >= history.revision && !(span.lacksSnapshot && !history.lacksSnapshot);
 }
 
 /** What all stores together know of each history. The one that ended last comes first. */
@@ -173,10 +173,10 @@ const spanIn = ({ spans }: Holder, { id }: HistorySpan) => spans.find((one) => o
 
 /** The store that has the most of a history. Among equals, one without doubts. */
 function findFurthest(holders: readonly Holder[], history: HistorySpan): Holder | undefined {
-  const hasDoubt = ({ found }: Holder) => Number(found.kind === 'Unclear');
+  const isUnclear = ({ found }: Holder) => Number(found.kind === 'Unclear');
   return holders
     .filter((one) => spanIn(one, history))
-    .sort((a, b) => spanIn(b, history)!.revision - spanIn(a, history)!.revision || hasDoubt(a) - hasDoubt(b))[0];
+    .sort((a, b) => spanIn(b, history)!.revision - spanIn(a, history)!.revision || isUnclear(a) - isUnclear(b))[0];
 }
 
 function offerHistories(holders: readonly Holder[], histories: readonly HistorySpan[]): Offer[] {

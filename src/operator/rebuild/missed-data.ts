@@ -2,7 +2,7 @@
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
-import { type FirstStart, MAX_ASKED_STORES, type MissedData, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { type FirstStart, MAX_SEARCHED_STORES, type MissedData, nameLoss, UNREAD } from '../../api/first-start.ts';
 import { findFork } from '../../api/fork.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
@@ -34,7 +34,7 @@ export function recordStart(
   chosen: ChosenBackup | undefined,
   now: Date,
 ): FirstStart {
-  const stores = surveys.slice(0, MAX_ASKED_STORES).map((survey) => {
+  const stores = surveys.slice(0, MAX_SEARCHED_STORES).map((survey) => {
     const { name, store, found, silence } = survey;
     return {
       name,
@@ -89,7 +89,7 @@ export function watchForMissedData(surveyor: Surveyor, restores: readonly RaftRe
   const times = AGAIN_AFTER_MS.map((ms) => Date.parse(record.time) + ms);
   const dueAt = times.findLast((time) => time <= now.getTime()) ?? 0;
   const surveys = backups.stores
-    .slice(0, MAX_ASKED_STORES)
+    .slice(0, MAX_SEARCHED_STORES)
     .filter(({ name, store }) => {
       const { answerTime = '' } = record.stores.find((asked) => asked.name === name) ?? {};
       return store && (!hasAnswered(record, store) || Date.parse(answerTime) < dueAt);
@@ -111,7 +111,7 @@ function noteAnswers({ stores }: FirstStart, surveys: readonly Survey[]): FirstS
     const answer = noteAnswer(survey);
     if (answer) byName.set(name, { name, ...byName.get(name), ...answer });
   }
-  return [...byName.values()].slice(-MAX_ASKED_STORES);
+  return [...byName.values()].slice(-MAX_SEARCHED_STORES);
 }
 
 /** Missed data stay in the record if their store goes away. Only a person ends that. */

@@ -17,8 +17,8 @@ import { jobNames } from '../resources/names.ts';
 import type { RefusedPods } from '../resources/scheduling/refused-pods.ts';
 import { storeFor } from '../resources/stores/store-readiness.ts';
 import { hashOf } from '../runtime/manifests.ts';
-import type { AskedStore } from './asked-stores.ts';
 import { type StoreAnswer, toAnswer } from './choose-backup.ts';
+import type { SearchedStore } from './searched-stores.ts';
 
 /** With the pause between two plans, a silent copy delays a restore by less than two minutes. */
 const PATIENCE_MS = 100_000;
@@ -26,7 +26,7 @@ const VALID_MS = 10 * MINUTE_MS;
 
 export interface SurveysObserved {
   /** Each with its RaftSnapshotStore, if that exists. */
-  readonly stores: readonly (AskedStore & { readonly store: Live<RaftSnapshotStore> | undefined })[];
+  readonly stores: readonly (SearchedStore & { readonly store: Live<RaftSnapshotStore> | undefined })[];
   /** The Jobs that survey stores for this cluster. */
   readonly jobs: readonly Live<Job>[];
   readonly jobPods: readonly Live<Pod>[];
@@ -41,33 +41,33 @@ export interface Surveyor {
   readonly refusedPods?: RefusedPods;
 }
 
-type Asked = SurveysObserved['stores'][number];
+type SurveyedStore = SurveysObserved['stores'][number];
 
-export interface Survey extends StoreAnswer, Pick<Asked, 'store'> {
+export interface Survey extends StoreAnswer, Pick<SurveyedStore, 'store'> {
   readonly actions: readonly JobAction[];
   readonly job?: Live<Job> | undefined;
 }
 
-export function surveyStore(surveyor: Surveyor, asked: Asked, now: Date): Survey {
+export function surveyStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
   const { cluster, backups, snapshots } = surveyor;
-  const usable = storeFor('read', asked.store, { ...cluster.metadata, name: asked.name });
+  const usable = storeFor('read', surveyed.store, { ...cluster.metadata, name: surveyed.name });
   if (usable.reason) {
-    const isOverdue = now.getTime() - findUnusableSince(asked, now) >= PATIENCE_MS;
-    return { ...asked, actions: [], silence: { reason: usable.reason, message: usable.message, isOverdue } };
+    const isOverdue = now.getTime() - findUnusableSince(surveyed, now) >= PATIENCE_MS;
+    return { ...surveyed, actions: [], silence: { reason: usable.reason, message: usable.message, isOverdue } };
   }
   const wanted = surveyJob(surveyor, usable.store);
   const job = backups.jobs.find(({ metadata }) => metadata.name === wanted.metadata.name);
-  const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, asked), now);
-  const message = findContradiction(snapshots, asked, found) ?? obstacle;
-  if (message === undefined) return { ...asked, actions, job, ...toAnswer(found) };
-  const isOverdue = now.getTime() - (job ? createdAt(job) : asked.namedAt) >= PATIENCE_MS;
-  return { ...asked, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue } };
+  const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, surveyed), now);
+  const message = findContradiction(snapshots, surveyed, found) ?? obstacle;
+  if (message === undefined) return { ...surveyed, actions, job, ...toAnswer(found) };
+  const isOverdue = now.getTime() - (job ? createdAt(job) : surveyed.namedAt) >= PATIENCE_MS;
+  return { ...surveyed, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue } };
 }
 
 /** A list can end early, and a store that may not list can still have an archive that the operator knows of. */
 function findContradiction(
   snapshots: readonly RaftSnapshot[],
-  { name, copyOf }: Asked,
+  { name, copyOf }: SurveyedStore,
   found: FoundBackups | undefined,
 ): string | undefined {
   const known = snapshots.filter((snapshot) => snapshot.spec.storeName === name && usesWithKey(snapshot).restores);
@@ -85,13 +85,13 @@ export const isRehearsal = ({ stores }: SurveysObserved): boolean => stores.ever
 export const createdAt = ({ metadata }: Live<Job>): number => Date.parse(metadata.creationTimestamp);
 
 /** A store that was just created or edited has no condition yet. */
-function findUnusableSince({ store, namedAt }: Asked, now: Date): number {
+function findUnusableSince({ store, namedAt }: SurveyedStore, now: Date): number {
   if (store === undefined) return namedAt;
   return Date.parse(findCondition(store.status?.conditions, 'Ready')?.lastTransitionTime ?? now.toISOString());
 }
 
 /** The failed Job of a copy has to stay until it is overdue. Once the members serve, there is no hurry. */
-function findRetryMs({ status }: RaftCluster, { copyOf }: Asked): number {
+function findRetryMs({ status }: RaftCluster, { copyOf }: SurveyedStore): number {
   if (status?.formed) return VALID_MS;
   return copyOf ? 5 * MINUTE_MS : MINUTE_MS;
 }

@@ -85,11 +85,11 @@ import {
   listFollowed,
   MANAGED_SELECTOR,
   POLICY,
-  PROOF,
   RESTORE,
   SNAPSHOT,
+  VERIFIED_SNAPSHOT,
 } from './labels.ts';
-import { briefly, listClaims } from './pods/pods.ts';
+import { listClaims, trimPod } from './pods/pods.ts';
 import type { PodSettings } from './pods/restricted.ts';
 import type { ArchivedChanges } from './stores/archived-changes.ts';
 import { asDeletedIfExpired } from './stores/expired-snapshots.ts';
@@ -312,7 +312,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       cluster,
       snapshot: byLabel(SNAPSHOT),
       restore: byLabel(RESTORE),
-      proof: byLabel(PROOF),
+      proof: byLabel(VERIFIED_SNAPSHOT),
       changes: byLabel(CHANGES),
     }),
     pods: manager.cache<Pod>(pods, {
@@ -321,12 +321,12 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         cluster,
         snapshot: byLabel(SNAPSHOT),
         restore: byLabel(RESTORE),
-        proof: byLabel(PROOF),
+        proof: byLabel(VERIFIED_SNAPSHOT),
         changes: byLabel(CHANGES),
         claim: (pod) => listClaims(pod.spec).map((name) => keyBeside(pod, name)),
         follows: (pod) => listFollowed(pod.metadata.labels).map((name) => keyBeside(pod, name)),
       },
-      transform: briefly,
+      transform: trimPod,
     }),
     disks: manager.cache<PersistentVolumeClaim>(persistentVolumeClaims, {
       ...managed,

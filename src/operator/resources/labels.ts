@@ -25,13 +25,13 @@ export const declaredNameOf = ({ metadata }: KubeObject): string => metadata.lab
 /** Set by users on a RaftCluster: policies with a `clusterSelector` leave it out, unless the value is `false`. */
 export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
 /** On all objects that are created to prove the archive of a snapshot: the name of that snapshot. */
-export const PROOF = 'raftsman.dev/proof';
+export const VERIFIED_SNAPSHOT = 'raftsman.dev/proof';
 /** On the RaftRestore of a restore test whose member gets no claim. */
 export const NO_CLAIM = 'raftsman.dev/no-claim';
 /** On the RaftCluster of that restore: how much of its node's disk the member requests instead. */
 export const NODE_DISK = 'raftsman.dev/node-disk';
 /** False for what exists only while an archive is proven. */
-export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?.[PROOF] === undefined;
+export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?.[VERIFIED_SNAPSHOT] === undefined;
 /** On Jobs: the RaftSnapshotStore that they work with. */
 export const STORE = 'raftsman.dev/store';
 /** On the objects of an archive server, and its pods: their name. */
@@ -111,7 +111,7 @@ export const lineageOn = ({ annotations }: Pick<KubeObject['metadata'], 'annotat
 /** On member pods and Jobs: a hash of what they run. A pod whose hash differs from the StatefulSet's is out of date. */
 export const TEMPLATE = 'raftsman.dev/runs';
 /** On member pods and the cluster's ConfigMap: a hash of what the spec asks of members. */
-export const ASKED = 'raftsman.dev/asked';
+export const MEMBER_SETTINGS = 'raftsman.dev/asked';
 /** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */
 export const RESTART = 'raftsman.dev/restart';
 /** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */

@@ -114,13 +114,13 @@ export const jobNames = {
   putBack: (restore: string, number = 1) => `${restore}-put-${number}`,
 } as const;
 
-const PROOF_PREFIX = 'proof-';
+const VERIFICATION_PREFIX = 'proof-';
 /** A user's cluster may have such a name too. */
-export const mayBeProofName = (cluster: string): boolean => cluster.startsWith(PROOF_PREFIX);
+export const mayBeVerificationName = (cluster: string): boolean => cluster.startsWith(VERIFICATION_PREFIX);
 
 /** The one name of all objects that are created to prove a snapshot's archive. It is short enough for a cluster. */
-export function proofName(snapshot: string): string {
-  const name = PROOF_PREFIX + snapshot;
+export function verificationName(snapshot: string): string {
+  const name = VERIFICATION_PREFIX + snapshot;
   if (name.length <= maxClusterName) return name;
   const hash = hashOf(snapshot).slice(0, 8);
   return `${name.slice(0, maxClusterName - hash.length - 1).replace(/-+$/, '')}-${hash}`;

@@ -102,8 +102,8 @@ export function restoreController(
         case 'status': {
           if (!hasEnded(current)) await tellClients(deps, { ...current, status: action.status });
           const begins = isChanging(action.status) && !isUnderway(current);
-          const held = begins ? await addFinalizer(client, raftRestore, current, REPLACING_FINALIZER) : current;
-          return writeRecord(client, raftRestore, views.restores, held, action.status);
+          const finalized = begins ? await addFinalizer(client, raftRestore, current, REPLACING_FINALIZER) : current;
+          return writeRecord(client, raftRestore, views.restores, finalized, action.status);
         }
         case 'createCluster':
           refused = await createCluster(deps, action.cluster);

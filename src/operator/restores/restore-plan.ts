@@ -40,9 +40,9 @@ function planByKind(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const { restore } = observed;
   const past = pastOf<RaftRestore>(restore);
   if (past) return planAfterEnd(observed, past, now);
-  const doubt = restore.status?.conditions === undefined ? mayHaveRun(restore) : undefined;
-  if (doubt !== undefined) {
-    const message = `this restore may have run before, and how it ended is unknown: ${doubt}. Nothing was done${isPutBack(restore) ? '' : `, and ${whatIsThere(observed)}`}. To restore now, create another RaftRestore`;
+  const earlierRun = restore.status?.conditions === undefined ? mayHaveRun(restore) : undefined;
+  if (earlierRun !== undefined) {
+    const message = `this restore may have run before, and how it ended is unknown: ${earlierRun}. Nothing was done${isPutBack(restore) ? '' : `, and ${whatIsThere(observed)}`}. To restore now, create another RaftRestore`;
     return planEnd(observed, 'Rejected', message, now);
   }
   if (isPutBack(restore)) return planPutBackRestore(observed, now);

@@ -68,14 +68,14 @@ export function createController(options: ControllerOptions): Controller {
     } catch (error) {
       metrics.reconciles.inc({ controller: name, result: 'error' });
       if (cancel.aborted) return;
-      const asked = error instanceof ApiError ? error.retryAfterMs : undefined;
+      const retryAfterMs = error instanceof ApiError ? error.retryAfterMs : undefined;
       const failures = queue.failures(key) + 1;
       // Conflicts are normal with optimistic writes. So are refusals in a namespace that is being deleted. Any other error may be
       // worth a person's look.
       if (isConflict(error)) lookLog.info('reconcile met a conflict; trying again', { failures });
       else if (namespaceEnds(error)) lookLog.debug('the namespace is being deleted', { failures });
       else lookLog.error('reconcile failed; trying again', { failures, error, stack: stackOf(error) });
-      queue.addRateLimited(key, asked);
+      queue.addRateLimited(key, retryAfterMs);
     } finally {
       metrics.reconcilesActive.dec(labels);
       metrics.reconcileSeconds.observe(labels, (clock.monotonic() - began) / 1000);

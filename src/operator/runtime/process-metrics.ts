@@ -23,9 +23,9 @@ export function measureProcess(registry: Registry): void {
     return new Gauge({ name, help, registers: [registry], ...(collect && { collect }) });
   };
   gaugeOf('', 'How late the event loop is now.', async function () {
-    const asked = performance.now();
+    const startedAt = performance.now();
     await new Promise((done) => setImmediate(done));
-    this.set((performance.now() - asked) / 1000);
+    this.set((performance.now() - startedAt) / 1000);
   });
   const figures = {
     min: () => late.min,

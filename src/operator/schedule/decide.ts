@@ -102,10 +102,10 @@ export const maxRunNameLength = 52;
  */
 export function runName(policyName: string, scheduled: Date): string {
   const suffix = `-${Math.floor(scheduled.getTime() / 60_000)}`;
-  const room = maxRunNameLength - suffix.length;
-  if (policyName.length <= room) return `${policyName}${suffix}`;
+  const maxLength = maxRunNameLength - suffix.length;
+  if (policyName.length <= maxLength) return `${policyName}${suffix}`;
   const hash = fnv1a(policyName).toString(36).padStart(7, '0');
-  const kept = policyName.slice(0, room - hash.length - 1).replace(/[-.]+$/, '');
+  const kept = policyName.slice(0, maxLength - hash.length - 1).replace(/[-.]+$/, '');
   return `${kept}-${hash}${suffix}`;
 }
 

@@ -15,7 +15,11 @@ export function expired<T extends Kept>(snapshots: readonly T[], retention: Rete
  * The snapshots to delete if there is no room for the next one: also those that the next one would push out, but never the
  * last good one. Interim snapshots make room too.
  */
-export function expiredForRoom<T extends Kept>(snapshots: readonly T[], retention: Retention, now: Date): readonly T[] {
+export function expiredForSpace<T extends Kept>(
+  snapshots: readonly T[],
+  retention: Retention,
+  now: Date,
+): readonly T[] {
   const today = judge(snapshots, retention, now);
   const good = [...today.keys()].filter(({ outcome, absence }) => outcome === 'succeeded' && absence === undefined);
   const newest = [good[0], good.find(({ isInterim }) => !isInterim), good.find(({ lacksKey }) => !lacksKey)];

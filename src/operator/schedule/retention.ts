@@ -257,7 +257,7 @@ function applyRules(good: readonly Kept[], retention: Retention, now: Date): Map
 }
 
 /** Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once. */
-function keepInterim(all: readonly Kept[], roomBytes: number, retention: Retention, now: Date): Map<Kept, Reason[]> {
+function keepInterim(all: readonly Kept[], spaceBytes: number, retention: Retention, now: Date): Map<Kept, Reason[]> {
   const { maxAgeDays = Number.POSITIVE_INFINITY, momentDays } = retention;
   const start = now.getTime() - (momentDays ?? 0) * DAY_MS;
   const present = all.filter(isPresent);
@@ -266,7 +266,7 @@ function keepInterim(all: readonly Kept[], roomBytes: number, retention: Retenti
   const isBase = (one: Kept) =>
     cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && one.at.getTime() > start - DAY_MS);
   const reasons = new Map<Kept, Reason[]>();
-  let leftBytes = roomBytes;
+  let leftBytes = spaceBytes;
   for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = one;
     const isWanted = isBase(one) || one.isHeld || one.showsDrop || (place < MAX_INTERIM && at.getTime() > start);

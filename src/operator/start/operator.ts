@@ -25,7 +25,7 @@ import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
 import { storeController } from '../backups/store/store-controller.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
 import { leftoversController } from '../backups/verification/leftovers-controller.ts';
-import { proofController } from '../backups/verification/verification-controller.ts';
+import { verificationController } from '../backups/verification/verification-controller.ts';
 import { changesController } from '../changes/changes-controller.ts';
 import { comparisonController } from '../clusters/comparison/comparison-controller.ts';
 import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
@@ -247,7 +247,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   const snapshots = snapshotController(deps, stores.recheck, revisions);
   const restores = restoreController(deps, revisions);
   const recoveries = recoveryController(deps, clusters);
-  const proofs = proofController(deps);
+  const verification = verificationController(deps);
   const changes = changesController(deps);
   const comparisons = comparisonController(deps);
   const reporter = new UnknownFieldsReporter(manager, events);
@@ -269,7 +269,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(changes.definition);
   add(restores.definition);
   add(recoveries.definition);
-  add(proofs.definition);
+  add(verification.definition);
   add(leftoversController(deps));
   add(inheritanceController(deps));
   add(comparisons.definition);
@@ -311,7 +311,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
           snapshots,
           restores,
           recoveries,
-          proofs,
+          verification,
           comparisons,
           changes,
         ])

@@ -83,7 +83,7 @@ export async function letGo(options: UninstallOptions): Promise<number> {
  * stay where they are. Stop the operator first: while it runs, it adds the finalizer to snapshots that it begins.
  */
 export async function releaseAll(client: KubeClient, namespace?: string): Promise<number> {
-  const held = await client
+  const remaining = await client
     .listAll<RaftSnapshot>(raftSnapshot, namespace === undefined ? {} : { namespace })
     .then(({ items }) => items.filter((snapshot) => hasFinalizer(snapshot, ARCHIVE_FINALIZER)))
     .catch((error: unknown) => {
@@ -91,13 +91,13 @@ export async function releaseAll(client: KubeClient, namespace?: string): Promis
       if (isNotFound(error)) return [];
       throw error;
     });
-  for (let at = 0; at < held.length; at += AT_A_TIME)
+  for (let at = 0; at < remaining.length; at += AT_A_TIME)
     await Promise.all(
-      held
+      remaining
         .slice(at, at + AT_A_TIME)
         .map((snapshot) => removeFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER)),
     );
-  return held.length;
+  return remaining.length;
 }
 
 /** Deletes a Lease, unless it has another holder by now. */
@@ -131,8 +131,10 @@ async function findOwn({ client, log, operator, namespaces: watched }: Uninstall
   };
   const candidates = watched ?? ((await isOfOther(EVERYWHERE_LEASE)) ? [] : await withSnapshots(client));
   const namespaces = (await Promise.all(candidates.map(keepOwn))).flat();
-  const held = watched ? namespaces.map((namespace) => ({ namespace, name: NAMESPACE_LEASE })) : [EVERYWHERE_LEASE];
-  return { namespaces, held };
+  const remaining = watched
+    ? namespaces.map((namespace) => ({ namespace, name: NAMESPACE_LEASE }))
+    : [EVERYWHERE_LEASE];
+  return { namespaces, held: remaining };
 }
 
 async function withSnapshots(client: KubeClient): Promise<readonly string[]> {

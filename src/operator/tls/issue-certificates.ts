@@ -15,6 +15,7 @@ import { adopt, mayManage } from '../runtime/adoption.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { readAgain } from '../runtime/latest.ts';
 import { NameTakenError } from '../runtime/writes.ts';
+import type { AcceptancePolls } from './acceptance-polls.ts';
 import {
   type AuthorityState,
   type AuthorityStep,
@@ -27,7 +28,6 @@ import {
   writeAuthority,
 } from './authority.ts';
 import { leafOf } from './certificate-names.ts';
-import type { ProofPolls } from './certificate-proofs.ts';
 import { textAt } from './inspect-secret.ts';
 import { planReturn } from './lost-authority.ts';
 import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certificates.ts';
@@ -65,7 +65,7 @@ export async function withData(
   return client.find(secrets, refOf(keyOf(secret)), { signal });
 }
 
-export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
+export function issuer(deps: Dependencies, acceptance: AcceptancePolls): Issuer {
   const { views } = deps;
   /** Certificates that the operator only uses to ask members for proof, and never stores, with the CA that issued them. */
   const probes = new Map<Key, { readonly ca: string; readonly pair: Pair }>();
@@ -108,7 +108,7 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
         cluster: { name, namespace, extraNames, clientWithoutName, clusterDomain: deps.settings.clusterDomain },
         spec: cluster.spec.tls.managed,
         secrets: own,
-        unproven: proofs.unproven(keyOf(cluster), cluster, await toProve(cluster, own, now)),
+        unproven: acceptance.unproven(keyOf(cluster), cluster, await toProve(cluster, own, now)),
         now,
       });
       const done = plan.kind === 'fault' || (plan.kind === 'leaves' && plan.writes.length === 0);

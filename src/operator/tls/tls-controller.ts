@@ -15,7 +15,7 @@ import {
   type Watch,
   watch,
 } from '../runtime/runtime-types.ts';
-import { proofPolls } from './certificate-proofs.ts';
+import { acceptancePolls } from './acceptance-polls.ts';
 import { issuer, type OwnSecrets } from './issue-certificates.ts';
 import { FollowedSecrets, observeTls, type TlsMemory } from './tls-observe.ts';
 import { buildTlsRecord, CALM_MS, type On, recordedState, stateOf } from './tls-report.ts';
@@ -29,9 +29,9 @@ export interface TlsController {
 
 /** `wake` is called with a cluster when its certificates, or the report on them, have changed. */
 export function tlsController(deps: Dependencies, wake: (key: Key) => void): TlsController {
-  const proofs = proofPolls(deps, TLS_CONTROLLER);
+  const acceptance = acceptancePolls(deps, TLS_CONTROLLER);
   const memory: TlsMemory = {
-    issuer: issuer(deps, proofs),
+    issuer: issuer(deps, acceptance),
     applied: new Map(),
     followed: new FollowedSecrets(deps, (key) => deps.manager.enqueue(TLS_CONTROLLER, key)),
   };
@@ -41,7 +41,7 @@ export function tlsController(deps: Dependencies, wake: (key: Key) => void): Tls
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const cluster = deps.views.clusters.get(key);
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined || cluster.spec.tls.mode === 'Disabled') {
-      proofs.forget(key);
+      acceptance.forget(key);
       memory.issuer.forget(key);
       memory.applied.delete(key);
       delay.forget(key);
@@ -83,7 +83,7 @@ export function tlsController(deps: Dependencies, wake: (key: Key) => void): Tls
       workers: deps.workers,
       reconcile,
     },
-    close: () => proofs.close(),
+    close: () => acceptance.close(),
   };
 }
 
@@ -144,10 +144,10 @@ export class Rest {
   }
 
   secretsOf(cluster: Live<RaftCluster>): OwnSecrets {
-    const held = Object.entries(secretNames).map(([what, nameOf]) => {
+    const existing = Object.entries(secretNames).map(([what, nameOf]) => {
       return [what, this.#secrets.get(keyBeside(cluster, nameOf(cluster.metadata.name)))] as const;
     });
-    return Object.fromEntries(held.filter(([, secret]) => secret !== undefined));
+    return Object.fromEntries(existing.filter(([, secret]) => secret !== undefined));
   }
 
   /** How long the cluster still rests; undefined: it has to be looked at. */

@@ -77,8 +77,11 @@ async function fromOwnAuthority(
 ): Promise<TlsOutcome> {
   const names = secretsOf(cluster);
   const failed = async (reason: ProgressReason, message: string): Promise<TlsOutcome> => {
-    const held = await heldSecrets(deps, cluster, signal);
-    return { found: { names, secrets: findings(cluster, held, now), fault: { reason, message } }, recheckMs: FAULT_MS };
+    const ownSecrets = await listOwnSecrets(deps, cluster, signal);
+    return {
+      found: { names, secrets: findings(cluster, ownSecrets, now), fault: { reason, message } },
+      recheckMs: FAULT_MS,
+    };
   };
   try {
     const { plan, secrets, isOpenToSeed } = await issue(cluster, now, signal);
@@ -121,17 +124,17 @@ function describeReplacement({ current, next }: AuthorityState): string {
 }
 
 /** Those with the operator's labels, whoever fills them. */
-async function heldSecrets(
+async function listOwnSecrets(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
   signal: AbortSignal,
 ): Promise<{ readonly [R in Role]?: Secret | undefined }> {
   const { name, namespace = '' } = cluster.metadata;
-  const held = roles.map(async (role) => {
+  const ownSecrets = roles.map(async (role) => {
     const secret = deps.views.secrets.get(keyOf({ namespace, name: secretNames[role](name) }));
     return [role, await withData(deps, secret, signal)] as const;
   });
-  return Object.fromEntries(await Promise.all(held));
+  return Object.fromEntries(await Promise.all(ownSecrets));
 }
 
 /** The Secrets have the operator's labels, so that a watch reports them. The Certificates themselves are checked now and then. */
@@ -151,12 +154,12 @@ async function fromCertManager(
   const { fault, holdsMs } = fresh ? known : await applyCertificates(deps, cluster, signal);
   if (!fresh) applied.set(key, { uid, generation, at: clock.monotonic(), holdsMs, fault });
   const names = secretsOf(cluster);
-  const held = await heldSecrets(deps, cluster, signal);
+  const ownSecrets = await listOwnSecrets(deps, cluster, signal);
   // Certificates that have been issued count, whatever becomes of the next ones. Without one of its own the operator uses the clients'.
-  const whole = roles.every((role) => held[role] !== undefined || role === 'operator');
+  const whole = roles.every((role) => ownSecrets[role] !== undefined || role === 'operator');
   const found = {
     names,
-    secrets: findings(cluster, held, now),
+    secrets: findings(cluster, ownSecrets, now),
     renewMs: cluster.spec.tls.certManager!.renewBeforeDays * DAY_MS,
     extraNames: {
       names: cluster.spec.tls.extraNames,
@@ -196,7 +199,7 @@ async function applyCertificates(
 ): Promise<{ readonly fault?: Applied['fault']; readonly holdsMs: number }> {
   const { namespace = '' } = cluster.metadata;
   const names = secretsOf(cluster);
-  const held = await heldSecrets(deps, cluster, signal);
+  const ownSecrets = await listOwnSecrets(deps, cluster, signal);
   const failed = (reason: ProgressReason, message: string) => ({ fault: { reason, message }, holdsMs: FAULT_MS });
   let pending: string | undefined;
   try {
@@ -207,7 +210,7 @@ async function applyCertificates(
         const wanted = certificateOf(role, cluster, deps.settings.clusterDomain);
         await deps.applier.apply(certificates, wanted, there);
       }
-      if (held[role] === undefined) pending ??= whyNotIssued(there, names[role]);
+      if (ownSecrets[role] === undefined) pending ??= whyNotIssued(there, names[role]);
     }
   } catch (error) {
     if (error instanceof NameTakenError) return failed('NameTaken', messageOf(error));
@@ -247,7 +250,7 @@ async function fromOthers(
 
 function findings(
   cluster: RaftCluster,
-  held: { readonly [R in Role]?: Secret | undefined },
+  ownSecrets: { readonly [R in Role]?: Secret | undefined },
   now: Date,
 ): Readonly<Record<Role, Finding>> {
   const { name, namespace = 'default' } = cluster.metadata;
@@ -255,10 +258,10 @@ function findings(
   const members = memberNames(name, Math.max(1, cluster.spec.replicas, cluster.status?.size ?? 0));
   const hosts = members.map((member) => memberHost(name, namespace, member));
   const of = (role: Role) =>
-    inspect(role, names[role], held[role], role === 'server' || role === 'peer' ? hosts : [], now);
+    inspect(role, names[role], ownSecrets[role], role === 'server' || role === 'peer' ? hosts : [], now);
   const client = of('client');
   // A cluster may be older than the operator's own certificate. Until that has been issued, the operator uses the clients'.
-  const isClient = cluster.spec.tls.mode !== 'Secrets' && held.operator === undefined;
+  const isClient = cluster.spec.tls.mode !== 'Secrets' && ownSecrets.operator === undefined;
   return { server: of('server'), peer: of('peer'), client, operator: isClient ? client : of('operator') };
 }
 

@@ -17,7 +17,14 @@ import { messageOf, note, warning } from '../runtime/event-words.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { encode } from '../tls/authority.ts';
 import { textAt } from '../tls/inspect-secret.ts';
-import { type Asked, findSecret, isAnnotated, passwordIn, readRootSecret, useRootPassword } from './users-actions.ts';
+import {
+  findSecret,
+  isAnnotated,
+  passwordIn,
+  readRootSecret,
+  type UsersTarget,
+  useRootPassword,
+} from './users-actions.ts';
 import type { RootSecret } from './users-messages.ts';
 import type { PasswordUse, WrittenSecret } from './users-plan.ts';
 
@@ -26,7 +33,7 @@ const ROLE = 'raftsman.used-root-passwords';
 const KEY = 'hashes';
 const MAX_RECORDED = 100;
 
-export async function readWrittenSecret(deps: Dependencies, { cluster, options }: Asked): Promise<WrittenSecret> {
+export async function readWrittenSecret(deps: Dependencies, { cluster, options }: UsersTarget): Promise<WrittenSecret> {
   const secret = await findSecret(deps, cluster, rootSecretName(cluster.metadata.name), options.signal);
   return {
     exists: secret !== undefined,
@@ -35,18 +42,18 @@ export async function readWrittenSecret(deps: Dependencies, { cluster, options }
   };
 }
 
-export async function lookUpPassword(deps: Dependencies, asked: Asked, password: string): Promise<PasswordUse> {
-  const { inMembers, inSecret } = await readRecords(deps, asked);
+export async function lookUpPassword(deps: Dependencies, target: UsersTarget, password: string): Promise<PasswordUse> {
+  const { inMembers, inSecret } = await readRecords(deps, target);
   if (inMembers.length + inSecret.length === 0) return 'new';
-  const hash = await hashOf(asked.cluster, password);
+  const hash = await hashOf(target.cluster, password);
   const places = [inMembers, inSecret].filter((hashes) => hashes.includes(hash));
   return (['new', 'halfRecorded', 'recorded'] as const)[places.length]!;
 }
 
 /** Returns false if the members do not take the password: it is too long, or root was created without one. */
-export async function setPassword(deps: Dependencies, asked: Asked, password: string): Promise<boolean> {
+export async function setPassword(deps: Dependencies, target: UsersTarget, password: string): Promise<boolean> {
   try {
-    return await giveRoot(deps, asked, password, `as its annotation ${SET_PASSWORD} asks`);
+    return await giveRoot(deps, target, password, `as its annotation ${SET_PASSWORD} asks`);
   } catch (error) {
     if (!isRefusedByMembers(error)) throw error;
     return false;
@@ -54,25 +61,25 @@ export async function setPassword(deps: Dependencies, asked: Asked, password: st
 }
 
 /** Gives root the password in the Secret, after a restore has brought back another one. */
-export async function fitRootToSecret(deps: Dependencies, asked: Asked): Promise<RootSecret> {
-  const password = await readRootSecret(deps, asked);
+export async function fitRootToSecret(deps: Dependencies, target: UsersTarget): Promise<RootSecret> {
+  const password = await readRootSecret(deps, target);
   if (password === undefined) return 'missing';
-  return (await giveRoot(deps, asked, password, 'since it had another one in the restored data')) ? 'holds' : 'wrong';
+  return (await giveRoot(deps, target, password, 'since it had another one in the restored data')) ? 'holds' : 'wrong';
 }
 
 /** After a restore: gives root the password in the Secret, if the operator has signed in with an earlier one. Jobs know only that. */
-export async function renewRootPassword(deps: Dependencies, asked: Asked): Promise<void> {
-  const { cluster, users, endpoints, options } = asked;
+export async function renewRootPassword(deps: Dependencies, target: UsersTarget): Promise<void> {
+  const { cluster, users, endpoints, options } = target;
   const used = deps.certificates.rootOf(cluster)?.password;
-  const present = used && (await readRootSecret(deps, asked));
+  const present = used && (await readRootSecret(deps, target));
   if (!present || present === used) return;
-  if (await users.areOn(endpoints, options)) await fitRootToSecret(deps, asked);
+  if (await users.areOn(endpoints, options)) await fitRootToSecret(deps, target);
   useRootPassword(deps, cluster, present);
 }
 
 /** Returns whether root has the password afterwards. `why` ends the event's message. */
-async function giveRoot(deps: Dependencies, asked: Asked, password: string, why: string): Promise<boolean> {
-  const { cluster, users, endpoints, options } = asked;
+async function giveRoot(deps: Dependencies, target: UsersTarget, password: string, why: string): Promise<boolean> {
+  const { cluster, users, endpoints, options } = target;
   await users.setRootPassword(endpoints, password, options);
   // Without TLS, the endpoints still sign in with the password before.
   const nameless = endpoints.map(({ url, tls }) => ({ url, tls }));
@@ -83,9 +90,13 @@ async function giveRoot(deps: Dependencies, asked: Asked, password: string, why:
 }
 
 /** `passwords`: the oldest first. A refusal is only reported: the users of RaftClients come next, and must not wait for it. */
-export async function recordPasswords(deps: Dependencies, asked: Asked, passwords: readonly string[]): Promise<void> {
-  const { cluster, users, endpoints, options } = asked;
-  const { inMembers, inSecret, secret } = await readRecords(deps, asked);
+export async function recordPasswords(
+  deps: Dependencies,
+  target: UsersTarget,
+  passwords: readonly string[],
+): Promise<void> {
+  const { cluster, users, endpoints, options } = target;
+  const { inMembers, inSecret, secret } = await readRecords(deps, target);
   const added = await Promise.all([...new Set(passwords)].map((password) => hashOf(cluster, password)));
   // Only the Secret keeps the order, so the oldest come first.
   const earlier = [...inMembers.filter((one) => !inSecret.includes(one)), ...inSecret];
@@ -108,7 +119,7 @@ function newRecord({ metadata: { name, namespace } }: RaftCluster, data: Secret[
   return { apiVersion: 'v1', kind: 'Secret', metadata, data };
 }
 
-async function readRecords(deps: Dependencies, { cluster, users, endpoints, options }: Asked) {
+async function readRecords(deps: Dependencies, { cluster, users, endpoints, options }: UsersTarget) {
   const secret = await findSecret(deps, cluster, usedPasswordsName(cluster.metadata.name), options.signal);
   const inSecret = (secret && textAt(secret, KEY)?.split('\n')) ?? [];
   return { secret, inSecret, inMembers: await users.notes(endpoints, ROLE, options) };

@@ -27,7 +27,7 @@ type Options = Required<CallOptions>;
 const ROOT_DAYS = 1 / 144;
 
 /** The cluster whose users are asked for or changed, and the members to ask. */
-export interface Asked {
+export interface UsersTarget {
   readonly cluster: Live<RaftCluster>;
   readonly users: EngineUsers;
   readonly endpoints: readonly Endpoint[];
@@ -43,7 +43,7 @@ export interface Asked {
  */
 export async function askRoot(
   deps: Dependencies,
-  { cluster, users, endpoints, options, isRenewed }: Asked,
+  { cluster, users, endpoints, options, isRenewed }: UsersTarget,
   name: string,
   words: string,
 ): Promise<UsersReport> {
@@ -76,9 +76,9 @@ export async function askRoot(
  * The password for root when users are turned on. It is stored before it is used: an operator that starts after an interruption finds it.
  * Undefined: root exists, as after a restore, and the operator does not know its password.
  */
-export async function chooseRootPassword(deps: Dependencies, asked: Asked): Promise<string | undefined> {
-  const { cluster, users, endpoints, options } = asked;
-  const given = await readRootSecret(deps, asked);
+export async function chooseRootPassword(deps: Dependencies, target: UsersTarget): Promise<string | undefined> {
+  const { cluster, users, endpoints, options } = target;
+  const given = await readRootSecret(deps, target);
   if (given !== undefined || (await users.has(endpoints, 'root', options))) return given;
   return passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
 }
@@ -93,23 +93,26 @@ const WERE_OFF = warning(
 /** `name`: the operator's user, which gets its rights first. Without one, the operator signs in as root. */
 export async function turnOn(
   deps: Dependencies,
-  asked: Asked,
+  target: UsersTarget,
   name: string | undefined,
   rootPassword = newPassword(),
 ): Promise<void> {
-  const { cluster, users, endpoints, options } = asked;
+  const { cluster, users, endpoints, options } = target;
   await users.turnOn(endpoints, { name, rootPassword }, options);
-  const wereOn = !asked.isRenewed && findCondition(cluster.status?.conditions, 'UsersReady')?.reason === ENABLED;
+  const wereOn = !target.isRenewed && findCondition(cluster.status?.conditions, 'UsersReady')?.reason === ENABLED;
   deps.events.record(cluster, wereOn ? WERE_OFF : TURNED_ON);
 }
 
 /** Users must be on. Changes nothing. */
-export async function checkRootSecret(asked: Asked, password: string | undefined): Promise<RootSecret> {
+export async function checkRootSecret(target: UsersTarget, password: string | undefined): Promise<RootSecret> {
   if (password === undefined) return 'missing';
-  return (await asked.users.isRootPassword(asked.endpoints, password, asked.options)) ? 'holds' : 'wrong';
+  return (await target.users.isRootPassword(target.endpoints, password, target.options)) ? 'holds' : 'wrong';
 }
 
-export async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
+export async function readRootSecret(
+  deps: Dependencies,
+  { cluster, options }: UsersTarget,
+): Promise<string | undefined> {
   return (await readRootPasswords(deps, cluster, options.signal)).present;
 }
 
@@ -149,9 +152,9 @@ export function useRootPassword(deps: Dependencies, cluster: Live<RaftCluster>, 
 }
 
 /** The same members, to be asked as the operator signs in now. */
-export function asRoot(deps: Dependencies, asked: Asked): Asked {
-  const user = deps.certificates.rootOf(asked.cluster);
-  return { ...asked, endpoints: asked.endpoints.map(({ url }): Endpoint => ({ url, user })) };
+export function asRoot(deps: Dependencies, target: UsersTarget): UsersTarget {
+  const user = deps.certificates.rootOf(target.cluster);
+  return { ...target, endpoints: target.endpoints.map(({ url }): Endpoint => ({ url, user })) };
 }
 
 /** `missing`: the Secret has no password. */
@@ -161,11 +164,15 @@ export type SignIn = 'accepted' | 'missing' | 'refused';
  * Finds the password that the members accept, and uses it. Root may have an earlier one in restored data, or if the Secret asks for a new
  * one. `known` are those that the members have accepted before.
  */
-export async function findRootPassword(deps: Dependencies, asked: Asked, known: readonly string[]): Promise<SignIn> {
-  const { cluster, users, endpoints, options } = asked;
+export async function findRootPassword(
+  deps: Dependencies,
+  target: UsersTarget,
+  known: readonly string[],
+): Promise<SignIn> {
+  const { cluster, users, endpoints, options } = target;
   const { present, old, isAnnotated } = await readRootPasswords(deps, cluster, options.signal);
   const nameless = endpoints.map(({ url }) => ({ url }));
-  for (const password of new Set([present, ...(asked.isRenewed || isAnnotated ? [old, ...known] : [])])) {
+  for (const password of new Set([present, ...(target.isRenewed || isAnnotated ? [old, ...known] : [])])) {
     if (password === undefined || !(await users.isRootPassword(nameless, password, options))) continue;
     useRootPassword(deps, cluster, password);
     return 'accepted';
@@ -175,7 +182,7 @@ export async function findRootPassword(deps: Dependencies, asked: Asked, known: 
   return present === undefined ? 'missing' : 'refused';
 }
 
-export async function turnOff(deps: Dependencies, { cluster, users, endpoints, options }: Asked): Promise<void> {
+export async function turnOff(deps: Dependencies, { cluster, users, endpoints, options }: UsersTarget): Promise<void> {
   await users.turnOff(endpoints, options);
   deps.events.record(
     cluster,

@@ -57,8 +57,8 @@ export function usersController(
     memories.set(key, memory);
     const { observed, endpoints } = observeUsers(deps, cluster, memory);
     const options = { signal, timeoutMs: TIMEOUT_MS };
-    const asked = { cluster, users, endpoints, options, isRenewed: observed.isRenewed };
-    const steps = new UsersSteps(deps, declared, memory, observed.turn, asked);
+    const target = { cluster, users, endpoints, options, isRenewed: observed.isRenewed };
+    const steps = new UsersSteps(deps, declared, memory, observed.turn, target);
     for (let { found } = observed; ; ) {
       const { step, ...verdict } = planUsers({ ...observed, found });
       publish(cluster, verdict);

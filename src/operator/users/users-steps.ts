@@ -16,7 +16,6 @@ import {
   setPassword,
 } from './root-password.ts';
 import {
-  type Asked,
   askRoot,
   asRoot,
   checkRootSecret,
@@ -25,6 +24,7 @@ import {
   readRootSecret,
   turnOff,
   turnOn,
+  type UsersTarget,
   useRootPassword,
 } from './users-actions.ts';
 import { describeUserChanges, type Roster, shutOutInPlainText } from './users-messages.ts';
@@ -36,18 +36,18 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   readonly #declared: DeclaredUsers;
   readonly #memory: Memory;
   readonly #turn: Turn;
-  #given: Asked;
+  #given: UsersTarget;
   /** The words with which a member has refused the operator. */
   #refusal = '';
   /** For `turnOn`. */
   #password: string | undefined;
 
-  constructor(deps: Dependencies, declared: DeclaredUsers, memory: Memory, turn: Turn, asked: Asked) {
+  constructor(deps: Dependencies, declared: DeclaredUsers, memory: Memory, turn: Turn, target: UsersTarget) {
     this.#deps = deps;
     this.#declared = declared;
     this.#memory = memory;
     this.#turn = turn;
-    this.#given = asked;
+    this.#given = target;
   }
 
   /** Returns all that is known after the step. */
@@ -67,53 +67,53 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   /** Reads the users that a restore is about to give up. */
   async noteRoster(): Promise<Found> {
     await this.greet();
-    const asked = this.#asked;
-    const roster = await readRoster(asked);
+    const target = this.#usersTarget;
+    const roster = await readRoster(target);
     this.#memory.roster = roster;
-    if (roster.areOn && wantsUsers(asked.cluster))
-      this.#memory.rootSecret = await checkRootSecret(asked, await readRootSecret(this.#deps, asked));
+    if (roster.areOn && wantsUsers(target.cluster))
+      this.#memory.rootSecret = await checkRootSecret(target, await readRootSecret(this.#deps, target));
     return { isRosterRead: true };
   }
 
   async greet(): Promise<Found> {
-    this.#given = { ...this.#given, endpoints: await findAnswering(this.#asked) };
+    this.#given = { ...this.#given, endpoints: await findAnswering(this.#usersTarget) };
     return { access: 'accepted' };
   }
 
   async enter(): Promise<Found> {
-    const asked = this.#asked;
+    const target = this.#usersTarget;
     const entered = { entry: 'entered', access: undefined } as const;
-    const name = operatorUserOf(asked.cluster, this.#deps.certificates.of(asked.cluster));
+    const name = operatorUserOf(target.cluster, this.#deps.certificates.of(target.cluster));
     if (name === undefined) {
-      const signIn = await findRootPassword(this.#deps, asked, this.#memory.passwords);
+      const signIn = await findRootPassword(this.#deps, target, this.#memory.passwords);
       if (signIn === 'accepted') return entered;
-      return { entry: shutOutInPlainText(asked.cluster, signIn === 'refused', asked.isRenewed) };
+      return { entry: shutOutInPlainText(target.cluster, signIn === 'refused', target.isRenewed) };
     }
     // New data that are not compared yet may get this user: no member makes other data out of them.
     this.#expectTurn([this.#turn]);
-    const report = await askRoot(this.#deps, asked, name, this.#refusal);
+    const report = await askRoot(this.#deps, target, name, this.#refusal);
     return report.status === 'True' ? entered : { entry: report };
   }
 
   async renewPassword(): Promise<Found> {
     this.#expectTurn();
-    await renewRootPassword(this.#deps, this.#asked);
+    await renewRootPassword(this.#deps, this.#usersTarget);
     return { isPasswordRenewed: true };
   }
 
   async askWhetherOn(): Promise<Found> {
-    const { users, endpoints, options } = this.#asked;
+    const { users, endpoints, options } = this.#usersTarget;
     return { areOn: await users.areOn(endpoints, options) };
   }
 
   async readPassword(): Promise<Found> {
-    this.#password = await readRootSecret(this.#deps, this.#asked);
+    this.#password = await readRootSecret(this.#deps, this.#usersTarget);
     return { hasPassword: this.#password !== undefined };
   }
 
   async choosePassword(): Promise<Found> {
     this.#expectTurn();
-    this.#password = await chooseRootPassword(this.#deps, this.#asked);
+    this.#password = await chooseRootPassword(this.#deps, this.#usersTarget);
     return { hasPassword: this.#password !== undefined };
   }
 
@@ -122,34 +122,34 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
     this.#expectTurn();
     if (this.#isPlain) useRootPassword(this.#deps, cluster, this.#password);
     const name = operatorUserOf(cluster, this.#deps.certificates.of(cluster));
-    await turnOn(this.#deps, this.#asked, name, this.#password);
+    await turnOn(this.#deps, this.#usersTarget, name, this.#password);
     return { areOn: true };
   }
 
   async turnOff(): Promise<Found> {
     this.#expectTurn();
-    await turnOff(this.#deps, this.#asked);
+    await turnOff(this.#deps, this.#usersTarget);
     return { areOn: false };
   }
 
   async readRootSecret(found: Found): Promise<Found> {
-    const written = await readWrittenSecret(this.#deps, this.#asked);
+    const written = await readWrittenSecret(this.#deps, this.#usersTarget);
     if (same(written, found.written)) return { isSecretRead: true };
     return { isSecretRead: true, written, rootSecret: undefined, use: undefined, isPasswordRefused: undefined };
   }
 
   async checkRootSecret({ written }: Found): Promise<Found> {
-    return { rootSecret: await checkRootSecret(this.#asked, written?.password) };
+    return { rootSecret: await checkRootSecret(this.#usersTarget, written?.password) };
   }
 
   async lookUpPassword({ written }: Found): Promise<Found> {
-    return { use: await lookUpPassword(this.#deps, this.#asked, written!.password!) };
+    return { use: await lookUpPassword(this.#deps, this.#usersTarget, written!.password!) };
   }
 
   async setPassword({ written }: Found): Promise<Found> {
     const password = written!.password!;
     this.#expectTurn();
-    if (!(await setPassword(this.#deps, this.#asked, password))) return { isPasswordRefused: true };
+    if (!(await setPassword(this.#deps, this.#usersTarget, password))) return { isPasswordRefused: true };
     if (this.#isPlain) useRootPassword(this.#deps, this.#given.cluster, password);
     return { rootSecret: 'holds' };
   }
@@ -157,26 +157,27 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   async recordPassword({ written }: Found): Promise<Found> {
     this.#expectTurn();
     // A saved Secret may have an earlier password, and `kubectl apply` keeps the annotation of the Secret that exists.
-    await recordPasswords(this.#deps, this.#asked, [...this.#memory.held, written!.password!]);
+    await recordPasswords(this.#deps, this.#usersTarget, [...this.#memory.held, written!.password!]);
     return { use: 'recorded' };
   }
 
   async fitRoot(): Promise<Found> {
     this.#expectTurn();
-    return { rootSecret: await fitRootToSecret(this.#deps, this.#asked), isRootFitted: true };
+    return { rootSecret: await fitRootToSecret(this.#deps, this.#usersTarget), isRootFitted: true };
   }
 
   async followClients(): Promise<Found> {
-    await this.#declared.follow(this.#asked, () => this.#expectTurn());
+    await this.#declared.follow(this.#usersTarget, () => this.#expectTurn());
     return { areClientsFollowed: true };
   }
 
   /** Tells a restore what it has done to the users. After this, the lineage inherits nothing more. */
   async compareRosters(): Promise<Found> {
     const memory = this.#memory;
-    const asked = this.#asked;
+    const target = this.#usersTarget;
     const before = memory.inherited?.roster;
-    if (before) this.#deps.users.set(asked.cluster, { changes: describeUserChanges(before, await readRoster(asked)) });
+    if (before)
+      this.#deps.users.set(target.cluster, { changes: describeUserChanges(before, await readRoster(target)) });
     memory.inherited = memory.roster = undefined;
     return { isRosterRead: true };
   }
@@ -186,7 +187,7 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
   }
 
   /** The password may have changed since the members were first asked. */
-  get #asked(): Asked {
+  get #usersTarget(): UsersTarget {
     return this.#isPlain ? asRoot(this.#deps, this.#given) : this.#given;
   }
 
@@ -201,13 +202,13 @@ export class UsersSteps implements Record<Work, (found: Found) => Promise<Found>
 
 const failureOf = ({ code }: EngineError): Found['failure'] => (code === 'ENGINE_REFUSED' ? 'refusal' : 'silence');
 
-async function readRoster({ users, endpoints, options }: Asked): Promise<Roster> {
+async function readRoster({ users, endpoints, options }: UsersTarget): Promise<Roster> {
   const [areOn, names] = await Promise.all([users.areOn(endpoints, options), users.names(endpoints, options)]);
   return { areOn, names };
 }
 
 /** The members, beginning with one that answers: a member that hangs would take all the time. */
-async function findAnswering({ users, endpoints: members, options }: Asked): Promise<readonly Endpoint[]> {
+async function findAnswering({ users, endpoints: members, options }: UsersTarget): Promise<readonly Endpoint[]> {
   let silence: unknown;
   for (const member of members) {
     try {

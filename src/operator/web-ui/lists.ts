@@ -248,8 +248,8 @@ export class Lists {
     const visible = await this.#reader.among(raftCluster, wanted);
     const allowed = await this.#reader.among(cache.type, visible);
     const isLeftOut = (namespace: string) => visible.has(namespace) && !allowed.has(namespace);
-    const asked = this.#namespace === '' ? [...namespacesOf(allClusters(this.#views))] : [this.#namespace];
-    if (asked.some(isLeftOut)) this.forbidden.add(cache.type.kind);
+    const searched = this.#namespace === '' ? [...namespacesOf(allClusters(this.#views))] : [this.#namespace];
+    if (searched.some(isLeftOut)) this.forbidden.add(cache.type.kind);
     const seen = all.filter(({ metadata }) => allowed.has(metadata.namespace ?? ''));
     for (const namespace of namespacesOf(seen)) this.namespaces.add(namespace);
     return seen.filter(({ metadata }) => this.#namespace === '' || metadata.namespace === this.#namespace);

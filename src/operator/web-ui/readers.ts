@@ -76,8 +76,8 @@ export class Reader {
   }
 
   async #ask(type: ResourceType<Review>, spec?: Review['spec']): Promise<Review['status']> {
-    const asked = { apiVersion: apiVersionOf(type), kind: type.kind, metadata: { name: '' }, spec };
-    return (await this.#client.create(type, asked, { timeoutMs: 10_000 })).status;
+    const request = { apiVersion: apiVersionOf(type), kind: type.kind, metadata: { name: '' }, spec };
+    return (await this.#client.create(type, request, { timeoutMs: 10_000 })).status;
   }
 }
 

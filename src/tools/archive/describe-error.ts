@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BeforeFirstMoment, describeNearest, FutureMoment } from '../../archives/changes/nearest-moments.ts';
-import { lacksRoomIn } from '../../archives/format/file.ts';
+import { isFullAt } from '../../archives/format/file.ts';
 import type { ArchiveCommand } from './archive-flags.ts';
 import { formatCommand, toFlags } from './history/typed-command.ts';
 import { reword } from './terminal-words.ts';
@@ -20,7 +20,7 @@ export function describeError(error: unknown, command: ArchiveCommand): string {
   const { code, path, message } = error as NodeJS.ErrnoException;
   if (code === 'EEXIST') return `${message}: choose another name`;
   const isTemporary = path?.replace(/[0-9a-f]{12}$/, '') === join(tmpdir(), 'raftsman-');
-  if (lacksRoomIn(String(message), tmpdir()) || (isTemporary && code === 'ENOSPC'))
+  if (isFullAt(String(message), tmpdir()) || (isTemporary && code === 'ENOSPC'))
     return `the temporary folder ${tmpdir()} has no room for the unpacked data: set TMPDIR to a folder with more room`;
   const plain = code === undefined ? undefined : ofSystem[code];
   if (plain !== undefined && isTemporary)

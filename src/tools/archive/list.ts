@@ -206,13 +206,13 @@ function describeLost(name: string, histories: readonly ClusterHistory[]): strin
     ? `The newer ${passedOver}.`
     : "By the store's records, its newest archives do not continue that one.";
   const unread = histories.find(({ whyUnread }) => whyUnread)?.whyUnread;
-  const doubt = unread
+  const caveat = unread
     ? `The data of the histories could not be compared (${unread}). If you have restored this etcd yourself, take the newest one instead.\n`
     : '';
   return `
 ${name} has a lost history, ${lost.id}, up to revision ${lost.last.revision} of ${timestamp(new Date(lost.last.time))}.
 ${why}
-${doubt}`;
+${caveat}`;
 }
 
 /** For a cluster that the operator restores. Empty unless it has a lost history. */

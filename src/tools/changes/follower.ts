@@ -251,7 +251,7 @@ export class Follower {
       return findTail({ home, prefix, clusterId, signal: stop, log });
     }, stop);
     // Another pod may have stored later revisions meanwhile.
-    const asked = now();
+    const sentAt = now();
     const present = await this.#readPosition(feed);
     const time = new Date(systemClock.now()).toISOString();
     if (present.clusterId !== clusterId) throw otherHistoryError();
@@ -271,7 +271,7 @@ export class Follower {
     this.#hasStored = false;
     this.#ledger = new Ledger(kubernetes ? { ...tail, notes: { kubernetes } } : tail);
     // The cluster was quiet until now, also if it changes before the watch begins.
-    if (present.revision === tail.revision) this.#ledger.noteReading({ ...asked, revision: tail.revision });
+    if (present.revision === tail.revision) this.#ledger.noteReading({ ...sentAt, revision: tail.revision });
     return this.#ledger;
   }
 

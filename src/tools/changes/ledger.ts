@@ -57,7 +57,7 @@ export class Ledger {
   /** Readings whose revisions have not come yet. */
   #ahead: Reading[] = [];
   /** The safe time of the last cut. Undefined until the store has been told of this ledger, and of its last skip. */
-  #toldAt: number | undefined;
+  #reportedAt: number | undefined;
 
   constructor({ clusterId, folder, revision, safeUntil, witnesses, notes = {} }: Tail) {
     this.notes = notes;
@@ -98,7 +98,7 @@ export class Ledger {
   /** Gives up the changes up to this revision. Call `cut` first. */
   skipTo(revision: number): void {
     this.revision = revision;
-    this.#toldAt = undefined;
+    this.#reportedAt = undefined;
     // Their revisions will never come.
     this.#ahead = this.#ahead.filter((reading) => reading.revision >= revision);
     this.#catchUp();
@@ -117,10 +117,11 @@ export class Ledger {
     const { clusterId, folder, revision: last, safe, notes } = this;
     const changes = this.#changes;
     const times = this.#times;
-    const isMarkerDue = safe?.revision === last && (this.#toldAt === undefined || safe.at - this.#toldAt > markerMs);
+    const isMarkerDue =
+      safe?.revision === last && (this.#reportedAt === undefined || safe.at - this.#reportedAt > markerMs);
     if (changes.length === 0 && !isMarkerDue) return undefined;
     [this.#changes, this.#times, this.bytes] = [[], [], 0];
-    this.#toldAt = safe?.at;
+    this.#reportedAt = safe?.at;
     this.witnesses = pickWitnesses(changes, this.witnesses);
     const safeUntil = safe?.time ?? this.#earlierSafeUntil;
     return { clusterId, folder, first: changes[0]?.revision ?? last + 1, last, safeUntil, safe, changes, times, notes };

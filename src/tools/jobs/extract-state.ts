@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary, type Keys } from '../../archives/format/types.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
-import { RoomyState } from '../../archives/state/rebuild/roomy-state.ts';
+import { PaddedState } from '../../archives/state/rebuild/padded-state.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { writeAll } from '../../base/durable-files.ts';
@@ -39,7 +39,7 @@ export async function extractState(
     onMeta: (meta: ArchiveMeta) => {
       announced = true;
       change = changeFor(expected.engine, meta, file);
-      if (leavesRoom && meta.raftsman?.engine === 'Embedded') change ??= new RoomyState(file);
+      if (leavesRoom && meta.raftsman?.engine === 'Embedded') change ??= new PaddedState(file);
     },
     onState: async (chunk) => {
       if (change !== undefined) await change.write(chunk);

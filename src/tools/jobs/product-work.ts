@@ -77,12 +77,16 @@ export async function readExpected(work: Omit<ProductWork, 'log'>, options: Veri
 }
 
 /** `states`: those that the entries were read from. */
-export function compareEntries(wanted: EntrySet, held: EntrySet, states: readonly ArchiveSummary[]): ProductComparison {
-  const missing = wanted.without(held);
+export function compareEntries(
+  wanted: EntrySet,
+  entries: EntrySet,
+  states: readonly ArchiveSummary[],
+): ProductComparison {
+  const missing = wanted.without(entries);
   return {
     entries: wanted.size,
     missing: missing.size,
-    newer: held.without(wanted).size,
+    newer: entries.without(wanted).size,
     ...(missing.size > 0 && { missingKinds: missing.kinds.slice(0, 8) }),
     ...(states.some(({ contents }) => contents?.kinds === undefined) && { isPartial: true }),
   };

@@ -5,16 +5,16 @@ import type { ArchiveResult, Rebuilt } from '../../archives/contract/job-result.
 import { ArchiveError } from '../../archives/format/types.ts';
 import { findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { openMoment } from '../../archives/moments/open-moment.ts';
-import { heldAs } from '../../archives/stores/survey-archives.ts';
+import { parseStoredArchive } from '../../archives/stores/survey-archives.ts';
 import type { ArchiveWork } from './job.ts';
 
 /** `archive`: as its verification has found it. Throws if the store, a key or the snapshot before it fails. */
 export async function rebuildSnapshot(work: ArchiveWork, archive: ArchiveResult): Promise<Rebuilt> {
   const { store, keys, signal } = work;
   const { revision, compactedRevision = 0, hash } = archive;
-  const held = heldAs(archive);
-  if (held === undefined || revision === undefined || hash === undefined) return { verdict: 'NoChanges' };
-  const past = await readPast(store, `${held.namespace}/${held.cluster}/`, { keys, signal });
+  const stored = parseStoredArchive(archive);
+  if (stored === undefined || revision === undefined || hash === undefined) return { verdict: 'NoChanges' };
+  const past = await readPast(store, `${stored.namespace}/${stored.cluster}/`, { keys, signal });
   const { id = '', folder, origin, snapshots = [] } = findHistoryOf(past, archive.key) ?? {};
   if (folder === undefined) return { verdict: 'NoChanges' };
   const earlier = snapshots.slice(snapshots.findIndex(({ key }) => key === archive.key) + 1);

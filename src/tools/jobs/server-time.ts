@@ -31,12 +31,12 @@ export async function followServerTime(env: Env, log: Log, signal: AbortSignal, 
   correctClocks(difference);
   let isKnown = false;
   const sample = async () => {
-    const askedAt = performance.now();
-    difference.note(await askDate({ host, port, ca }), askedAt);
+    const sentAt = performance.now();
+    difference.note(await askDate({ host, port, ca }), sentAt);
     if (!isKnown) log.info('the API server has told its time');
     isKnown = true;
   };
-  const countWanted = () => (difference.isInDoubt ? MAX_SAMPLES : difference.aheadMs === 0 ? 1 : SAMPLES);
+  const countWanted = () => (difference.isUncertain ? MAX_SAMPLES : difference.aheadMs === 0 ? 1 : SAMPLES);
   let failures = 0;
   let dueAt = 0;
   let lastError: unknown;

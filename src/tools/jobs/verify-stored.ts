@@ -7,8 +7,8 @@ import { changeFor, isChanged, type StateChange } from '../../archives/state/con
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { toArchiveResult } from './archive-result.ts';
-import { HeldState } from './held-state.ts';
 import type { ArchiveWork } from './job.ts';
+import { SpooledState } from './spooled-state.ts';
 
 /** Reads a whole archive from its store, and compares it with what is expected. */
 export async function verifyStored(
@@ -21,7 +21,7 @@ export async function verifyStored(
   const { store, key, tracker, signal, phase = 'Verifying' } = work;
   const { sizeBytes, chunks } = await store.get(key, { signal });
   tracker.at(phase, 0, sizeBytes);
-  const held = new HeldState();
+  const spooled = new SpooledState();
   // For snapshots of other programs: they stay in this file, and are not read again for `held`. An archive needs no file.
   const spool = await openNameless(tmpdir()).catch(() => undefined);
   try {
@@ -31,11 +31,11 @@ export async function verifyStored(
       keys: work.keys,
       spool: (engine) => (isChanged(engine, work.expected.engine) ? undefined : spool),
       onMeta: (meta) => {
-        held.onMeta(meta);
+        spooled.onMeta(meta);
         change = changeFor(work.expected.engine, meta);
       },
       onState: async (chunk) => {
-        await held.onState(chunk);
+        await spooled.onState(chunk);
         await change?.write(chunk);
       },
       onProgress: ({ bytes }) => tracker.at(phase, bytes, sizeBytes),
@@ -46,12 +46,12 @@ export async function verifyStored(
     } catch (error) {
       throw addArchiveFacts(error, found);
     }
-    const result = { ...found, ...(await held.facts(signal)) };
+    const result = { ...found, ...(await spooled.facts(signal)) };
     // The size of the data as members will store them.
     return change === undefined ? result : { ...result, stateBytes: await change.end() };
   } finally {
     await spool?.close();
-    await held.close();
+    await spooled.close();
   }
 }
 

@@ -8,7 +8,7 @@ import { Received } from '../../archives/format/received.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary } from '../../archives/format/types.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
 import { toArchiveResult } from './archive-result.ts';
-import { HeldState } from './held-state.ts';
+import { SpooledState } from './spooled-state.ts';
 import { verifyStored } from './verify-stored.ts';
 
 /**
@@ -49,7 +49,7 @@ async function readIfUnchanged(
 function hasAllFacts(meta: ArchiveMeta, engine: string | undefined): boolean {
   // What an archive of Vault, Nomad or Consul holds is only in its state.
   if (meta.raftsman === undefined || !isTaken(meta.raftsman)) return false;
-  const held = new HeldState();
-  held.onMeta(meta);
-  return !held.isWanted && changeFor(engine, meta) === undefined;
+  const spooled = new SpooledState();
+  spooled.onMeta(meta);
+  return !spooled.isWanted && changeFor(engine, meta) === undefined;
 }

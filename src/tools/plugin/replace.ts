@@ -71,11 +71,11 @@ async function waitForSuccessor(session: Session, before: RaftCluster, member: s
     const { kind, status: { members, conditions, operation } = {} } = cluster;
     const found = members?.find((one) => one.name === member);
     const stalled = isTrue(conditions, 'Stalled');
-    const isHeldUp = stalled && !otherStalls.includes(findCondition(conditions, 'Stalled')?.reason);
-    if (found?.ready && found.id !== oldId && operation === undefined && !isHeldUp) return found;
+    const isBlocked = stalled && !otherStalls.includes(findCondition(conditions, 'Stalled')?.reason);
+    if (found?.ready && found.id !== oldId && operation === undefined && !isBlocked) return found;
     const { reason, message = '' } = findCondition(conditions, 'Progressing') ?? {};
     if (operation && !stalled) movedAt = performance.now();
-    if (performance.now() - movedAt > PATIENCE_MS[isHeldUp ? 'stalled' : 'idle']) {
+    if (performance.now() - movedAt > PATIENCE_MS[isBlocked ? 'stalled' : 'idle']) {
       const undo = `${kubectlCommand('annotate', kind, session.ref(name))} ${REPLACE}${member}-`;
       session.screen.tell('The order stays. To take it back:', undo);
       if (reason === 'UpToDate') throw new Failure('nothing has begun: check that the operator runs');
@@ -84,7 +84,7 @@ async function waitForSuccessor(session: Session, before: RaftCluster, member: s
     }
     const unscheduled = members?.find(({ obstacle }) => obstacle === 'Unschedulable');
     if (!unscheduled) scheduledAt = performance.now();
-    const isUsual = unscheduled && !isHeldUp && performance.now() - scheduledAt < NEW_DISK_MS;
+    const isUsual = unscheduled && !isBlocked && performance.now() - scheduledAt < NEW_DISK_MS;
     const step = isUsual ? `${unscheduled.name} waits for its disk and a node` : message;
     session.screen.progress(`${member} gets a new disk`, reason === 'UpToDate' ? '' : step);
   }

@@ -62,7 +62,7 @@ export function printManifest({ screen, flags }: Session, manifest: KubeObject):
 const isSeen = ({ status }: Run): boolean => findCondition(status?.conditions, 'Complete') !== undefined;
 
 /** The value for `spec.acknowledge` that the status asks for. It still does for a moment after the user has answered. */
-function askedValue(run: Run): string | undefined {
+function findAcknowledgement(run: Run): string | undefined {
   if (run.kind === 'RaftRecovery')
     return run.status?.state === 'NeedsAcknowledgement' ? run.status.acknowledge : undefined;
   if (run.kind !== 'RaftRestore') return undefined;
@@ -73,7 +73,7 @@ function askedValue(run: Run): string | undefined {
 
 /** The value for `spec.acknowledge`, while the run waits for it. */
 export function awaitedValue(run: RaftRestore | RaftRecovery): string | undefined {
-  const value = outcomeOf(run) === 'Running' ? askedValue(run) : undefined;
+  const value = outcomeOf(run) === 'Running' ? findAcknowledgement(run) : undefined;
   return value === run.spec.acknowledge ? undefined : value;
 }
 
@@ -90,7 +90,7 @@ export async function follow<T extends Run>(
     if (outcomeOf(run) !== 'Running' || isDone(run)) return run;
     const { step, message, percent } = runRow(run);
     // The message would put the question again that the user has just answered.
-    if (askedValue(run) !== undefined) screen.progress('Accepted', '');
+    if (findAcknowledgement(run) !== undefined) screen.progress('Accepted', '');
     else if (isSeen(run)) screen.progress(step, message, percent);
     else if (performance.now() - began < UNSEEN_MS) screen.progress('Created', '', 0);
     else

@@ -15,18 +15,18 @@ export const plain = (text: string): string =>
 
 /** Breaks at spaces, and within a word that is longer than a line. */
 export function wrapped(text: string, columns: number, indent = ''): string[] {
-  const room = Math.max(10, columns - indent.length);
+  const width = Math.max(10, columns - indent.length);
   const lines: string[] = [];
-  for (const word of plain(text).match(new RegExp(`[^ ]{1,${room}}`, 'gu')) ?? []) {
+  for (const word of plain(text).match(new RegExp(`[^ ]{1,${width}}`, 'gu')) ?? []) {
     const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= room) lines[lines.length - 1] = `${last} ${word}`;
+    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
   }
   return lines.map((line) => indent + line);
 }
 
 /** Leaves out the last columns if a line has no room for them. */
-export function tabled(rows: readonly (readonly string[])[], columns: number, indent = ''): string[] {
+export function formatTable(rows: readonly (readonly string[])[], columns: number, indent = ''): string[] {
   const cells = rows.map((row) => row.map(plain));
   const widths = (cells[0] ?? []).map((_, at) => cells.reduce((max, row) => Math.max(max, row[at]!.length), 0));
   const total = () => widths.reduce((sum, width) => sum + width + 2, indent.length - 2);
@@ -48,7 +48,7 @@ export class Screen {
   #hasBar = false;
   #lastStep = '';
   /** The messages of that step, without their numbers. */
-  readonly #told = new Set<string>();
+  readonly #noted = new Set<string>();
 
   /** The user's `--context`. Without it, a command that the plugin advises would go to another Kubernetes. */
   context: string | undefined;
@@ -113,10 +113,10 @@ export class Screen {
   /** A terminal gets one line that changes. A log gets a line for each step, and for each message that differs in more than numbers. Without `percent`, the bar only shows that time passes. */
   progress(step: string, message: string, percent?: number): void {
     const { isTTY, columns } = process.stderr;
-    if (step !== this.#lastStep) this.#told.clear();
+    if (step !== this.#lastStep) this.#noted.clear();
     const gist = message.replace(/\d[\d.,]*( ?([KMGT]i?B|bytes?|B)\b)?/g, '');
-    if (message !== '' && !this.#told.has(gist)) this.tell(isTTY ? message : `${step}: ${message}`);
-    this.#told.add(gist);
+    if (message !== '' && !this.#noted.has(gist)) this.tell(isTTY ? message : `${step}: ${message}`);
+    this.#noted.add(gist);
     this.#lastStep = step;
     if (!isTTY) return;
     const moving = Math.floor(performance.now() / 250) % BAR;

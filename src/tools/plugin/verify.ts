@@ -2,7 +2,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
-import { findFailedProof } from '../../api/verification.ts';
+import { findFailedVerification } from '../../api/verification.ts';
 import { pause, systemClock } from '../../base/clock.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../../operator/health/cluster-state.ts';
 import { snapshotRows } from '../../operator/health/rows.ts';
@@ -22,18 +22,18 @@ export async function verify(session: Session, { words: [cluster = '', given], f
   const name = await chooseSnapshot(session, cluster, given);
   // The operator acts once on each value.
   const annotations = { [VERIFY]: `${mode} ${new Date(session.now).toISOString()}` };
-  const asked = await client.patch(raftSnapshot, session.ref(name), { metadata: { annotations } });
+  const patched = await client.patch(raftSnapshot, session.ref(name), { metadata: { annotations } });
   if (flags['no-wait']) {
-    if (output) screen.data(asked, output);
-    return screen.tell(`RaftSnapshot ${name} will be verified. To see the result:`, formatDescribe(asked));
+    if (output) screen.data(patched, output);
+    return screen.tell(`RaftSnapshot ${name} will be verified. To see the result:`, formatDescribe(patched));
   }
-  const ended = await waitForResult(session, asked);
+  const ended = await waitForResult(session, patched);
   const { conditions, verification } = ended.status ?? {};
   if (output) screen.data(ended, output);
-  const failed = findFailedProof(conditions);
+  const failed = findFailedVerification(conditions);
   if (failed) throw new Failure(`RaftSnapshot ${name} has failed the test: ${failed.message}`);
   // If the operator gives up, the condition has the result of an earlier test.
-  if (verification?.time === asked.status?.verification?.time)
+  if (verification?.time === patched.status?.verification?.time)
     throw new Failure(`RaftSnapshot ${name} could not be tested. Its events say why:`, formatDescribe(ended));
   const message = findCondition(conditions, 'Verified')?.message;
   if (!output) screen.print(wrapped(`RaftSnapshot ${name} has passed: ${message}`, screen.columns));
@@ -59,19 +59,19 @@ async function chooseSnapshot(session: Session, cluster: string, name: string | 
   );
 }
 
-async function waitForResult({ client, screen, signal }: Session, asked: RaftSnapshot): Promise<RaftSnapshot> {
-  const { name, uid, annotations } = asked.metadata;
+async function waitForResult({ client, screen, signal }: Session, patched: RaftSnapshot): Promise<RaftSnapshot> {
+  const { name, uid, annotations } = patched.metadata;
   for (;;) {
     await pause(systemClock, LOOK_MS, signal);
-    if (signal.aborted) throw new Failure('the test continues. To see the result:', formatDescribe(asked));
-    const found = await client.find(raftSnapshot, namedAs(asked), { signal });
+    if (signal.aborted) throw new Failure('the test continues. To see the result:', formatDescribe(patched));
+    const found = await client.find(raftSnapshot, namedAs(patched), { signal });
     if (!found || found.metadata.uid !== uid || found.metadata.deletionTimestamp)
       throw new Failure(`RaftSnapshot ${name} was deleted`);
     const { request, running } = found.status?.verification ?? {};
     const isOurs = request === annotations?.[VERIFY];
     if (isOurs && !running) return found;
     if (!isOurs && found.metadata.annotations?.[VERIFY] !== annotations?.[VERIFY])
-      throw new Failure('another request has replaced this one. To see its result:', formatDescribe(asked));
+      throw new Failure('another request has replaced this one. To see its result:', formatDescribe(patched));
     const step = running && findCondition(found.status?.conditions, 'Verified');
     screen.progress(spelledOut(step?.reason ?? 'Requested'), step?.message ?? 'the operator has not begun yet');
   }

@@ -79,7 +79,7 @@ export interface PutBackWay<P extends Plan = Plan, W extends Written = Written> 
    */
   plan(past: SourceAtMoment, live: LiveKeys, base: number): Promise<P>;
   /** Refuses a plan that would fill the cluster. Not called for an acknowledged plan, of which a part may be written already. */
-  expectRoom?(plan: P, live: LiveKeys): Promise<UnknownQuota | undefined>;
+  expectSpace?(plan: P, live: LiveKeys): Promise<UnknownQuota | undefined>;
   /** Writes what is part of the plan and still right now. It may be interrupted anywhere, and may run twice at once. */
   write(plan: P, live: LiveKeys, onProgress: (done: number, total: number) => void): Promise<W>;
   /** Called 10 s after `write`. */

@@ -35,7 +35,7 @@ export async function planPutBack(
     try {
       const base = (attempt === 1 ? acknowledgedBase : undefined) ?? (await live.revision());
       const plan = await way.plan(past, live, base);
-      const unknownQuota = acknowledgedBase === undefined && (await way.expectRoom?.(plan, live));
+      const unknownQuota = acknowledgedBase === undefined && (await way.expectSpace?.(plan, live));
       const preview = unknownQuota ? { ...plan.preview, unknownQuota } : plan.preview;
       return { plan: { ...plan, preview }, base, hash: hashSteps(plan.steps) };
     } catch (error) {

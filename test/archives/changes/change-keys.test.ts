@@ -11,7 +11,7 @@ import {
   toChangesPrefix,
 } from '../../../src/archives/changes/change-keys.ts';
 import { checkKey, isKeyOfChanges, readingsOf } from '../../../src/archives/stores/archive-key.ts';
-import { heldAs } from '../../../src/archives/stores/survey-archives.ts';
+import { parseStoredArchive } from '../../../src/archives/stores/survey-archives.ts';
 
 const anyFolder = fc.record(
   {
@@ -32,7 +32,7 @@ test('a key tells its name again, can be written to every store, and is no archi
   const property = fc.property(anyName, anyFolder, (name, folder) => {
     const key = checkKey(formatChangeKey(name));
     expect(parseChangeKey(key)).toEqual(name);
-    expect([isKeyOfChanges(key), heldAs({ key, sizeBytes: 1 })]).toEqual([true, undefined]);
+    expect([isKeyOfChanges(key), parseStoredArchive({ key, sizeBytes: 1 })]).toEqual([true, undefined]);
     expect(parseFolder(formatFolder(folder))).toEqual(folder);
     expect(toChangesPrefix(toArchivesPrefix(formatFolder(folder)))).toBe(folder.prefix);
   });

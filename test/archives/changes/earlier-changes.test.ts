@@ -5,12 +5,15 @@ import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import { addEarlierChanges } from '../../../src/archives/changes/earlier-changes.ts';
 import { packContents, unpacked } from '../../../src/archives/stores/packed-archives.ts';
 import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
-import { heldAs } from '../../../src/archives/stores/survey-archives.ts';
+import { parseStoredArchive } from '../../../src/archives/stores/survey-archives.ts';
 import { VolumeStore } from '../../../src/archives/stores/volume/volume.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 const archive = (name: string, revision: number) => ({
-  held: { ...heldAs({ key: `shop/c/${name}-0badcafe.snap`, sizeBytes: 1 })!, takenAt: new Date(revision * 1000) },
+  held: {
+    ...parseStoredArchive({ key: `shop/c/${name}-0badcafe.snap`, sizeBytes: 1 })!,
+    takenAt: new Date(revision * 1000),
+  },
   facts: { sizeBytes: 1, revision, clusterId: 'cafe' },
 });
 const contents = { count: 2, bytes: 2, pages: 1, earlier: [archive('old', 5), archive('new', 10)] };

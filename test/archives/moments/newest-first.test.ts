@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { newestFirst } from '../../../src/archives/moments/newest-first.ts';
 import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
-import { type HeldArchive, heldAs } from '../../../src/archives/stores/survey-archives.ts';
+import { parseStoredArchive, type StoredArchive } from '../../../src/archives/stores/survey-archives.ts';
 
 const HOUR_MS = 3_600_000;
 const start = Date.UTC(2026, 0, 1);
@@ -31,7 +31,7 @@ function storeOf(archives: readonly Archive[]) {
     return { key, sizeBytes: text.length, chunks: [Buffer.from(text)] };
   };
   const held = archives.map(
-    ({ key, modifiedAt }) => heldAs({ key, sizeBytes, modifiedAt: new Date(modifiedAt) }) as HeldArchive,
+    ({ key, modifiedAt }) => parseStoredArchive({ key, sizeBytes, modifiedAt: new Date(modifiedAt) }) as StoredArchive,
   );
   return { store: { get } as unknown as Store, held, asked };
 }

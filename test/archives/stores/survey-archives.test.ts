@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { Store, StoredObject } from '../../../src/archives/stores/store.ts';
-import { heldAs, survey } from '../../../src/archives/stores/survey-archives.ts';
+import { parseStoredArchive, survey } from '../../../src/archives/stores/survey-archives.ts';
 
 const at = (minute: number) => new Date(Date.UTC(2026, 0, 1) + minute * 60_000);
 const minutesOf = (date: Date) => Math.floor(date.getTime() / 60_000);
@@ -68,7 +68,7 @@ describe('the archives of a store', () => {
     ['leaves out files in deeper folders', { key: 'a/b/c/d-1f3c9a20.snap', sizeBytes: 1 }, undefined],
     ['leaves out files without a uid', { key: 'a/b/snapshot.snap', sizeBytes: 1 }, undefined],
   ])('%s', (_, object, expected) => {
-    const held = heldAs(object);
+    const held = parseStoredArchive(object);
     if (expected === undefined) expect(held).toBeUndefined();
     else expect(held).toMatchObject(expected);
   });

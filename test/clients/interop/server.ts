@@ -4,11 +4,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { Calls } from '../../../src/etcd/call-counts.ts';
 import { EtcdError } from '../../../src/etcd/errors.ts';
+import { BufferedRequests } from '../../../src/etcd/http2/buffered-requests.ts';
 import { Http2Connection } from '../../../src/etcd/http2/connection.ts';
 import { Deadlines } from '../../../src/etcd/http2/deadlines.ts';
 import { grpcHandler } from '../../../src/etcd/http2/grpc-handler.ts';
 import { MessageReader, prefixed } from '../../../src/etcd/http2/grpc-messages.ts';
-import { HeldRequests } from '../../../src/etcd/http2/held-requests.ts';
 import type { RequestHeaders } from '../../../src/etcd/http2/request-headers.ts';
 import type { Http2Stream, StreamHandler } from '../../../src/etcd/http2/stream.ts';
 import { type StreamingCall, stream, unary } from '../../../src/etcd/routes.ts';
@@ -150,7 +150,7 @@ export async function serveCases(described: Uint8Array): Promise<{ readonly port
     routes: routesOf(messages),
     calls: new Calls(),
     unread: new Unread(),
-    held: new HeldRequests(256 << 20),
+    held: new BufferedRequests(256 << 20),
     deadlines: new Deadlines(),
     maxMessageBytes: 4 << 20,
   });

@@ -59,7 +59,7 @@ export const tallyProfile: EngineProfile = {
   maxLearners: () => 1,
   quotaBounds: 'sizeBytes',
   needs: { bytesPerVersion: 0, copiesOnDisk: 1 },
-  roomToRenew: (sizeBytes) => sizeBytes,
+  bytesToRenew: (sizeBytes) => sizeBytes,
   restoredRevision: (archive) => archive,
   raisedHash: (records) => records,
   crash: (message = '') => ({ text: message, verdict: message.includes('ballots are gone') ? 'lost' : undefined }),

@@ -35,7 +35,7 @@ export class TallyEngine implements Engine {
   readonly openSnapshot = refuse;
   readonly keys = () => ({
     revision: refuse,
-    room: refuse,
+    readQuotaUsage: refuse,
     change: refuse,
     read: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
   });

@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../src/archives/format/etcd/bolt.ts';
 import { readBackendFacts } from '../../../src/archives/state/etcd/backend-file.ts';
-import { readHeldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
+import { readStateFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
 import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../src/member/state/etcd-state.ts';
@@ -84,7 +84,7 @@ test('every state is complete in it, whatever is written, compacted and swept me
           { id: 'a1', address: 'http://m1:2380', suffrage: 'nonvoter' },
         ],
       });
-      expect(await readHeldFacts(read)).toMatchObject({
+      expect(await readStateFacts(read)).toMatchObject({
         alarms: [{ type: 'NoSpace', memberId: '8e9e05c52164694d' }],
         storageVersion: '3.6.0',
       });

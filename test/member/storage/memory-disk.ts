@@ -7,7 +7,7 @@ import { basename, dirname } from 'node:path';
 import {
   type AppendFile,
   type Disk,
-  type DiskRoom,
+  type DiskSize,
   type NamelessFile,
   type NewFile,
   type OpenFile,
@@ -150,7 +150,7 @@ export class MemoryDisk implements Disk {
     return files;
   }
 
-  room(): DiskRoom {
+  room(): DiskSize {
     let used = 0;
     for (const size of this.files().values()) used += size;
     return { free: Math.max(0, this.capacity - used), total: this.capacity };

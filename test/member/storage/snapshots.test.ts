@@ -121,7 +121,7 @@ describe('one snapshot', () => {
     await read(store, id);
     await writeFile(join(folder, id, 'state.bin'), 'same state');
     await (await store.open(id)).close();
-    store.doubt(id);
+    store.forgetCheck(id);
     await expect(store.open(id)).rejects.toMatchObject({ code: 'SNAPSHOT_CORRUPT' });
   });
 

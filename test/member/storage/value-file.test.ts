@@ -9,11 +9,11 @@ import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { SlabReader } from '../../../src/member/mvcc/slabs.ts';
-import type { DiskRoom } from '../../../src/member/storage/disk.ts';
+import type { DiskSize } from '../../../src/member/storage/disk.ts';
 import { computeMaxBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 
-async function newFile(look?: () => DiskRoom) {
+async function newFile(look?: () => DiskSize) {
   const failures: unknown[] = [];
   const folder = newFolder();
   const onFailure = (error: unknown) => failures.push(error);
@@ -82,7 +82,7 @@ test('detects a changed byte on the disk in every read', async () => {
 
 test('accepts no value while log and snapshots need the disk, and continues when there is room', async () => {
   const gibibyte = 2 ** 30;
-  let room: DiskRoom = { free: gibibyte / 10, total: gibibyte };
+  let room: DiskSize = { free: gibibyte / 10, total: gibibyte };
   const { file } = await newFile(() => room);
   expect(await file.write(random(10, 1))).toBeUndefined();
   room = { free: gibibyte / 2, total: gibibyte };

@@ -7,7 +7,7 @@ import type { RaftRestore } from '../../../src/api/restore.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesHealth, recordHealth } from '../../../src/operator/health/health.ts';
 import type { Policy, Run } from '../../../src/operator/health/rows.ts';
-import { PROOF, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
+import { SKIP_SNAPSHOTS, VERIFIED_SNAPSHOT } from '../../../src/operator/resources/labels.ts';
 import { clusterDetails, clusterLine } from '../../../src/operator/screens/cluster-details.ts';
 import {
   clusterOf,
@@ -72,8 +72,8 @@ const takeOne = 'raftsman snapshot c';
 const scenes: [state: string, summary: string | undefined, command: string | undefined, scene: Scene][] = [
   ['Healthy', undefined, undefined, {}],
   ['Warning', 'No backup', takeOne, never],
-  ['Healthy', 'Restore test', undefined, { ...never, metadata: { labels: { [PROOF]: 'n' } } }],
-  ['Changing', 'Restore test. Starting members', undefined, { ...never, conditions: since(1, ...starts), metadata: { labels: { [PROOF]: 'n' } } }],
+  ['Healthy', 'Restore test', undefined, { ...never, metadata: { labels: { [VERIFIED_SNAPSHOT]: 'n' } } }],
+  ['Changing', 'Restore test. Starting members', undefined, { ...never, conditions: since(1, ...starts), metadata: { labels: { [VERIFIED_SNAPSHOT]: 'n' } } }],
   ['Healthy', undefined, undefined, { ...never, metadata: { annotations: { [SKIP_SNAPSHOTS]: 'true' } } }],
   ['Hibernated', undefined, undefined, { ...never, spec: { replicas: 0 } }],
   ['Changing', 'Taking a backup', undefined, { ...never, runs: [snapshot('Running', 20)] }],

@@ -4,7 +4,7 @@ import { timestamp } from '../../../src/api/timestamp.ts';
 import type { FoundBackups } from '../../../src/archives/contract/found-backups.ts';
 import type { BackupsObserved } from '../../../src/operator/clusters/managed/auto-restore/observe-backups.ts';
 import { type ClusterAction, planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
-import { listAskedStores } from '../../../src/operator/rebuild/asked-stores.ts';
+import { listSearchedStores } from '../../../src/operator/rebuild/searched-stores.ts';
 import { STORE } from '../../../src/operator/resources/labels.ts';
 import { look } from '../clusters/managed/scene.ts';
 import {
@@ -46,7 +46,7 @@ export class Rebuild {
     const { status, policies, annotations, restores, snapshots, policiesDueInMs } = this;
     const more = { creationTimestamp: this.#created, annotations };
     const seen = look({ spec: { autoRestore: this.#autoRestore }, more, status, policies, snapshots });
-    const stores = listAskedStores(seen.cluster, policies).map((one) => ({
+    const stores = listSearchedStores(seen.cluster, policies).map((one) => ({
       ...one,
       store: this.stores.find(({ metadata }) => metadata.name === one.name),
     }));

@@ -4,7 +4,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { HistorySpan } from '../../../src/archives/contract/found-backups.ts';
 import { findMissedData } from '../../../src/operator/health/first-start-words.ts';
-import { listAskedStores } from '../../../src/operator/rebuild/asked-stores.ts';
+import { listSearchedStores } from '../../../src/operator/rebuild/searched-stores.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { clusterOf, condition, now, policyOf, restoreOf, storeOf } from '../resources/objects.ts';
@@ -210,7 +210,7 @@ test('an empty start is recorded before any member exists, with the other names 
 test('a policy for many clusters counts before it has made its part, and one for another cluster does not', () => {
   const { clusterName: _, ...spec } = policyOf({ storeName: 'fleet' }).spec;
   const policies = [{ ...policyOf({}), spec: { ...spec, clusterSelector: {} } }, policyOf({ clusterName: 'other' })];
-  const asked = listAskedStores(clusterOf('c', { autoRestore: { storeName: 'first' } }), policies);
+  const asked = listSearchedStores(clusterOf('c', { autoRestore: { storeName: 'first' } }), policies);
   expect(asked.map(({ name }) => name)).toEqual(['first', 'fleet']);
 });
 

@@ -22,13 +22,13 @@ import type { Job, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts
 import { keyOf, type Live, type OwnerReference } from '../../../src/kube/objects.ts';
 import type { MemberViews } from '../../../src/operator/clusters/managed/members/cluster-members.ts';
 import {
-  ASKED,
   CLUSTER,
   COMPONENT,
   FORMED,
   KEPT,
   MANAGED_BY,
   MEMBER,
+  MEMBER_SETTINGS,
   TEMPLATE,
   TOKEN,
 } from '../../../src/operator/resources/labels.ts';
@@ -153,7 +153,7 @@ export function memberPod(cluster: string, ordinal: number, look: PodLook = {}):
     kind: 'Pod',
     metadata: meta(`${cluster}-${ordinal}`, {
       labels: { [MANAGED_BY]: 'raftsman', [CLUSTER]: cluster, [COMPONENT]: 'member' },
-      annotations: { [TEMPLATE]: template, ...(asked && { [ASKED]: asked }) },
+      annotations: { [TEMPLATE]: template, ...(asked && { [MEMBER_SETTINGS]: asked }) },
       ...(deleting ? { deletionTimestamp: '2026-11-22T02:13:00Z' } : {}),
     }),
     spec: {},

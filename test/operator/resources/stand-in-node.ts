@@ -13,7 +13,7 @@ import { SERVER_PORT } from '../../../src/archives/contract/archive-server.ts';
 import { AUTHORITIES_FOLDER } from '../../../src/archives/stores/authorities.ts';
 import { KEYS_FOLDER } from '../../../src/archives/stores/store-spec.ts';
 import { createLog } from '../../../src/base/log.ts';
-import { knock } from '../../../src/base/reach.ts';
+import { probeServer } from '../../../src/base/reach.ts';
 import { progressPort } from '../../../src/engines/member-containers.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { isNotFound } from '../../../src/kube/errors.ts';
@@ -277,7 +277,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     const end = asJob(pod, { ...container, args }, state, 'main').finally(() => {
       hasEnded = true;
     });
-    const isOpen = async () => (await knock(`http://${hostOf(state.ip)}:${SERVER_PORT}`, {})) === undefined;
+    const isOpen = async () => (await probeServer(`http://${hostOf(state.ip)}:${SERVER_PORT}`, {})) === undefined;
     await until(async () => hasEnded || (await isOpen()), { withinMs: Number.POSITIVE_INFINITY });
     if (!hasEnded) await report(pod, { conditions: [{ type: 'Ready', status: 'True' }] });
     return end;

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { HOUR_MS } from '../../../src/base/time-units.ts';
-import { expired, expiredForRoom, type Kept, zoneOf } from '../../../src/operator/schedule/index.ts';
+import { expired, expiredForSpace, type Kept, zoneOf } from '../../../src/operator/schedule/index.ts';
 
 const now = new Date('2026-11-22T12:00:00Z');
 const taken = (hoursAgo: number, more: Partial<Kept> = {}): Kept => ({
@@ -16,7 +16,7 @@ const taken = (hoursAgo: number, more: Partial<Kept> = {}): Kept => ({
   ...more,
 });
 
-test.each([expired, expiredForRoom])('interim snapshots push no other out: %p', (listExpired) => {
+test.each([expired, expiredForSpace])('interim snapshots push no other out: %p', (listExpired) => {
   const count = fc.integer({ min: 1, max: 4 });
   const traits = fc.record({ isInterim: fc.boolean(), proven: fc.boolean(), of: fc.constantFrom('cafe', 'beef') });
   const rules = fc.record(
@@ -41,7 +41,7 @@ test.each([
   ['the newest, though it does not fit', expired, { maxTotalBytes: 10 }, '1 50'],
   ['the first after a gap too', expired, { gapEnds: [{ of: 'cafe', revision: 990 }] }, '1 2 3 10 50'],
   ['only the newest without changes', expired, { momentDays: undefined }, '1 50'],
-  ['only the newest in a full store', expiredForRoom, {}, '1 50'],
+  ['only the newest in a full store', expiredForSpace, {}, '1 50'],
 ])('of forty interim snapshots, retention keeps %s', (_, listExpired, more, names) => {
   const all = [...Array.from({ length: 40 }, (_, at) => taken(at + 1, { isInterim: true })), taken(50)];
   const gone = listExpired(all, { last: 1, failed: 0, momentDays: 7, ...more }, now);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import {
   ageless,
   expired,
-  expiredForRoom,
+  expiredForSpace,
   judge,
   type Kept,
   nextToGo,
@@ -187,9 +187,9 @@ describe('snapshots that are never deleted', () => {
 describe('if there is no room', () => {
   test('the snapshot is deleted that the next one would replace, but never the last good one', () => {
     const all = ['2026-12-21', '2026-12-20', '2026-12-19'].map((day) => snapshot(day));
-    expect(names(expiredForRoom(all, { last: 3, failed: 0 }, now))).toEqual(['2026-12-19']);
-    expect(names(expiredForRoom(all, { last: 4, failed: 0 }, now))).toEqual([]);
-    expect(names(expiredForRoom(all.slice(0, 1), { last: 1, failed: 0 }, now))).toEqual([]);
+    expect(names(expiredForSpace(all, { last: 3, failed: 0 }, now))).toEqual(['2026-12-19']);
+    expect(names(expiredForSpace(all, { last: 4, failed: 0 }, now))).toEqual([]);
+    expect(names(expiredForSpace(all.slice(0, 1), { last: 1, failed: 0 }, now))).toEqual([]);
   });
 });
 
@@ -246,7 +246,7 @@ describe('with any snapshots and rules', () => {
   test('good, verified, used and running snapshots are never lost, and a second look deletes nothing', () => {
     fc.assert(
       fc.property(snapshots, retentions, fc.boolean(), (all, retention, isFull) => {
-        const gone = new Set<Kept>((isFull ? expiredForRoom : expired)(all, retention, now));
+        const gone = new Set<Kept>((isFull ? expiredForSpace : expired)(all, retention, now));
         const left = all.filter((one) => !gone.has(one));
         const isThere = (is: (one: Kept) => boolean) => {
           const before = all.filter((one) => one.outcome === 'succeeded' && !one.deleting && is(one));

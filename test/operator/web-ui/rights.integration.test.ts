@@ -1,7 +1,7 @@
 /** Who sees what through the page's HTTP API. A real API server decides on tokens and rights. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { Named } from '../../../src/operator/health/shown.ts';
-import { PROOF } from '../../../src/operator/resources/labels.ts';
+import { VERIFIED_SNAPSHOT } from '../../../src/operator/resources/labels.ts';
 import { TOKEN_HEADER } from '../../../src/operator/screens/web-ui-answers.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
 import { type Served, servePage } from './served.ts';
@@ -25,7 +25,7 @@ async function fill(place: Place, prefix: string): Promise<void> {
       conditions: [condition('Ready', 'True', 'Ready')],
     }),
     place.put(kinds.cluster, `${prefix}-external`, { external: { endpoints: ['https://etcd.invalid:2379'] } }),
-    place.put(kinds.cluster, `${prefix}-throw-away`, small, undefined, { labels: { [PROOF]: 'one' } }),
+    place.put(kinds.cluster, `${prefix}-throw-away`, small, undefined, { labels: { [VERIFIED_SNAPSHOT]: 'one' } }),
     place.put(kinds.store, storeName, { volume: { claimName: 'archives' } }),
     place.put(
       kinds.snapshot,

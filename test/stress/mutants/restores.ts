@@ -26,7 +26,7 @@ export const restores: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/restores/in-place/replacing-data.ts',
-        from: 'ageMs >= limitMs && askedMs >= START_MS',
+        from: 'ageMs >= limitMs && pollingMs >= START_MS',
         to: 'ageMs < 0',
       },
     ],

@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../src/base/time-units.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { describeRecord } from '../../../src/operator/backups/snapshot/describe-record.ts';
 import { deleteJob, noteJob, readNotes } from '../../../src/operator/backups/snapshot/snapshot-jobs.ts';
-import { enterRecords, isDoubted } from '../../../src/operator/backups/store/record-ledger.ts';
+import { enterRecords, needsArchiveCheck } from '../../../src/operator/backups/store/record-ledger.ts';
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../../src/operator/resources/backups/archive-ownership.ts';
 import { isMarkedMissing } from '../../../src/operator/resources/backups/restorable.ts';
 import { provenOutcome } from '../../../src/operator/resources/conditions/outcome.ts';
@@ -88,7 +88,7 @@ function remove(state: State, record: Live<RaftSnapshot>): boolean {
 
 function deletesArchive({ resource, archives }: ModelStore, snapshot: Live<RaftSnapshot>): boolean {
   if (!losesArchive(snapshot)) return false;
-  if (isMarkedMissing(snapshot) || isArchiveKept(snapshot) || isDoubted(resource, snapshot)) return false;
+  if (isMarkedMissing(snapshot) || isArchiveKept(snapshot) || needsArchiveCheck(resource, snapshot)) return false;
   if (!ownsArchive(snapshot, resource)) return false;
   const isNoted = archives.some(({ key, kept }) => kept && key === snapshot.status?.key);
   return !isNoted || argumentsOf(deleteJob({ snapshot, settings } as never, resource) as never).includes('--also-kept');

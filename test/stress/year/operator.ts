@@ -6,7 +6,11 @@ import { takeInventory } from '../../../src/archives/stores/namespace-contents.t
 import type { KnownArchive } from '../../../src/archives/stores/survey-archives.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
-import { snapshotObstacle, snapshotRuns, wantsRoom } from '../../../src/operator/backups/policy/snapshot-policy.ts';
+import {
+  needsSpaceInStore,
+  snapshotObstacle,
+  snapshotRuns,
+} from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { listExpected, planMarks, type Sightings } from '../../../src/operator/backups/store/archive-marks.ts';
 import { planRewind } from '../../../src/operator/backups/store/rewind-plan.ts';
 import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/backups/cluster-backups.ts';
@@ -84,7 +88,7 @@ export function reconcilePolicy(state: State): number {
       readySince: new Map(since ? [[far.name, since]] : []),
     },
     needed: new Set(snapshots.flatMap(({ spec, status }) => (status?.completionTime ? [] : (spec.copyOf ?? [])))),
-    full: wantsRoom(policy, home.resource, runs, obstacle),
+    full: needsSpaceInStore(policy, home.resource, runs, obstacle),
     restoredClusterId: state.restores > 0 && !state.isAsleep ? state.clusterId : undefined,
   };
   const { actions, requeueAfterMs = Number.POSITIVE_INFINITY } = planPolicy(snapshotRuns, observed, state.date);

@@ -1,6 +1,6 @@
 /** A person who does only what the screens say. Reading a log repairs nothing. */
 
-import { findFailedProof } from '../../../src/api/verification.ts';
+import { findFailedVerification } from '../../../src/api/verification.ts';
 import { expireCommand } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { adviseOnSnapshots } from '../../../src/tools/plugin/inspect/snapshot-advice.ts';
 import { snapshotOf } from '../../operator/resources/objects.ts';
@@ -35,7 +35,7 @@ export function followAdvice(state: State): boolean {
 export function deleteDamaged(state: State): void {
   const taken = state.snapshots.filter(({ spec, status }) => !spec.copyOf && status?.key);
   for (const { metadata, status } of taken.slice(0, -1))
-    if (findFailedProof(status?.conditions)) run(state, expireCommand('default', metadata.name));
+    if (findFailedVerification(status?.conditions)) run(state, expireCommand('default', metadata.name));
 }
 
 function run(state: State, command: string): void {

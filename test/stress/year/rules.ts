@@ -14,7 +14,11 @@ const rules: Readonly<Record<string, Change>> = {
     from: 'one.silence !== undefined',
     to: 'false',
   },
-  'all-stores': { file: 'operator/rebuild/asked-stores.ts', from: 'const policies = all', to: 'const policies = []' },
+  'all-stores': {
+    file: 'operator/rebuild/searched-stores.ts',
+    from: 'const policies = all',
+    to: 'const policies = []',
+  },
   'missed-data': { file: 'operator/rebuild/missed-data.ts', from: 'return hasWrites(span);', to: 'return false;' },
   'last-changes': { file: 'archives/moments/plan-last.ts', from: '!continuesAfter(base, reach)', to: 'noOlder' },
   'replacing-damaged': {

@@ -4,7 +4,7 @@ import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts
 import { chooseLayout } from '../../../src/tools/plugin/history/change-layouts.ts';
 import { findBursts } from '../../../src/tools/plugin/history/deleted-list.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
-import { Screen, tabled, wrapped } from '../../../src/tools/plugin/screen.ts';
+import { formatTable, Screen, wrapped } from '../../../src/tools/plugin/screen.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../../operator/resources/objects.ts';
 
 test('a text is wrapped without losing a character', () => {
@@ -19,7 +19,7 @@ test('a text is wrapped without losing a character', () => {
 });
 
 test('a narrow table loses its last columns', () => {
-  expect(tabled([['name', 'state', 'a long reason']], 15)).toEqual(['name  state']);
+  expect(formatTable([['name', 'state', 'a long reason']], 15)).toEqual(['name  state']);
 });
 
 test('a narrow terminal gets each time once, above its changes, and whole keys', () => {

@@ -188,7 +188,7 @@ export const putBackRandomHistories = (members: Members, seeds: readonly number[
           const death = new Error('killed');
           const dying: LiveKeys = {
             revision: () => live.revision(),
-            room: () => live.room(),
+            readQuotaUsage: () => live.readQuotaUsage(),
             read: live.read.bind(live),
             change(changes) {
               const answer = before.then(async () => {

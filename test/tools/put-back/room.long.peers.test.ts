@@ -19,7 +19,7 @@ test.each([
 ] as const)('an empty etcd %s with the quota %d has room for %d MiB', async (version, quota, room, isSecure) => {
   const etcd = await SecuredEtcd.start({ version, isSecure, flags: [`--quota-backend-bytes=${quota}`] });
   try {
-    expect((await etcd.engine.keys(etcd.as('anybody')).room()).freeBytes! / mebibyte).toBeCloseTo(room, 0);
+    expect((await etcd.engine.keys(etcd.as('anybody')).readQuotaUsage()).freeBytes! / mebibyte).toBeCloseTo(room, 0);
   } finally {
     await etcd.close();
   }

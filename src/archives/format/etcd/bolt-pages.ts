@@ -100,7 +100,7 @@ export class BoltPages {
     const pages = Math.ceil((pageHeader + bytes) / this.pageSize);
     this.#pages += pages;
     if (!this.#hasContent) return { number };
-    const page = this.#room(pages * this.pageSize);
+    const page = this.#allocate(pages * this.pageSize);
     page.writeUInt32LE(number % 2 ** 32, 0);
     page.writeUInt32LE(Math.floor(number / 2 ** 32), 4);
     page.writeUInt16LE(kind, 8);
@@ -110,15 +110,15 @@ export class BoltPages {
   };
 
   /** Memory for new pages, filled with zeros. */
-  #room(length: number): Buffer {
+  #allocate(length: number): Buffer {
     if (this.#used + length > this.#block.length) {
       this.#endBlock();
       this.#block =
         length > blockBytes ? Buffer.alloc(length) : (this.#spare.pop() ?? Buffer.allocUnsafeSlow(blockBytes));
     }
-    const room = this.#block.subarray(this.#used, this.#used + length);
+    const space = this.#block.subarray(this.#used, this.#used + length);
     this.#used += length;
-    return room.fill(0);
+    return space.fill(0);
   }
 
   #endBlock(): void {

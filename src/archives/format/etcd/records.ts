@@ -69,8 +69,8 @@ export function* readRecords(
     const position = 'page' in place ? place.page * pageSize : place.inline;
     // Ends the walk through a damaged tree whose pages lead in a circle.
     if (left-- === 0) throw new CorruptBoltError('its tree has more pages than the file');
-    const room = Math.max(pageHeader, 'page' in place ? pageSize : Math.min(pageSize, sizeBytes - position));
-    let page = read(depth, position, room);
+    const capacity = Math.max(pageHeader, 'page' in place ? pageSize : Math.min(pageSize, sizeBytes - position));
+    let page = read(depth, position, capacity);
     if ('page' in place) {
       if (numberAt(page, 0) !== place.page) throw new CorruptBoltError(`page ${place.page} says that it is another`);
       const overflow = page.readUInt32LE(12);

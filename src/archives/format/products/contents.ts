@@ -23,8 +23,8 @@ export class ContentsReader {
   /** The rest is in a form that this version does not know. */
   #isLost = false;
   /** Bytes that no entry has taken yet are at its beginning. */
-  #room = Buffer.alloc(0);
-  #held = 0;
+  #buffer = Buffer.alloc(0);
+  #filledBytes = 0;
   /** An entry that is not whole is tried again when its bytes have doubled. So a long one is not walked once for each chunk. */
   #wanted = applicationBytes;
 
@@ -34,14 +34,14 @@ export class ContentsReader {
 
   write(chunk: Uint8Array): void {
     if (this.#isLost) return;
-    if (this.#held + chunk.length > this.#room.length) {
-      const larger = Buffer.allocUnsafeSlow(2 * (this.#held + chunk.length));
-      this.#room.copy(larger, 0, 0, this.#held);
-      this.#room = larger;
+    if (this.#filledBytes + chunk.length > this.#buffer.length) {
+      const larger = Buffer.allocUnsafeSlow(2 * (this.#filledBytes + chunk.length));
+      this.#buffer.copy(larger, 0, 0, this.#filledBytes);
+      this.#buffer = larger;
     }
-    this.#room.set(chunk, this.#held);
-    this.#held += chunk.length;
-    if (this.#held >= this.#wanted) this.#read();
+    this.#buffer.set(chunk, this.#filledBytes);
+    this.#filledBytes += chunk.length;
+    if (this.#filledBytes >= this.#wanted) this.#read();
   }
 
   /** Undefined for the state of any other program. */
@@ -49,18 +49,18 @@ export class ContentsReader {
     if (!this.#isLost) this.#read();
     const product = this.#product;
     if (product === undefined || product === 'HashicorpRaft') return undefined;
-    return this.#isLost || this.#held > 0 ? { product } : { product, kinds: this.#counts(), ...this.#facts };
+    return this.#isLost || this.#filledBytes > 0 ? { product } : { product, kinds: this.#counts(), ...this.#facts };
   }
 
   #read(): void {
-    const bytes = this.#room.subarray(0, this.#held);
+    const bytes = this.#buffer.subarray(0, this.#filledBytes);
     this.#product ??= applicationOf(bytes.subarray(0, applicationBytes));
     try {
       const taken = this.#product === 'HashicorpRaft' ? undefined : this.#take(forms[this.#product], bytes);
-      this.#room.copyWithin(0, taken ?? 0, this.#held);
-      this.#held -= taken ?? 0;
-      this.#wanted = 2 * this.#held;
-      this.#isLost = taken === undefined || this.#held > largestEntry;
+      this.#buffer.copyWithin(0, taken ?? 0, this.#filledBytes);
+      this.#filledBytes -= taken ?? 0;
+      this.#wanted = 2 * this.#filledBytes;
+      this.#isLost = taken === undefined || this.#filledBytes > largestEntry;
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.#isLost = true;

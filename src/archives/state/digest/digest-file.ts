@@ -7,7 +7,7 @@ import { RecordList } from '../record-list.ts';
 import { KeyOrder } from './key-order.ts';
 import { KeySort, maxBytes, maxKeys } from './key-sort.ts';
 import type { Positions } from './positions.ts';
-import { findSortingRoom } from './sorting-room.ts';
+import { findSortBuffer } from './sort-buffer.ts';
 
 /** How long this work may block the event loop at a time, in milliseconds. */
 const turnMs = 20;
@@ -43,8 +43,8 @@ export interface DigestOptions {
   readonly onHashed?: (share: number) => void;
   /** Gets the number of keys with a lease, which is no part of the fingerprint. */
   readonly onLeased?: (keys: number) => void;
-  /** Default: see `findSortingRoom`. */
-  readonly sortingRoom?: number;
+  /** Default: see `findSortBuffer`. */
+  readonly sortBufferBytes?: number;
 }
 
 export async function digestFile(
@@ -88,8 +88,8 @@ export async function digestFile(
       passed.keys += length;
       report();
     });
-    await inTurns(reading, signal);
-    const room = options.sortingRoom ?? findSortingRoom(sizeBytes, folder);
+    await runYielding(reading, signal);
+    const bufferBytes = options.sortBufferBytes ?? findSortBuffer(sizeBytes, folder);
     let list = new RecordList();
     let buffer = Buffer.allocUnsafeSlow(64 * 1024);
     let count = 0;
@@ -97,7 +97,7 @@ export async function digestFile(
       if (++count % 64 === 0 && performance.now() > until) await turn();
       if (length === 0) continue;
       live?.add(position);
-      if (room === 0) {
+      if (bufferBytes === 0) {
         if (length > buffer.length) buffer = Buffer.allocUnsafeSlow(2 * length);
         add(readWhole(fd, buffer.subarray(0, length), position));
         passed.read += length;
@@ -105,7 +105,7 @@ export async function digestFile(
         continue;
       }
       list.add(position, length);
-      if (list.sizeBytes < room && list.count < MAX_SORTED_RECORDS) continue;
+      if (list.sizeBytes < bufferBytes && list.count < MAX_SORTED_RECORDS) continue;
       await addSorted(list);
       list = new RecordList();
     }
@@ -118,7 +118,7 @@ export async function digestFile(
 }
 
 /** Runs this work to its end, and lets other work run now and then. */
-export async function inTurns(work: Iterable<void>, signal?: AbortSignal): Promise<void> {
+export async function runYielding(work: Iterable<void>, signal?: AbortSignal): Promise<void> {
   let until = performance.now() + turnMs;
   for (const _ of work) {
     if (performance.now() < until) continue;

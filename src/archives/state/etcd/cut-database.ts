@@ -4,7 +4,7 @@ import { Bolt, type Bucket, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readAt } from '../../format/file.ts';
 import { expectRevision, unknownLeaseSeconds } from '../../format/moment.ts';
-import { inTurns } from '../digest/digest-file.ts';
+import { runYielding } from '../digest/digest-file.ts';
 import type { StateHistory } from '../state-history.ts';
 import { openEtcdHistory } from './etcd-history.ts';
 
@@ -47,6 +47,6 @@ async function findMissingLeases(
     if (id === 0n || known.has(id)) byKey.delete(key);
     else byKey.set(key, id);
   });
-  await inTurns(reading);
+  await runYielding(reading);
   return new Set(byKey.values());
 }

@@ -7,7 +7,7 @@ import { Bolt, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
-import { inTurns } from '../digest/digest-file.ts';
+import { runYielding } from '../digest/digest-file.ts';
 
 /** If more than this share of a file would remain, a plain copy is better: it is much faster. */
 const MAX_SHARE = 0.9;
@@ -57,7 +57,7 @@ async function rewrite(
     };
     const records = readRecords(pages, bucket.root, add, until);
     if (target === undefined) {
-      await inTurns(records, signal);
+      await runYielding(records, signal);
       continue;
     }
     let flushed = 0;

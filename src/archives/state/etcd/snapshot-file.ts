@@ -12,7 +12,7 @@ import { readAt } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../format/types.ts';
 import { type DigestOptions, digestFile, type ReadRecords } from '../digest/digest-file.ts';
 import { readBackendFacts } from './backend-file.ts';
-import { readHeldFacts } from './users-and-alarms.ts';
+import { readStateFacts } from './users-and-alarms.ts';
 
 const sealBytes = 32;
 /** All pages are multiples of this. So the rest tells whether there is a seal; etcd itself uses this rule. */
@@ -94,7 +94,7 @@ export async function examine({ file, sizeBytes, sealed, folder, signal, digest 
         `the etcd snapshot is cut: it has ${sizeBytes} bytes of ${bolt.endsAt}. Copy it again`,
       );
     const { index, term, revision, servers, clusterVersion } = await readBackendFacts(read);
-    const held = await readHeldFacts(read);
+    const held = await readStateFacts(read);
     const place = { fd: file.fd, sizeBytes, isCopy: !sealed };
     const content = digest ? await digestBackend(read, place, { folder, signal }) : { keys: 0, hash: '' };
     const engineVersion = held.storageVersion ?? clusterVersion;

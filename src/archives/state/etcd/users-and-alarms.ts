@@ -7,7 +7,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { Alarm, User } from '../../../etcd/gen/stored.ts';
 import { hexId } from '../../../etcd/ids.ts';
 import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
-import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
+import type { EtcdStateFacts, StateAlarm, StateUsers } from '../../format/etcd-state-facts.ts';
 import { withEngineErrors } from './backend-file.ts';
 
 const root = 'root';
@@ -18,11 +18,11 @@ const MAX_ALARMS = 16;
 const alarmTypes = [undefined, 'NoSpace', 'Corrupt'] as const;
 
 /** `ENGINE_SNAPSHOT_CORRUPT` when the file is no backend. */
-export function readHeldFacts(read: ReadAt): Promise<HeldFacts> {
-  return withEngineErrors(heldIn(read));
+export function readStateFacts(read: ReadAt): Promise<EtcdStateFacts> {
+  return withEngineErrors(readFromBolt(read));
 }
 
-async function heldIn(read: ReadAt): Promise<HeldFacts> {
+async function readFromBolt(read: ReadAt): Promise<EtcdStateFacts> {
   const bolt = await Bolt.open(read);
   const meta = await bolt.bucket('meta');
   const alarms = await bolt.bucket('alarm');
@@ -37,7 +37,7 @@ async function heldIn(read: ReadAt): Promise<HeldFacts> {
   };
 }
 
-async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> {
+async function rootUsers(users: Bucket | undefined): Promise<StateUsers['root']> {
   const names: string[] = [];
   let left = MAX_NAME_BYTES;
   if (users === undefined) return names;
@@ -52,8 +52,8 @@ async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> 
 }
 
 /** An alarm is the key of its record. */
-async function alarmsIn(bucket: Bucket | undefined): Promise<HeldAlarm[]> {
-  const alarms: HeldAlarm[] = [];
+async function alarmsIn(bucket: Bucket | undefined): Promise<StateAlarm[]> {
+  const alarms: StateAlarm[] = [];
   if (bucket === undefined) return alarms;
   for await (const [key] of bucket.entries()) {
     const { member, kind } = decoded(() => Alarm.decode(key));

@@ -9,7 +9,7 @@ import { Bolt, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readRecords, revisionBytes } from '../../format/etcd/records.ts';
 import { piecesOf, readAt } from '../../format/file.ts';
-import { inTurns } from '../digest/digest-file.ts';
+import { runYielding } from '../digest/digest-file.ts';
 import { openEtcdHistory } from '../etcd/etcd-history.ts';
 import { RecordList } from '../record-list.ts';
 import type { OnChange } from '../state-history.ts';
@@ -24,7 +24,7 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
   const leases = new Map<string, number>();
   for await (const [id, lease] of (await bolt.bucket('lease'))?.entries(MAX_LEASE_PAGES) ?? [])
     leases.set(String(Buffer.from(id).readBigInt64BE()), Lease.decode(lease).ttl);
-  await inTurns(history.changes(onChange), signal);
+  await runYielding(history.changes(onChange), signal);
   let writer = new BoltWriter(file, bolt);
   let records = await writer.extend('key');
   /** Set once the file was emptied. */
@@ -41,7 +41,7 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
         // An empty record is no change: it only raises the revision.
         if (length > 0 && isKept(number++)) kept.add(position - revisionBytes, revisionBytes + length);
       });
-      await inTurns(walk, signal);
+      await runYielding(walk, signal);
       writer = new BoltWriter(file);
       records = writer.bucket('key');
       for await (const batch of kept.takeFrom(file, options)) {

@@ -5,7 +5,7 @@
 import type { ChangeEntry } from '../../changes/change-entries.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { headBytes } from '../../format/key-hash.ts';
-import { type DigestedRecord, inTurns } from '../digest/digest-file.ts';
+import { type DigestedRecord, runYielding } from '../digest/digest-file.ts';
 import { KeyOrder } from '../digest/key-order.ts';
 import { KeySort, maxBytes, maxKeys } from '../digest/key-sort.ts';
 import { Positions } from '../digest/positions.ts';
@@ -114,7 +114,7 @@ export class RecordChooser implements AsyncDisposable {
     function* mark(): Generator<void> {
       for (const { position, length } of order.places()) yield length > 0 ? keep(position, length) : undefined;
     }
-    await inTurns(mark(), signal);
+    await runYielding(mark(), signal);
     // The last change stays even if it is a deletion, since etcd takes its revision from that record.
     const last = this.#count - inState - 1;
     const sizeBytes = amounts.state.bytes + amounts.changes.bytes;

@@ -35,11 +35,11 @@ export async function sendToSession(
     let answer = asksFirst && attempt === 1 ? undefined : await send();
     if (answer === undefined || isPassing(answer.status)) answer = await session('bytes */*', []);
     if (answer.status !== 308) return answer;
-    const held = Number(/-(\d+)$/.exec(String(answer.headers['range'] ?? ''))?.[1] ?? -1) + 1;
-    if (held === end && !part.last) return undefined;
+    const receivedBytes = Number(/-(\d+)$/.exec(String(answer.headers['range'] ?? ''))?.[1] ?? -1) + 1;
+    if (receivedBytes === end && !part.last) return undefined;
     // The server has lost what it had confirmed, or claims to have more than was sent.
-    if (held < part.start || held > end) break;
-    from = held;
+    if (receivedBytes < part.start || receivedBytes > end) break;
+    from = receivedBytes;
   }
   throw failure ?? new StoreError('STORE_UNREACHABLE', 'the server does not store what it is sent: try again');
 }

@@ -187,7 +187,7 @@ export class GcsStore extends RemoteStore {
     await this.#ofObject(operation, (file) => file.delete());
   }
 
-  protected async isHeld(operation: StoreOperation): Promise<boolean> {
+  protected async holdsObject(operation: StoreOperation): Promise<boolean> {
     const [{ retention }] = await this.#ofObject(operation, (file) => file.getMetadata());
     return retention?.retainUntilTime !== undefined;
   }

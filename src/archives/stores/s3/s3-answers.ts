@@ -98,7 +98,7 @@ const unsupported = of(
   '{server} rejects the request: compare its answer with spec.s3.endpoint and spec.s3.encryption',
 );
 const unencrypted = of('STORE_FAILED', '{server} refuses spec.s3.encryption: check its algorithm and key');
-export const held = of(
+export const locked = of(
   'STORE_ACCESS_DENIED',
   'a lock of the bucket "{bucket}" protects the archive{lock}: it can be deleted or replaced when that ends',
 );
@@ -227,7 +227,7 @@ export const meanings: Readonly<Record<string, Meaning>> = {
   NotEntitled: closed,
   ExpiredRequest: clocks,
   InvalidObjectName: badKey,
-  ObjectLockedByBucketPolicy: held,
+  ObjectLockedByBucketPolicy: locked,
   TooManyRequests: busy,
   ClientDisconnect: disturbed,
 

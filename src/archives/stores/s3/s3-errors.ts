@@ -5,7 +5,7 @@ import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
 import { isBusy, isLasting, parseRetryAfter, silence } from '../store-transfer.ts';
-import { busy, denied, full, held, type Meaning, meanings, policy } from './s3-answers.ts';
+import { busy, denied, full, locked, type Meaning, meanings, policy } from './s3-answers.ts';
 import { comeBack } from './s3-exchange.ts';
 
 /** The fields of the SDK's errors that are used here. */
@@ -67,7 +67,7 @@ export function translateS3(cause: unknown, attempt: Attempt<S3Spec>, lock = '')
 
 /** Whether a lock of the bucket is the reason. */
 export function isLocked(cause: unknown, attempt: Attempt<S3Spec>): boolean {
-  return !(cause instanceof StoreError) && meaningOf(cause as S3Failure, attempt) === held;
+  return !(cause instanceof StoreError) && meaningOf(cause as S3Failure, attempt) === locked;
 }
 
 /**
@@ -113,7 +113,7 @@ function meaningOf(failure: S3Failure, { verb, key, spec }: Attempt<S3Spec>): Me
   const known =
     connectionMeaning(failure, spec) ??
     (verb === 'write' && byPolicy.test(failure.message ?? '') ? policy : undefined) ??
-    (lockWords.test(failure.message ?? '') ? held : undefined) ??
+    (lockWords.test(failure.message ?? '') ? locked : undefined) ??
     (quotaWords.test(failure.message ?? '') ? full : undefined) ??
     meanings[failure.name ?? ''] ??
     statusMeaning(failure, key);

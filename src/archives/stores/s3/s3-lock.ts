@@ -94,17 +94,17 @@ async function lacksRetention({ sdk, client }: Connection, object: LockedObject,
 
 /** Until when the bucket locks an archive, in words that follow "protects the archive". Empty if the credentials may not know it. */
 export async function endOfLock({ sdk, client }: Connection, object: LockedObject, options: Options): Promise<string> {
-  const held = await client.send(new sdk.HeadObjectCommand(object), options).catch(() => undefined);
-  if (held?.ObjectLockLegalHoldStatus === 'ON') return ', a legal hold';
-  if (held?.ObjectLockRetainUntilDate) return until(held.ObjectLockRetainUntilDate);
-  if (!held?.LastModified) return '';
+  const head = await client.send(new sdk.HeadObjectCommand(object), options).catch(() => undefined);
+  if (head?.ObjectLockLegalHoldStatus === 'ON') return ', a legal hold';
+  if (head?.ObjectLockRetainUntilDate) return until(head.ObjectLockRetainUntilDate);
+  if (!head?.LastModified) return '';
   // Some servers store no date with the object, and use the default of the bucket.
   const settings = await client
     .send(new sdk.GetObjectLockConfigurationCommand({ Bucket: object.Bucket }), options)
     .catch(() => undefined);
   const { Days: days = 0, Years: years = 0 } = settings?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
   if (days + years === 0) return '';
-  const end = new Date(held.LastModified);
+  const end = new Date(head.LastModified);
   end.setUTCFullYear(end.getUTCFullYear() + years, end.getUTCMonth(), end.getUTCDate() + days);
   return until(end);
 }

@@ -180,9 +180,9 @@ async function complete(
  * archive. Without the right to list uploads, they stay until a rule of the bucket removes them.
  */
 export async function endUploads(ask: Ask, object: S3Object): Promise<void> {
-  const asked = { Bucket: object.Bucket, Prefix: listable(object.Bucket, object.Key) };
+  const request = { Bucket: object.Bucket, Prefix: listable(object.Bucket, object.Key) };
   const { Uploads = [] } = await ask(
-    ({ sdk, client }, options) => client.send(new sdk.ListMultipartUploadsCommand(asked), options),
+    ({ sdk, client }, options) => client.send(new sdk.ListMultipartUploadsCommand(request), options),
     { now: true },
   ).catch(() => ({ Uploads: [] }));
   for (const { Key, UploadId } of Uploads)

@@ -115,8 +115,8 @@ export class S3Store extends RemoteStore {
       return { key, ...sent };
     } catch (error) {
       const refusal = error instanceof StoreError && error.code !== 'STORE_NOT_LOCKABLE' ? error.cause : undefined;
-      const asked = { abortSignal: signal };
-      if (!lockUntil || !refusal || !(await isWithoutLock(await this.#open(), object, refusal, asked)))
+      const requestOptions = { abortSignal: signal };
+      if (!lockUntil || !refusal || !(await isWithoutLock(await this.#open(), object, refusal, requestOptions)))
         throw stoppedOr({ key, signal }, error);
       // Some servers refuse the lock only after they have stored the archive.
       if (await findUploaded(ask, object, id, signal)) throw await this.withoutLock(key, signal, refusal);
@@ -129,7 +129,7 @@ export class S3Store extends RemoteStore {
     let token: string | undefined;
     while (true) {
       const Prefix = listable(this.#spec.bucket, `${this.root}${prefix}`);
-      const asked = {
+      const requestOptions = {
         Bucket: this.#spec.bucket,
         Prefix,
         ContinuationToken: token,
@@ -141,7 +141,7 @@ export class S3Store extends RemoteStore {
             : `${this.root}${after}`,
       };
       const page = await this.#ask({ verb: 'list', key: prefix, signal }, ({ sdk, client }, options) =>
-        client.send(new sdk.ListObjectsV2Command(asked), options),
+        client.send(new sdk.ListObjectsV2Command(requestOptions), options),
       );
       for (const { Key, Size, ETag, LastModified, StorageClass } of page.Contents ?? []) {
         if (Key === undefined || Key.endsWith('/') || !Key.startsWith(`${this.root}${prefix}`)) continue;
@@ -243,7 +243,7 @@ export class S3Store extends RemoteStore {
     await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
   }
 
-  protected async isHeld(operation: StoreOperation): Promise<boolean> {
+  protected async holdsObject(operation: StoreOperation): Promise<boolean> {
     return !(await isLeftOpen(await this.#open(), this.#object(operation), { abortSignal: operation.signal }));
   }
 
@@ -253,8 +253,12 @@ export class S3Store extends RemoteStore {
 
   #peek({ sdk, client }: S3Connection, prefix: string, abortSignal: AbortSignal | undefined): Promise<unknown> {
     const { bucket } = this.#spec;
-    const asked = { Bucket: bucket, MaxKeys: 1, Prefix: listable(bucket, `${this.root}${prefix}`) || undefined };
-    return client.send(new sdk.ListObjectsV2Command(asked), { abortSignal });
+    const requestOptions = {
+      Bucket: bucket,
+      MaxKeys: 1,
+      Prefix: listable(bucket, `${this.root}${prefix}`) || undefined,
+    };
+    return client.send(new sdk.ListObjectsV2Command(requestOptions), { abortSignal });
   }
 
   /** Sends a part for an upload that does not exist. S3 first checks the right to write, and then looks for the upload. */

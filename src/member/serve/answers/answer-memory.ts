@@ -38,13 +38,13 @@ const thisProcess: MemoryGauge = {
   collect: collectGarbage,
 };
 
-export interface AnswerRoom {
+export interface AnswerReservation {
   /** The answer is whole, and waits for its client. */
   onMade(): void;
   release(): void;
 }
 
-interface Request extends PromiseWithResolvers<AnswerRoom> {
+interface Request extends PromiseWithResolvers<AnswerReservation> {
   readonly bytes: number;
   readonly caller: Caller;
 }
@@ -70,13 +70,13 @@ export class AnswerMemory {
 
   /** How much a stream should read at a time. The more it is, the more values share a read. */
   get batchBytes(): number {
-    const room = share.together * this.#gauge.limit() - this.#gauge.used();
-    return Math.max(2 * MIB, Math.min(64 * MIB, room / 4));
+    const freeBytes = share.together * this.#gauge.limit() - this.#gauge.used();
+    return Math.max(2 * MIB, Math.min(64 * MIB, freeBytes / 4));
   }
 
   /** Rejects if the client has gone meanwhile, or if the answer does not fit even alone. */
-  reserve(bytes: number, caller: Caller): Promise<AnswerRoom> {
-    const request = { bytes, caller, ...Promise.withResolvers<AnswerRoom>() };
+  reserve(bytes: number, caller: Caller): Promise<AnswerReservation> {
+    const request = { bytes, caller, ...Promise.withResolvers<AnswerReservation>() };
     if (!this.#decide(request)) this.#waiting.add(request);
     return request.promise;
   }
@@ -113,7 +113,7 @@ export class AnswerMemory {
     return 'wait';
   }
 
-  #admit(request: Request): AnswerRoom {
+  #admit(request: Request): AnswerReservation {
     const { bytes, caller } = request;
     const connection = caller.connection ?? caller;
     const count = (more: number) =>

@@ -121,14 +121,14 @@ export async function encodeAnswer(
 ): Promise<EncodedResponse> {
   const parts = await layOut(header, result, caller);
   const length = sumLengths(parts);
-  const room = await memory.reserve(length, caller);
+  const reservation = await memory.reserve(length, caller);
   try {
     const bytes = Buffer.allocUnsafe(length);
     await fill(bytes, parts, caller);
-    room.onMade();
-    return new EncodedResponse(bytes, room.release);
+    reservation.onMade();
+    return new EncodedResponse(bytes, reservation.release);
   } catch (error) {
-    room.release();
+    reservation.release();
     throw error;
   }
 }

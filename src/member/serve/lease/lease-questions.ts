@@ -18,7 +18,7 @@ const maxWaitingBytes = 32 << 20;
 export class Asking {
   readonly to: MemberId;
   readonly #open: (to: MemberId) => Promise<Channel>;
-  readonly #asked = new Map<number, LeaseQuestion>();
+  readonly #pending = new Map<number, LeaseQuestion>();
   #last = 0;
   #channel: Promise<Channel> | undefined;
   #isClosed = false;
@@ -32,7 +32,7 @@ export class Asking {
     const renew = questions.filter(({ kind }) => kind === 'renew');
     const left = questions.filter(({ kind }) => kind === 'left');
     const first = this.#last + 1;
-    for (const question of [...renew, ...left]) this.#asked.set(++this.#last, question);
+    for (const question of [...renew, ...left]) this.#pending.set(++this.#last, question);
     const id = (question: LeaseQuestion): LeaseId => question.id;
     try {
       this.#channel ??= this.#connect();
@@ -63,10 +63,10 @@ export class Asking {
     if (!Array.isArray(answers)) throw new FrameError('no answers about leases');
     for (const answer of answers as unknown[]) {
       const [number, seconds] = Array.isArray(answer) ? (answer as unknown[]) : [];
-      const question = this.#asked.get(number as number);
+      const question = this.#pending.get(number as number);
       if (question === undefined || (seconds !== null && !Number.isSafeInteger(seconds)))
         throw new FrameError('an answer to no question about leases');
-      this.#asked.delete(number as number);
+      this.#pending.delete(number as number);
       question.answer((seconds as number | null) ?? undefined);
     }
   }
@@ -74,8 +74,8 @@ export class Asking {
   /** Questions without an answer may have been carried out. That does no harm: a lease can be renewed twice. */
   #lose(): void {
     this.#channel = undefined;
-    const lost = [...this.#asked.values()];
-    this.#asked.clear();
+    const lost = [...this.#pending.values()];
+    this.#pending.clear();
     for (const { answer } of lost) answer(undefined);
   }
 }

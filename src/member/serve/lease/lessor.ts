@@ -176,9 +176,9 @@ export class Lessor {
     const { driver, clock } = this.#options;
     try {
       do {
-        const asked = clock.monotonic();
+        const startedAt = clock.monotonic();
         await driver.linearize();
-        this.#confirmedAt = asked;
+        this.#confirmedAt = startedAt;
       } while (!this.#isConfirmed());
       return true;
     } catch {

@@ -108,10 +108,10 @@ async function firstPut(queue: Queue, from: number, gone: AbortSignal) {
 
 async function observe(client: LocalClient, call: StreamingCall<LeaderRequest, LeaderResponse>): Promise<void> {
   const gone = new AbortController();
-  const asked = Promise.withResolvers<LeaderRequest>();
+  const request = Promise.withResolvers<LeaderRequest>();
   let drained = Promise.withResolvers<void>();
   call.listen({
-    onRequest: asked.resolve,
+    onRequest: request.resolve,
     onHalfClose: () => {},
     onDrain: () => drained.resolve(),
     onEnd: () => {
@@ -119,7 +119,7 @@ async function observe(client: LocalClient, call: StreamingCall<LeaderRequest, L
       drained.resolve();
     },
   });
-  const queue = new Queue(client, call.caller, (await asked.promise).name);
+  const queue = new Queue(client, call.caller, (await request.promise).name);
   for await (const response of leaders(queue, gone.signal)) {
     drained = Promise.withResolvers();
     if (!call.send(response)) await drained.promise;

@@ -10,7 +10,7 @@ import type { SignInWatcher } from '../../state/kv.ts';
 import type { KeptToken, TokenUse } from '../../state/users/user-changes.ts';
 
 /** The times are of the steady clock. */
-interface Held {
+interface IssuedToken {
   readonly user: string;
   usedAt: number;
   /** The last use that the other members know of. */
@@ -35,7 +35,7 @@ const MAX_USES_PER_ENTRY = 1000;
 export class SimpleTokens implements SignInWatcher {
   readonly #options: SimpleTokensOptions;
   /** By digest, roughly in the order in which they expire: a token that is used goes to the end. */
-  readonly #held = new Map<string, Held>();
+  readonly #issued = new Map<string, IssuedToken>();
   readonly #unshared = new Set<string>();
   #hasCaughtUp = false;
 
@@ -56,38 +56,39 @@ export class SimpleTokens implements SignInWatcher {
 
   onUse(uses: readonly TokenUse[], at: number | undefined): void {
     const ageMs = this.#hasCaughtUp || at === undefined ? 0 : this.#ageOf(at);
-    for (const [digest, held] of this.#held) {
+    for (const [digest, held] of this.#issued) {
       if (this.#lives(held)) break;
-      this.#held.delete(digest);
+      this.#issued.delete(digest);
     }
     for (const [digest, user] of uses) this.#hold(digest, user, ageMs);
   }
 
   onSignOut(user?: string): void {
-    for (const [digest, held] of this.#held) if (user === undefined || held.user === user) this.#held.delete(digest);
+    for (const [digest, held] of this.#issued)
+      if (user === undefined || held.user === user) this.#issued.delete(digest);
   }
 
   onSnapshot(tokens: readonly KeptToken[]): void {
     // Users may have signed out since, so only the snapshot's tokens count.
-    this.#held.clear();
+    this.#issued.clear();
     for (const [digest, user, at] of tokens) this.#hold(digest, user, this.#ageOf(at));
   }
 
   listTokens(): KeptToken[] {
     const offset = this.#options.date() - this.#options.now();
-    const living = [...this.#held].filter(([, held]) => this.#lives(held));
+    const living = [...this.#issued].filter(([, held]) => this.#lives(held));
     return living.map(([digest, { user, usedAt }]) => [digest, user, Math.round(usedAt + offset)]);
   }
 
   /** The token's user. A token that is used lives on. */
   userOf(token: string): string | undefined {
     const digest = digestOf(token);
-    const held = this.#held.get(digest);
+    const held = this.#issued.get(digest);
     if (held === undefined) return undefined;
-    this.#held.delete(digest);
+    this.#issued.delete(digest);
     if (!this.#lives(held)) return undefined;
     held.usedAt = this.#options.now();
-    this.#held.set(digest, held);
+    this.#issued.set(digest, held);
     if (held.usedAt - held.sharedAt >= this.#options.ttlMs / SHARES_PER_TTL) {
       this.#unshared.add(digest);
       this.#options.onUnshared();
@@ -101,7 +102,7 @@ export class SimpleTokens implements SignInWatcher {
     for (const digest of this.#unshared) {
       if (uses.length === MAX_USES_PER_ENTRY) break;
       this.#unshared.delete(digest);
-      const held = this.#held.get(digest);
+      const held = this.#issued.get(digest);
       if (held !== undefined && this.#lives(held)) uses.push([digest, held.user]);
     }
     return uses;
@@ -109,13 +110,13 @@ export class SimpleTokens implements SignInWatcher {
 
   #hold(digest: string, user: string, ageMs: number): void {
     const sharedAt = this.#options.now() - ageMs;
-    const held = { user, sharedAt, usedAt: Math.max(sharedAt, this.#held.get(digest)?.usedAt ?? sharedAt) };
-    this.#held.delete(digest);
+    const held = { user, sharedAt, usedAt: Math.max(sharedAt, this.#issued.get(digest)?.usedAt ?? sharedAt) };
+    this.#issued.delete(digest);
     this.#unshared.delete(digest);
-    if (this.#lives(held)) this.#held.set(digest, held);
+    if (this.#lives(held)) this.#issued.set(digest, held);
   }
 
-  #lives({ usedAt }: Held): boolean {
+  #lives({ usedAt }: IssuedToken): boolean {
     return this.#options.now() - usedAt < this.#options.ttlMs;
   }
 

@@ -64,7 +64,7 @@ export class WatchHub {
   /** All changes up to this revision are in `#news`, or were. */
   #heard: number;
   /** Watchers that are up to date have been told everything up to this revision, or are about to be. */
-  #told: number;
+  #notified: number;
   #telling: Work | undefined;
   #reading: Work | undefined;
   #scheduled: NodeJS.Immediate | undefined;
@@ -79,7 +79,7 @@ export class WatchHub {
     this.#store = look();
     this.#revision = this.#store.revision;
     this.#heard = this.#revision;
-    this.#told = this.#revision;
+    this.#notified = this.#revision;
   }
 
   get revision(): number {
@@ -133,7 +133,7 @@ export class WatchHub {
   ask(reader: Reader): void {
     this.#asking.add(reader);
     this.onApplied();
-    if (this.#telling === undefined && this.#told === this.#revision) this.#answer();
+    if (this.#telling === undefined && this.#notified === this.#revision) this.#answer();
   }
 
   forget(reader: Reader): void {
@@ -145,7 +145,7 @@ export class WatchHub {
   }
 
   #schedule(): void {
-    const isIdle = this.#told === this.#revision && this.#behind.size === 0;
+    const isIdle = this.#notified === this.#revision && this.#behind.size === 0;
     if (isIdle && this.#telling === undefined && this.#reading === undefined) return;
     this.#scheduled ??= setImmediate(() => {
       this.#scheduled = undefined;
@@ -167,14 +167,14 @@ export class WatchHub {
   }
 
   #answer(): void {
-    for (const reader of this.#asking) if (reader.onUpToDate(this.#told)) this.#asking.delete(reader);
+    for (const reader of this.#asking) if (reader.onUpToDate(this.#notified)) this.#asking.delete(reader);
   }
 
   #skipNews(): void {
     this.#news = [];
     this.#newsCount = 0;
     this.#heard = this.#revision;
-    this.#told = this.#revision;
+    this.#notified = this.#revision;
   }
 
   #keepNews(news: News): void {
@@ -216,7 +216,7 @@ export class WatchHub {
   *#tell(): Work {
     for (let next = this.#nextNews(); next !== undefined; next = this.#nextNews()) {
       const { changes, through } = next;
-      this.#told = through;
+      this.#notified = through;
       let count = 0;
       for (const [watchers, news] of this.#byRange(changes, this.#current)) {
         for (const watcher of watchers) {
@@ -307,7 +307,7 @@ export class WatchHub {
   }
 
   #settle(watcher: Watcher): void {
-    if (watcher.next <= this.#told) {
+    if (watcher.next <= this.#notified) {
       this.resume(watcher);
       return;
     }

@@ -3,7 +3,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { PolicyProofs } from '../../../api/verification.ts';
+import type { PolicyVerification } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isOfOriginal } from '../../resources/backups/archive-ownership.ts';
 import { newestFirst, usesOf } from '../../resources/backups/restorable.ts';
@@ -20,8 +20,8 @@ export function chooseArchive({ policy, runs }: Observed, now: Date): Step {
   if (!spec.verification && !status?.verification) return {};
   const due = dueOf(policy, now);
   const chosen = spec.verification && due.now ? nextOf(policy, runs) : undefined;
-  const lastTime = lastProof(policy, runs, now);
-  const verification: PolicyProofs = {
+  const lastTime = findLastVerified(policy, runs, now);
+  const verification: PolicyVerification = {
     ...(lastTime === undefined ? {} : { lastTime }),
     ...(due.followed === undefined ? {} : { lastScheduleTime: due.followed }),
     ...(due.next && due.next > now && { nextScheduleTime: timestamp(due.next) }),
@@ -98,7 +98,7 @@ export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Dat
 }
 
 /** When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is deleted. */
-function lastProof(
+function findLastVerified(
   { spec, status }: Live<RaftSnapshotPolicy>,
   all: readonly Live<RaftSnapshot>[],
   now: Date,

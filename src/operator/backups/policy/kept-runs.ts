@@ -58,7 +58,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>, restores = usesWithKey(snap
   const { metadata, status } = snapshot;
   const run = keptRun(snapshot);
   const { lockedUntil } = (status ?? {}) as { readonly lockedUntil?: string };
-  const proof = findCondition(status?.conditions, 'Verified')?.status;
+  const verified = findCondition(status?.conditions, 'Verified')?.status;
   const due = timeOf(metadata.annotations?.[SCHEDULED_AT]);
   const at = correctCompletion(run.at, due, new Date(metadata.creationTimestamp));
   return {
@@ -76,9 +76,9 @@ export function keptOf(snapshot: Live<RaftSnapshot>, restores = usesWithKey(snap
     // Without the key, the pod that archives changes no longer tells which gaps this snapshot ends.
     isBase: metadata.annotations?.[BASE] !== undefined || lacksKey(snapshot),
     isInterim: metadata.annotations?.[INTERIM] !== undefined,
-    proven: proof === 'True',
+    proven: verified === 'True',
     // The archive is being proven.
-    inUse: proof === 'Unknown',
+    inUse: verified === 'Unknown',
     lockedUntil: lockedUntil === undefined ? undefined : new Date(lockedUntil),
   };
 }

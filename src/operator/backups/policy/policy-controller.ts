@@ -127,7 +127,7 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
   const { client } = deps;
   const { own } = selections(deps.namespace);
   const { name, runs, policyType, policies, runType, made, queue } = options;
-  const toldLate = new Map<Key, number>();
+  const reportedLate = new Map<Key, number>();
   const refusals = {
     run: new Refusals(deps.clock),
     copy: new Refusals(deps.clock),
@@ -138,7 +138,7 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const policy = policies.get(key);
     if (!policy) {
-      toldLate.delete(key);
+      reportedLate.delete(key);
       for (const each of Object.values(refusals)) each.forget(key);
       queue?.leave(key);
       // The policy is deleted. Its runs stay, but no longer because of its retention.
@@ -151,8 +151,8 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
       policy,
       runs: theirs,
       ...options.look(policy, theirs),
-      toldLate: toldLate.get(key),
-      clockInDoubt: steadiness.isInDoubt(context.log),
+      reportedLate: reportedLate.get(key),
+      clockInDoubt: steadiness.isUncertain(context.log),
       refused: {
         run: refusals.run.of(key).refused,
         copy: refusals.copy.of(key).refused,
@@ -256,8 +256,8 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
         const run = runOf(action);
         return run && tell(run, action.keptFor);
       }
-      case 'toldLate':
-        return toldLate.set(key, action.scheduled.getTime());
+      case 'reportedLate':
+        return reportedLate.set(key, action.scheduled.getTime());
       case 'status':
         return writeStatus(client, policyType, policies, policy, action.status);
       case 'event':
@@ -314,7 +314,7 @@ function refusedMs({ status }: ScheduledPolicy, now: number): number {
 }
 
 function stage({ metadata, status }: Live<ScheduledRun>): string {
-  const held = findCondition(status?.conditions, 'Deleting')?.reason;
+  const deleting = findCondition(status?.conditions, 'Deleting')?.reason;
   const proven = findCondition(status?.conditions, 'Verified')?.status;
   return [
     metadata.labels?.[POLICY],
@@ -322,7 +322,7 @@ function stage({ metadata, status }: Live<ScheduledRun>): string {
     metadata.deletionTimestamp,
     status?.startTime,
     status?.completionTime,
-    held,
+    deleting,
     proven,
   ].join(' ');
 }

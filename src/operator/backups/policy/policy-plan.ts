@@ -147,7 +147,7 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
   zone: Zone,
 ): PolicyPlan {
   const { kind, observed } = look;
-  const { policy, toldLate, obstacle, refused, waitOf } = observed;
+  const { policy, reportedLate, obstacle, refused, waitOf } = observed;
   const { run } = kind;
   // While the cluster hibernates, no run starts at the next scheduled time.
   const sleeps = obstacle?.reason === 'ClusterHibernated';
@@ -174,12 +174,12 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
     }
     case 'late': {
       const { scheduled, next } = decision;
-      const isReported = sleeps || toldLate === scheduled.getTime();
+      const isReported = sleeps || reportedLate === scheduled.getTime();
       const text = `the ${run} of ${timestamp(scheduled)} was not started within spec.startingDeadlineSeconds, and is skipped`;
       const actions: PolicyAction[] = isReported
         ? []
         : [
-            { kind: 'toldLate', scheduled },
+            { kind: 'reportedLate', scheduled },
             { kind: 'event', event: warning('MissedSchedule', 'Schedule', text) },
           ];
       return completePlan(look, obstacle ?? inForce(next), nextOf(next), actions);
@@ -258,7 +258,7 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
     trouble:
       failures.inARow > 0
         ? runsFail(kind.run, policy, failures)
-        : (steps.find((step) => step.trouble)?.trouble ?? retentionHeldUp(runs, undeletable)),
+        : (steps.find((step) => step.trouble)?.trouble ?? describeBlockedRetention(runs, undeletable)),
     more: {
       ...(last !== undefined && !ran ? { lastScheduleTime: last } : {}),
       ...(ran ? { [kind.lastName]: ran.name, ...extra?.status } : {}),
@@ -314,7 +314,10 @@ function runsFail(
 }
 
 /** `refused`: why Kubernetes refuses to delete expired runs. */
-function retentionHeldUp(runs: readonly Live<ScheduledRun>[], refused: string | undefined): Explanation | undefined {
+function describeBlockedRetention(
+  runs: readonly Live<ScheduledRun>[],
+  refused: string | undefined,
+): Explanation | undefined {
   const reason = 'RetentionHeldUp';
   if (refused !== undefined) return { reason, message: `expired ones cannot be deleted: ${refused}` };
   const held = runs.flatMap(({ metadata, status }) => {

@@ -106,7 +106,7 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   /** Absent: the policy does not watch its cluster's quota. */
   readonly space?: SpaceObserved | undefined;
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
-  readonly toldLate?: number;
+  readonly reportedLate?: number;
   /** The clock may be ahead: no run is deleted because of its age. */
   readonly clockInDoubt?: boolean;
 }
@@ -149,7 +149,7 @@ export type PolicyAction =
   | { readonly kind: 'patch'; readonly name: string; readonly uid: string; readonly patch: RunPatch }
   /** Writes on a run why it stays. */
   | { readonly kind: 'keptFor'; readonly name: string; readonly uid: string; readonly keptFor: string | undefined }
-  | { readonly kind: 'toldLate'; readonly scheduled: Date }
+  | { readonly kind: 'reportedLate'; readonly scheduled: Date }
   | { readonly kind: 'status'; readonly status: ScheduledPolicyStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 

@@ -7,7 +7,7 @@ import type { Live } from '../../../kube/objects.ts';
 import {
   ageless,
   expired,
-  expiredForRoom,
+  expiredForSpace,
   judge,
   type Kept,
   nextAfter,
@@ -43,7 +43,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   if (retention === undefined) return {};
   const all = listCandidates(kind, observed, now);
   const inForce = clockInDoubt ? ageless(retention) : retention;
-  const goes = full ? expiredForRoom(all, inForce, now) : expired(all, inForce, now);
+  const goes = full ? expiredForSpace(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
   const spared = isDryRun ? goes.filter(({ outcome }) => outcome !== 'ended') : [];
   const deleted = goes.filter((one) => !spared.includes(one) && !shared?.has(one.name));

@@ -207,7 +207,7 @@ function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined
 }
 
 /** Whether the last snapshot found no room. A store with a little room left is ready all the same. */
-export function lacksRoom(made: readonly Live<RaftSnapshot>[]): boolean {
+export function lastSnapshotFoundStoreFull(made: readonly Live<RaftSnapshot>[]): boolean {
   const last = made
     .filter(({ status }) => status?.completionTime !== undefined)
     // No scheduled snapshot makes room for an interim one.
@@ -220,7 +220,7 @@ export function lacksRoom(made: readonly Live<RaftSnapshot>[]): boolean {
 }
 
 /** Whether the next snapshot finds no room, and deleting an earlier one makes some. */
-export function wantsRoom(
+export function needsSpaceInStore(
   { spec }: RaftSnapshotPolicy,
   store: Live<RaftSnapshotStore> | undefined,
   made: readonly Live<RaftSnapshot>[],
@@ -230,7 +230,9 @@ export function wantsRoom(
   // A deleted archive still counts for the quota of such a bucket.
   if (store.status?.trial?.keepsVersions) return false;
   // With any other obstacle, no new snapshot comes that would replace an old one.
-  return obstacle === undefined ? lacksRoom(made) : obstacle.reason === 'StoreNotReady' && isFull(store);
+  return obstacle === undefined
+    ? lastSnapshotFoundStoreFull(made)
+    : obstacle.reason === 'StoreNotReady' && isFull(store);
 }
 
 /** Why a store of `spec.copies` accepts no copies at present. */
@@ -382,7 +384,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       const ofCluster = views.snapshots.byIndex('cluster', clusterKey);
       // While members differ, only an earlier snapshot may have the right data.
       const agreedTime = (cluster && findDifference(cluster) && cluster.status?.comparison?.agreedTime) ?? '';
-      const full = wantsRoom(policy, store, made, obstacle);
+      const full = needsSpaceInStore(policy, store, made, obstacle);
       const needed = [
         ...made.filter((one) => usesWithKey(one).restores && (one.status?.completionTime ?? '') <= agreedTime),
         ...[...made, ...copies.made].filter(isNeeded),

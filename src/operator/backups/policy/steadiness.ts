@@ -29,7 +29,7 @@ export class Steadiness {
   }
 
   /** Has to be called at every reconcile: only then is a change of the clock noticed. */
-  isInDoubt(log: Log): boolean {
+  isUncertain(log: Log): boolean {
     const passed = this.#clock.monotonic();
     const began = this.#clock.now() - passed;
     const { aheadMs } = this.#client;

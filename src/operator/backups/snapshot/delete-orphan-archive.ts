@@ -1,5 +1,5 @@
 /**
- * Deletes the archives of single snapshots that a user has deleted, where they have no finalizer (see `isHeldBack`). If the operator is not running
+ * Deletes the archives of single snapshots that a user has deleted, where they have no finalizer (see `isKeptByFinalizer`). If the operator is not running
  * then, the archive stays in the store. If the user keeps the archive, the store gets a note of that instead.
  */
 
@@ -10,7 +10,7 @@ import { isAlreadyExists } from '../../../kube/errors.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
-import { isArchiveKept, isHeldBack, ownsArchive } from '../../resources/backups/archive-ownership.ts';
+import { isArchiveKept, isKeptByFinalizer, ownsArchive } from '../../resources/backups/archive-ownership.ts';
 import { isMarkedMissing } from '../../resources/backups/restorable.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
 import { isAtWork } from '../../resources/jobs/job-state.ts';
@@ -19,7 +19,7 @@ import { ARCHIVE_FINALIZER, isSingleToDelete } from '../../resources/stores/expi
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
-import { isDoubted } from '../store/record-ledger.ts';
+import { needsArchiveCheck } from '../store/record-ledger.ts';
 import { copiedBy } from './archive-readers.ts';
 import { askEnding, type Ending } from './ask-ending.ts';
 import { deleteJob, keepJob } from './snapshot-jobs.ts';
@@ -109,14 +109,14 @@ export class Departed {
 function chooseTask(snapshot: Live<RaftSnapshot>, { settings, views }: Dependencies): Task | undefined {
   const { metadata, spec, status } = snapshot;
   if (spec.deletionPolicy !== 'Delete' || isMarkedMissing(snapshot)) return undefined;
-  if (isDoubted(views.stores.get(keyBeside(snapshot, spec.storeName)), snapshot)) return undefined;
-  const isHeld = isHeldBack(snapshot, settings);
+  if (needsArchiveCheck(views.stores.get(keyBeside(snapshot, spec.storeName)), snapshot)) return undefined;
+  const isFinalized = isKeptByFinalizer(snapshot, settings);
   const hasIt = hasFinalizer(snapshot, ARCHIVE_FINALIZER);
   // A user who removes the finalizer before the deletion keeps the archive too.
-  const isKept = isArchiveKept(snapshot) || (isHeld && !hasIt && metadata.deletionTimestamp === undefined);
+  const isKept = isArchiveKept(snapshot) || (isFinalized && !hasIt && metadata.deletionTimestamp === undefined);
   if (isKept) return status?.sizeBytes === undefined || status.kept ? undefined : 'keep';
   // If the snapshot had the finalizer, its archive was deleted first.
-  return isSingleToDelete(snapshot) && !isHeld && !hasIt ? 'delete' : undefined;
+  return isSingleToDelete(snapshot) && !isFinalized && !hasIt ? 'delete' : undefined;
 }
 
 function findWhyItStays(

@@ -28,7 +28,7 @@ import type { SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 /** What to do before the snapshot is taken; undefined if there is nothing, or if the store has no archive of its name. */
 export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan | undefined {
   const { snapshot } = observed;
-  const why = doubt(observed, now);
+  const why = explainEarlierRun(observed, now);
   if (why === undefined) return undefined;
   const text = `this snapshot may have been taken before (${why}): the operator looks for its archive in RaftSnapshotStore "${snapshot.spec.storeName}"`;
   const reportSearch = (more = '', saying = {}) =>
@@ -100,7 +100,7 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
 /** For this long after the start of a snapshot its Job may still appear: another operator creates it, or a watch lags. */
 const JOB_ON_ITS_WAY_MS = 60_000;
 
-function doubt({ snapshot, refused }: SnapshotObserved, now: Date): string | undefined {
+function explainEarlierRun({ snapshot, refused }: SnapshotObserved, now: Date): string | undefined {
   const { status } = snapshot;
   if (status?.startTime === undefined)
     // The finalizer is only added to a snapshot that has begun, and then its status would say so.

@@ -74,7 +74,9 @@ export function snapshotController(
       own.forget(key);
       return departed.tend(key, log);
     }
-    const ending = isHeld(snapshot) ? await askEnding(client, snapshot.metadata.namespace, signal) : undefined;
+    const ending = awaitsArchiveDeletion(snapshot)
+      ? await askEnding(client, snapshot.metadata.namespace, signal)
+      : undefined;
     if (ending?.answer === 'yes') {
       log.info(`${ending.why}: the archive stays in its store`, { archive: snapshot.status?.key });
       await release(snapshot, signal);
@@ -90,9 +92,9 @@ export function snapshotController(
         case 'status':
           return writeRecord(client, raftSnapshot, views.snapshots, current, action.status);
         case 'addFinalizer': {
-          const held = await addFinalizer(client, raftSnapshot, current, ARCHIVE_FINALIZER);
-          views.snapshots.wrote(held);
-          return held;
+          const finalized = await addFinalizer(client, raftSnapshot, current, ARCHIVE_FINALIZER);
+          views.snapshots.wrote(finalized);
+          return finalized;
         }
         case 'removeFinalizer':
           await release(isOnlyMarked(snapshot) ? snapshot : current, signal);
@@ -201,7 +203,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
 }
 
 /** Whether the snapshot is deleted, and waits for the operator to delete its archive. */
-function isHeld(snapshot: Live<RaftSnapshot>): boolean {
+function awaitsArchiveDeletion(snapshot: Live<RaftSnapshot>): boolean {
   return snapshot.metadata.deletionTimestamp !== undefined && hasFinalizer(snapshot, ARCHIVE_FINALIZER);
 }
 

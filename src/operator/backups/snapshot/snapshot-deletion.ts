@@ -21,7 +21,7 @@ import { notFound } from '../../resources/words/not-found.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { isAhead } from '../../schedule/index.ts';
-import { isDoubted } from '../store/record-ledger.ts';
+import { needsArchiveCheck } from '../store/record-ledger.ts';
 import { deleteJob } from './snapshot-jobs.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
@@ -48,7 +48,7 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
   if (key === undefined || isMarkedMissing(snapshot) || isArchiveKept(snapshot))
     return { actions: [{ kind: 'removeFinalizer' }] };
   // The record has come back from the past, and its archive is gone or has not been seen yet.
-  if (isDoubted(store, snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
+  if (needsArchiveCheck(store, snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
   const protection = planIfProtected(observed, key, now);
   if (protection) return protection;
   if (state?.kind === 'succeeded' || state?.kind === 'lost')

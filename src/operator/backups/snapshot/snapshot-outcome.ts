@@ -6,7 +6,7 @@ import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-
 import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
 import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
-import { withRoomCure } from '../../resources/stores/trial-words.ts';
+import { withFullStoreCure } from '../../resources/stores/trial-words.ts';
 import { counted, entries } from '../../resources/words/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -75,11 +75,11 @@ export function succeed(
 ): SnapshotPlan {
   const { snapshot } = observed;
   const startedAt = found ? endedAt : now;
-  const held = result.revision === undefined ? '' : ` at revision ${result.revision}`;
+  const contents = result.revision === undefined ? '' : ` at revision ${result.revision}`;
   const keys =
     result.keys === undefined ? '' : ` with ${result.kinds ? entries(result.keys) : counted(result.keys, 'key')}`;
   const taken = found ? `. It was found there, and was taken at ${timestamp(endedAt)}` : '';
-  const message = `RaftCluster "${snapshot.spec.clusterName}"${held}${keys} is stored in RaftSnapshotStore "${snapshot.spec.storeName}" as ${result.key}${taken}`;
+  const message = `RaftCluster "${snapshot.spec.clusterName}"${contents}${keys} is stored in RaftSnapshotStore "${snapshot.spec.storeName}" as ${result.key}${taken}`;
   return end(
     observed,
     ['Succeeded', message],
@@ -120,7 +120,7 @@ export function fail(
 ): SnapshotPlan {
   const { copyOf } = observed.snapshot.spec;
   const what = copyOf === undefined ? 'the snapshot' : `the copy of RaftSnapshot "${copyOf}"`;
-  const message = `${what} failed: ${withRoomCure(why, code, { namespace: observed.snapshot.metadata.namespace, trial: observed.store?.status?.trial })}. ${again}`;
+  const message = `${what} failed: ${withFullStoreCure(why, code, { namespace: observed.snapshot.metadata.namespace, trial: observed.store?.status?.trial })}. ${again}`;
   const event = warning('SnapshotFailed', 'TakeSnapshot', message);
   // There is no archive that a lock could protect.
   const unlocked = observed.snapshot.status?.lockedUntil === undefined ? {} : { lockedUntil: undefined };

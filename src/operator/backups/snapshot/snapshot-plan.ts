@@ -9,7 +9,7 @@ import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
-import { isHeldBack, isOfOriginal, keyOfArchive } from '../../resources/backups/archive-ownership.ts';
+import { isKeptByFinalizer, isOfOriginal, keyOfArchive } from '../../resources/backups/archive-ownership.ts';
 import { isDamaged, isOutvoted } from '../../resources/backups/restorable.ts';
 import { pastOf, type RunPast } from '../../resources/conditions/outcome.ts';
 import type { RunReason } from '../../resources/conditions/run-reasons.ts';
@@ -113,7 +113,7 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
   const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
   const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
   // A stored snapshot may have the finalizer where it would get none today.
-  if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
+  if (hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isKeptByFinalizer(snapshot, settings))
     actions.push({ kind: 'removeFinalizer' });
   if (hasUnclearMark(snapshot)) {
     const text = `the annotation ${EXPIRED} has no effect with this value. To delete the archive and this RaftSnapshot, set it to true`;
@@ -204,11 +204,11 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
           'JobRefused',
           `the Job cannot be created, and the operator tries again: ${withCure(refused, snapshot.spec.storeName)}`,
         ];
-  const isHeld = !isHeldBack(snapshot, observed.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER);
+  const isProtected = !isKeptByFinalizer(snapshot, observed.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER);
   return planCondition(observed, reason, message, now, {
     started: true,
     // From the Job's first byte on there may be an archive to delete. The status names its key by then.
-    actions: [...(isHeld ? [] : [{ kind: 'addFinalizer' } as const]), { kind: 'createJob', job: work.job }],
+    actions: [...(isProtected ? [] : [{ kind: 'addFinalizer' } as const]), { kind: 'createJob', job: work.job }],
   });
 }
 

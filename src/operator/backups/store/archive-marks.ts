@@ -23,7 +23,7 @@ export interface Mark {
 }
 
 /** Each costs a request at every look. For further missing or cold archives, the list is trusted once the store has confirmed it. */
-const MAX_ASKED_AGAIN = 100;
+const MAX_RECHECKED = 100;
 
 /**
  * The archives that a store should have. The newest of each cluster come first, since a Job may have no room for all. Call it before the store
@@ -37,7 +37,7 @@ export function listExpected(snapshots: readonly RaftSnapshot[]): ExpectedArchiv
     .sort(([a], [b]) => a - b)
     .map(([, one]) => {
       const state = judgeArchive(one);
-      const isSettled = (state === 'Missing' || state === 'Cold') && ++absent > MAX_ASKED_AGAIN;
+      const isSettled = (state === 'Missing' || state === 'Cold') && ++absent > MAX_RECHECKED;
       return { key: one.status!.key!, sizeBytes: one.status!.sizeBytes, settled: isSettled ? state : undefined };
     });
 }

@@ -31,11 +31,13 @@ export function planSearch(store: RaftSnapshotStore): SearchStatus {
   const wanted = describeSearch(store);
   // An upgrade alone starts no search: with Owned, retention would delete what it finds.
   const { earlierArchives, earlierSearch: last = { ...wanted, request: undefined } } = store.status ?? {};
-  const isAsked = (wanted.request !== undefined && wanted.request !== last.request) || (wanted.owned && !last.owned);
+  const isRequested =
+    (wanted.request !== undefined && wanted.request !== last.request) || (wanted.owned && !last.owned);
   const hasMoved = wanted.place !== last.place;
-  if (!isNewStore(store) && !isAsked && !hasMoved) return { earlierArchives, earlierSearch: { ...last, ...wanted } };
+  if (!isNewStore(store) && !isRequested && !hasMoved)
+    return { earlierArchives, earlierSearch: { ...last, ...wanted } };
   // The user has said Owned of the archives in the former place.
-  const moved = (hasMoved && !isAsked && wanted.owned) || undefined;
+  const moved = (hasMoved && !isRequested && wanted.owned) || undefined;
   return { earlierArchives: 'Awaited', earlierSearch: { ...wanted, moved }, earlierChanges: undefined };
 }
 

@@ -74,7 +74,7 @@ export class KeyChecks {
     const isChanged = (before ?? status?.triedKeys)?.version !== version;
     const followed = before && !isChanged ? before : this.#begin(key, store, version, secretVersion, isChanged);
     this.#followed.set(key, followed);
-    const hasNew = followed.archives.follow(this.#listDoubted(key, followed.trustedAfter));
+    const hasNew = followed.archives.follow(this.#listUntrusted(key, followed.trustedAfter));
     // A store without `spec.encryption` may still have encrypted archives.
     followed.needsTrial =
       spec.encryption !== undefined || status?.triedKeys !== undefined || !followed.archives.isEmpty;
@@ -174,7 +174,7 @@ export class KeyChecks {
   }
 
   /** The archives that may have been written with other keys. */
-  #listDoubted(key: Key, trustedAfter: number): Live<RaftSnapshot>[] {
+  #listUntrusted(key: Key, trustedAfter: number): Live<RaftSnapshot>[] {
     const isTrusted = ({ metadata, status }: RaftSnapshot) =>
       metadata.annotations?.[FOUND_BY] === undefined && Date.parse(status?.startTime ?? '') >= trustedAfter;
     return this.#listSnapshots(key).filter((snapshot) => isReadable(snapshot) && !isTrusted(snapshot));
@@ -192,7 +192,7 @@ export class KeyChecks {
     const freshAfter = this.#deps.clock.now() + (isChanged ? STALE_SECRET_MS : 0);
     const trustedAfter = wasAlwaysPlain ? Date.parse(metadata.creationTimestamp) : freshAfter;
     const untilTime = isChanged ? undefined : status?.triedKeys?.untilTime;
-    const archives = new TriedArchives(this.#listDoubted(key, trustedAfter), untilTime);
+    const archives = new TriedArchives(this.#listUntrusted(key, trustedAfter), untilTime);
     return { version, isEncrypted, hasSecret: isEncrypted && secretVersion !== '', freshAfter, trustedAfter, archives };
   }
 

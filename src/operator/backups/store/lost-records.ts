@@ -5,7 +5,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { RecordNote } from '../../../archives/stores/record-note.ts';
-import { dueAt, heldAs, type KnownArchive } from '../../../archives/stores/survey-archives.ts';
+import { dueAt, type KnownArchive, parseStoredArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { keyInRecord, spareName } from '../../resources/backups/archive-ownership.ts';
 import {
@@ -115,7 +115,7 @@ function labelsOf(cluster: string, note: Partial<RecordNote>, policy: RaftSnapsh
 
 /** The name that the snapshot with this archive has, or will have. A copy must never pass for that of other data. */
 function findOriginal(key: string, policy: RaftSnapshotPolicy | undefined, { snapshots }: Namespace) {
-  const held = heldAs({ key, sizeBytes: 0 });
+  const held = parseStoredArchive({ key, sizeBytes: 0 });
   if (held === undefined) return undefined;
   const nameInKey = held.snapshot;
   const record = snapshots.find((one) => keyInRecord(one) === key);

@@ -58,7 +58,7 @@ function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<Ra
 }
 
 /** What the store holds now. `own`: the archives of today's RaftSnapshots. `going`: the UIDs of those about to go. */
-function heldNow({ sums, own: before }: Counted, own: OwnArchives, going: ReadonlySet<string>): Sums {
+function countStoredNow({ sums, own: before }: Counted, own: OwnArchives, going: ReadonlySet<string>): Sums {
   const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid));
   const went = Object.entries(before).filter(
     ([uid, { stays }]) => (!stays || going.has(uid)) && !Object.hasOwn(own, uid),
@@ -79,7 +79,7 @@ function heldNow({ sums, own: before }: Counted, own: OwnArchives, going: Readon
   };
 }
 
-export class HeldByStores {
+export class StoreTotals {
   readonly #views: Views;
   /** What each store held at the last look, and the count that this is based on. */
   readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();
@@ -99,7 +99,7 @@ export class HeldByStores {
     const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
     if (!before) return undefined;
     const going = this.#views.snapshots.byIndex('store', key).filter((snapshot) => isAboutToGo(snapshot, store));
-    const sums = heldNow(before, own, new Set(going.map(({ metadata }) => metadata.uid)));
+    const sums = countStoredNow(before, own, new Set(going.map(({ metadata }) => metadata.uid)));
     this.#last.set(key, { sums, own, from: counted ?? this.#last.get(key)?.from });
     return sums;
   }

@@ -3,7 +3,7 @@
  * this list back together with them. So an archive that is not on it has lost its RaftSnapshot that way, and not by a deletion. Pure.
  */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { MAX_DOUBTED, MAX_SEEN, type RaftSnapshotStore, type RecordLedger } from '../../../api/store.ts';
+import { MAX_SEEN, MAX_UNCHECKED_ARCHIVES, type RaftSnapshotStore, type RecordLedger } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -17,7 +17,7 @@ type Entry = NonNullable<RecordLedger['seen']>[number];
 export const idOfRecord = ({ metadata }: Snapshot): string => metadata.uid.slice(0, 8);
 
 /** Whether the snapshot has come back from the past, and its archive has not been seen since. */
-export const isDoubted = (store: RaftSnapshotStore | undefined, snapshot: Snapshot): boolean =>
+export const needsArchiveCheck = (store: RaftSnapshotStore | undefined, snapshot: Snapshot): boolean =>
   store?.status?.records?.doubted?.includes(idOfRecord(snapshot)) ?? false;
 
 /** It begins now, so an upgrade changes no earlier record. But Velero restores snapshots before their store. */
@@ -53,7 +53,7 @@ export function enterRecords(
   );
   if (added.length === 0) return ledger;
   const doubted = [...(ledger.doubted ?? []), ...added.filter(isBroughtBack).map(idOfRecord)];
-  return withDoubted(withEntries(ledger, added.map(entryOf), comparedUntil), doubted);
+  return withArchiveChecks(withEntries(ledger, added.map(entryOf), comparedUntil), doubted);
 }
 
 /** An entry is only ever left out by moving `since` beyond it. */
@@ -61,14 +61,14 @@ export function withEntries(ledger: RecordLedger, entries: readonly Entry[], com
   const byId = new Map([...entries, ...(ledger.seen ?? [])].map((one) => [one.id, one]));
   const all = [...byId.values()].sort((a, b) => a.time.localeCompare(b.time) || a.id.localeCompare(b.id));
   const tooOld = all.at(-MAX_SEEN - 1);
-  const forRoom = tooOld ? timestamp(new Date(Date.parse(tooOld.time) + 1000)) : '';
-  const since = [ledger.since, comparedUntil, forRoom].sort().at(-1)!;
+  const forSpace = tooOld ? timestamp(new Date(Date.parse(tooOld.time) + 1000)) : '';
+  const since = [ledger.since, comparedUntil, forSpace].sort().at(-1)!;
   const seen = all.filter(({ time }) => time >= since);
   return { ...ledger, since, seen: seen.length > 0 ? seen : undefined };
 }
 
-export function withDoubted(ledger: RecordLedger, ids: readonly string[]): RecordLedger {
-  return { ...ledger, doubted: ids.length > 0 ? [...new Set(ids)].slice(-MAX_DOUBTED) : undefined };
+export function withArchiveChecks(ledger: RecordLedger, ids: readonly string[]): RecordLedger {
+  return { ...ledger, doubted: ids.length > 0 ? [...new Set(ids)].slice(-MAX_UNCHECKED_ARCHIVES) : undefined };
 }
 
 /** Whether `after` cannot have come from `before` by the operator's writes. */

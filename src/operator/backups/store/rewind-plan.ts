@@ -11,7 +11,7 @@ import { TAKEN_AT } from '../../resources/labels.ts';
 import type { Sightings } from './archive-marks.ts';
 import { findInheritance, listRolledBack, listUnknown } from './lost-archives.ts';
 import { buildLostRecords, type Namespace } from './lost-records.ts';
-import { idOfRecord, withDoubted, withEntries } from './record-ledger.ts';
+import { idOfRecord, withArchiveChecks, withEntries } from './record-ledger.ts';
 
 type Snapshot = Live<RaftSnapshot>;
 
@@ -31,7 +31,7 @@ export interface RewindObserved extends Namespace {
 
 /** In the order in which it must be carried out. The new records erase the proof of the rewind, so the doubts are written first. */
 export interface RewindPlan {
-  readonly withDoubts: RecordLedger;
+  readonly withChecks: RecordLedger;
   readonly heirs: readonly Snapshot[];
   readonly returned: readonly Snapshot[];
   /** Records whose archives were deleted in the time that is lost. */
@@ -47,31 +47,31 @@ export function planRewind(observed: RewindObserved): RewindPlan {
   const unknown = listUnknown(ledger, recent, snapshots);
   const rolledBack = listRolledBack(unknown, snapshots, observed.watchedSince);
   const { lost, heirs } = findInheritance(store, earlier, snapshots, observed.account);
-  const doubted = listDoubted(ledger, own, presenceOf, rolledBack.length > 0);
+  const unchecked = listNeedingCheck(ledger, own, presenceOf, rolledBack.length > 0);
   const good = [
     ...own.filter((one) => isSound(one) && presenceOf(one) === 'Stored').map(describeRecord),
     ...[...rolledBack, ...earlier].filter(isGood).map(describeArchive),
   ];
   // A copy that was made again has the same time.
   const isSuperseded = ({ cluster, time }: Dated) => good.some((one) => one.cluster === cluster && one.time >= time);
-  const withDoubts = withDoubted(ledger, doubted.map(idOfRecord));
+  const withChecks = withArchiveChecks(ledger, unchecked.map(idOfRecord));
   const entries = unknown.map(({ held, facts }) => ({ id: idOfArchive(held.key), time: facts!.record!.time }));
   return {
-    withDoubts,
+    withChecks,
     heirs,
     returned: buildLostRecords(store, [...rolledBack, ...lost], observed),
-    dropped: doubted.filter(
+    dropped: unchecked.filter(
       (one) =>
         one.metadata.deletionTimestamp === undefined &&
         (presenceOf(one) === 'Missing' || isMarkedMissing(one)) &&
         isSuperseded(describeRecord(one)),
     ),
-    ledger: withEntries(withDoubts, entries),
+    ledger: withEntries(withChecks, entries),
   };
 }
 
 /** The doubt ends once the archive is seen, so that a later loss is reported. */
-function listDoubted(
+function listNeedingCheck(
   ledger: RecordLedger,
   own: readonly Snapshot[],
   presenceOf: (one: Snapshot) => Presence | undefined,

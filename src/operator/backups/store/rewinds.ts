@@ -17,7 +17,7 @@ import { same } from '../../runtime/manifests.ts';
 import { deleteCascading, writeStatus } from '../../runtime/writes.ts';
 import { awaitedSince, awaitsDeleted, createRecords } from './existing-archives.ts';
 import { buildDeletedRecords } from './lost-records.ts';
-import { enterRecords, hasGoneBack, isDoubted } from './record-ledger.ts';
+import { enterRecords, hasGoneBack, needsArchiveCheck } from './record-ledger.ts';
 import { planRewind, type RewindPlan } from './rewind-plan.ts';
 import type { StoreFinding } from './store-plan.ts';
 
@@ -71,9 +71,11 @@ export class Rewinds {
     }
     const own = views.snapshots.byIndex('store', key);
     const written = await this.#write(store, enterRecords(store, own, new Date(clock.now()), watched.comparedUntil));
-    const doubted = own.filter((one) => isDoubted(written, one) && judgeArchive(one)).map((one) => one.metadata.uid);
-    if (doubted.some((uid) => !watched.asked?.has(uid))) this.#lookAgain(key);
-    watched.asked = new Set(doubted);
+    const unchecked = own
+      .filter((one) => needsArchiveCheck(written, one) && judgeArchive(one))
+      .map((one) => one.metadata.uid);
+    if (unchecked.some((uid) => !watched.asked?.has(uid))) this.#lookAgain(key);
+    watched.asked = new Set(unchecked);
     return written;
   }
 
@@ -150,7 +152,7 @@ export class Rewinds {
 
   async #carryOut(store: Store, plan: RewindPlan, log: Log): Promise<Settled> {
     const { client, events } = this.#deps;
-    const doubting = await this.#write(store, plan.withDoubts);
+    const doubting = await this.#write(store, plan.withChecks);
     for (const heir of plan.heirs) await this.#markHeir(store, heir);
     const made = await createRecords(this.#deps, plan.returned, log);
     for (const one of plan.dropped) await deleteCascading(client, raftSnapshot, refOf(keyOf(one)), one.metadata.uid);

@@ -7,7 +7,7 @@ import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts'
 import { type Contents, measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
 import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import type { Store } from '../../../archives/stores/store.ts';
-import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { parseStoredArchive, type StoredArchive } from '../../../archives/stores/survey-archives.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
@@ -15,7 +15,7 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';
 import { awaitedSince } from './existing-archives.ts';
-import type { Counted, HeldByStores, OwnArchives } from './own-archives.ts';
+import type { Counted, OwnArchives, StoreTotals } from './own-archives.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { openBucket } from './store-look.ts';
 
@@ -43,15 +43,15 @@ export interface Count {
 export class ContentsPolls {
   readonly #deps: Dependencies;
   readonly #secrets: StoreSecrets;
-  readonly #held: HeldByStores;
+  readonly #totals: StoreTotals;
   readonly #polls: Polls<Count | undefined>;
   /** Changes are many more objects than archives, so they have their own pace. `dueAt`: on the monotonic clock. */
   readonly #changes = new Map<Key, { readonly generation?: number; readonly bytes?: number; readonly dueAt: number }>();
 
-  constructor(deps: Dependencies, secrets: StoreSecrets, held: HeldByStores, wake: (key: Key) => void) {
+  constructor(deps: Dependencies, secrets: StoreSecrets, totals: StoreTotals, wake: (key: Key) => void) {
     this.#deps = deps;
     this.#secrets = secrets;
-    this.#held = held;
+    this.#totals = totals;
     this.#polls = new Polls({
       clock: deps.clock,
       everyMs: ({ value, failures }) => {
@@ -90,8 +90,8 @@ export class ContentsPolls {
     if (!opened) return undefined;
     try {
       const lookedAt = this.#deps.clock.now();
-      const own = this.#held.own(key, store);
-      const only = (archive: HeldArchive) => !this.#isUnsettled(archive, store, own);
+      const own = this.#totals.own(key, store);
+      const only = (archive: StoredArchive) => !this.#isUnsettled(archive, store, own);
       const expected = listExpected(this.#deps.views.snapshots.byIndex('store', key));
       const { contents, presence } = await takeInventory(opened, store.metadata.namespace ?? '', expected, {
         before,
@@ -127,7 +127,7 @@ export class ContentsPolls {
   }
 
   /** Whether an archive is just being written or deleted. Its RaftSnapshot will tell when that is done. */
-  #isUnsettled({ key, namespace, snapshot }: HeldArchive, store: Live<RaftSnapshotStore>, own: OwnArchives): boolean {
+  #isUnsettled({ key, namespace, snapshot }: StoredArchive, store: Live<RaftSnapshotStore>, own: OwnArchives): boolean {
     const record = this.#deps.views.snapshots.get(keyOf({ namespace, name: snapshot }));
     if (record?.spec.storeName !== store.metadata.name || Object.hasOwn(own, record.metadata.uid)) return false;
     return keyOfArchive(record) === key;
@@ -154,8 +154,8 @@ async function otherNamespaces(
   let seen = 0;
   try {
     for await (const object of store.list('', { signal })) {
-      const held = heldAs(object);
-      if (held) found.add(held.namespace);
+      const totals = parseStoredArchive(object);
+      if (totals) found.add(totals.namespace);
       seen += 1;
       if (seen === MAX_SEEN || found.size === MAX_NAMED) break;
     }

@@ -32,13 +32,13 @@ import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { KeyChecks } from './key-checks.ts';
 import { planUnrecorded } from './other-writers.ts';
-import { type Counted, HeldByStores } from './own-archives.ts';
+import { type Counted, StoreTotals } from './own-archives.ts';
 import { Rewinds } from './rewinds.ts';
 import { checkedStore, hashStore } from './store-check.ts';
+import { type JobInputs, type Looked, type Report, StoreCheckJobs } from './store-check-jobs.ts';
 import { ContentsPolls } from './store-contents.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { addTrial, lookAt } from './store-look.ts';
-import { type JobInputs, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
 import {
   archivesOf,
   hasReachedPlace,
@@ -88,12 +88,12 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     wake,
   });
   const awaited = new Awaited(views);
-  const held = new HeldByStores(views);
-  const contents = new ContentsPolls(deps, secrets, held, wake);
-  const byJob = new LooksByJob(deps, STORE_CONTROLLER, awaited, reportJob);
+  const totals = new StoreTotals(views);
+  const contents = new ContentsPolls(deps, secrets, totals, wake);
+  const byJob = new StoreCheckJobs(deps, STORE_CONTROLLER, awaited, reportJob);
   const keys = new KeyChecks(deps, secrets, wake);
   const countAgain = (key: Key) => {
-    byJob.doubt(key);
+    byJob.markStale(key);
     contents.forget(key);
     wake(key);
   };
@@ -105,7 +105,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const lookedAt = new Map<Key, string>();
   const countedByJob = new WeakMap<object, Counted>();
   /** Stores that a snapshot has had trouble with since their last check. */
-  const doubted = new Set<Key>();
+  const stale = new Set<Key>();
   /** What has last asked for a check of each store out of turn. */
   const requests = new Map<Key, { readonly asked?: string; readonly failedAt?: string }>();
 
@@ -131,7 +131,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     );
     if (version === undefined) return {};
     // The Secret with the keys is the last reference.
-    if (keys.follow(key, store, version.split(',').at(-1))) byJob.doubt(key);
+    if (keys.follow(key, store, version.split(',').at(-1))) byJob.markStale(key);
     keys.followAccess(key, store, version);
     if (!reference) {
       statusPolls.ask(key, []);
@@ -185,7 +185,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     byJob.leave(key);
     if (looked.finding.kind === 'ready') {
       const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(store)) ?? {};
-      const sums = held.now(key, store, counted);
+      const sums = totals.now(key, store, counted);
       const finding = { ...looked.finding, ...seen, contents: sums && { ...counted?.contents, ...sums } };
       await report(store, finding, looked, context);
       return {};
@@ -206,15 +206,15 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const before = requests.get(key) ?? request;
     if (before.asked !== request.asked) keys.readAgain(key);
     if (!same(before, request)) {
-      doubt(key);
+      markStale(key);
       contents.forget(key);
     }
     requests.set(key, request);
   }
 
-  function doubt(key: Key): void {
-    byJob.doubt(key);
-    doubted.add(key);
+  function markStale(key: Key): void {
+    byJob.markStale(key);
+    stale.add(key);
     statusPolls.refresh(key);
   }
 
@@ -229,7 +229,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const asked = { recent: rewinds.ask(store), keyQuestion: keys.questionOf(key) };
     const result = await byJob.reconcile(key, store, context, { ...found, ...asked });
     const now = views.stores.get(key);
-    const sums = now && held.now(key, now);
+    const sums = now && totals.now(key, now);
     const status: RaftSnapshotStoreStatus | undefined = now &&
       sums && { ...now.status, archives: archivesOf(sums, now) };
     if (now && status && !same(status, now.status))
@@ -240,7 +240,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   async function look(key: Key, store: Live<RaftSnapshotStore>, version: string, signal: AbortSignal): Promise<Looked> {
     const at = `${store.metadata.uid} ${store.metadata.generation} ${version}`;
     const last = lookedAt.get(key) === at ? statusPolls.answers(key).get('look')?.value : undefined;
-    const reached = await lookAt(deps, store, secrets, signal, doubted.delete(key) ? undefined : last?.finding);
+    const reached = await lookAt(deps, store, secrets, signal, stale.delete(key) ? undefined : last?.finding);
     const finding = await addTrial(deps, store, secrets, signal, { finding: reached, id: hashStore(store, version) });
     const before = last?.failures ?? 0;
     const failures = finding.kind === 'ready' ? 0 : before + 1;
@@ -320,7 +320,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     // A Job that had room for no archive would be followed by another like it.
     const left = earlier.length > 0 ? earlierLeft : undefined;
     const status: RaftSnapshotStoreStatus = { ...written.status, ...advanceSearch(written, earlierChanges, left) };
-    if (status.earlierSearch?.left) byJob.doubt(keyOf(written));
+    if (status.earlierSearch?.left) byJob.markStale(keyOf(written));
     await writeStatus(client, raftSnapshotStore, views.stores, written, status);
   }
 
@@ -340,23 +340,23 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   async function reportJob(...[store, finding, next, context]: Parameters<Report>): Promise<void> {
     const key = keyOf(store);
     if ('triedKeys' in finding) keys.leaveToJob(key, finding.triedKeys);
-    else if (finding.kind === 'ready' && keys.needsAnotherJob(key, store)) byJob.doubt(key);
+    else if (finding.kind === 'ready' && keys.needsAnotherJob(key, store)) byJob.markStale(key);
     // The operator's own verdict on a volume without a key stands.
     if (statusPolls.answer(key, 'look')?.value?.finding.kind === 'refused') return;
     const found = finding.kind === 'ready' ? finding.contents : undefined;
     if (!found) return report(store, finding, next, context);
     // The result of a Job is reported more than once, but counted only at the first time.
-    const count = countedByJob.get(found) ?? { sums: found, own: held.own(key, store) };
+    const count = countedByJob.get(found) ?? { sums: found, own: totals.own(key, store) };
     countedByJob.set(found, count);
-    const sums = held.now(key, store, count);
+    const sums = totals.now(key, store, count);
     return report(store, { ...finding, contents: { ...found, ...sums } } as StoreFinding, next, context);
   }
 
   function forget(key: Key): void {
     references.forget(key);
     statusPolls.ask(key, []);
-    for (const memory of [byJob, awaited, contents, held, keys, rewinds]) memory.forget(key);
-    for (const memory of [lookedAt, doubted, requests]) memory.delete(key);
+    for (const memory of [byJob, awaited, contents, totals, keys, rewinds]) memory.forget(key);
+    for (const memory of [lookedAt, stale, requests]) memory.delete(key);
   }
 
   const isUsableNow = (key: Key): boolean => {
@@ -399,7 +399,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     },
     recheck(snapshot) {
       for (const key of awaited.storesOf(snapshot)) {
-        doubt(key);
+        markStale(key);
         wake(key);
       }
     },

@@ -37,7 +37,7 @@ const foreign = new Set([
   'helm.sh/release.v1',
 ]);
 /** Types for another use, unless the label says otherwise. */
-const doubtful = new Set(['kubernetes.io/basic-auth', 'kubernetes.io/ssh-auth']);
+const foreignTypes = new Set(['kubernetes.io/basic-auth', 'kubernetes.io/ssh-auth']);
 
 export function judgeSecret(wanted: StoreSecret, secret: Live<Secret>, allowed: StoreSecrets): SecretVerdict {
   const { name, variables, fields = {}, oneOf, sealed = false } = wanted;
@@ -46,7 +46,7 @@ export function judgeSecret(wanted: StoreSecret, secret: Live<Secret>, allowed: 
   if (foreign.has(type)) return refuse(`its type is ${type}`);
   if (metadata.labels?.[MANAGED_BY] === 'raftsman') return refuse('it holds certificates or passwords of Raftsman');
   const labelled = metadata.labels?.[STORE_CREDENTIALS] === 'true';
-  if (!labelled && doubtful.has(type)) return refuse(`its type is ${type}`, true);
+  if (!labelled && foreignTypes.has(type)) return refuse(`its type is ${type}`, true);
   const named = Object.entries(variables).flatMap(([variable, key]) => (key === undefined ? [] : [{ variable, key }]));
   // Some values are sent as they are, such as the ID of a key. Then only the usual names of the keys show that the Secret is
   // meant for a store.

@@ -15,7 +15,7 @@ import {
   type StoreTrial,
 } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { isDoubtAboutReading } from '../../../archives/stores/credential-rights.ts';
+import { isNoteAboutReading } from '../../../archives/stores/credential-rights.ts';
 import type { KeyTrial } from '../../../archives/stores/key-trial.ts';
 import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import { backoffMs } from '../../../base/backoff.ts';
@@ -31,7 +31,7 @@ import {
   whyUnprotected,
   withSecretName,
 } from '../../resources/stores/store-readiness.ts';
-import { describeFault, describeVersions, withRoomCure } from '../../resources/stores/trial-words.ts';
+import { describeFault, describeVersions, withFullStoreCure } from '../../resources/stores/trial-words.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Sightings } from './archive-marks.ts';
@@ -259,7 +259,7 @@ function judgeReached(
   const fault = describeFault(trial);
   if (trial.fault === 'Saves') return no(TRIAL_FAILED, `${location}: ${fault}. Snapshots and restores try it anyway`);
   const hasRead = trial.ranges !== undefined;
-  const standing = notes.filter((one) => !(hasRead && isDoubtAboutReading(one)));
+  const standing = notes.filter((one) => !(hasRead && isNoteAboutReading(one)));
   const sentences = [`${location} can be used`, fault, ...standing, describeVersions(trial)];
   return { status: 'True', reason: 'Reachable', message: sentences.filter(Boolean).join('. ') };
 }
@@ -328,7 +328,7 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
     case 'refused':
       return no(
         reasons[finding.code] ?? 'CheckFailed',
-        withRoomCure(withSecretName(store, finding.message), finding.code, {
+        withFullStoreCure(withSecretName(store, finding.message), finding.code, {
           namespace: store.metadata.namespace,
           trial,
         }),

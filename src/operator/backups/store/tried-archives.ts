@@ -13,37 +13,37 @@ const knownSince = ({ metadata, status }: Snapshot): string =>
 
 export class TriedArchives {
   /** The snapshots whose archives may have other keys, by their UIDs. */
-  #doubted = new Map<string, Snapshot>();
+  #untrusted = new Map<string, Snapshot>();
   /** The UIDs of those that need no further read. */
   readonly #done = new Set<string>();
   readonly #results = new Map<string, KeyResult>();
 
   /** `untilTime`: what `readUntilTime` has returned for these keys before the operator started. */
-  constructor(doubted: readonly Snapshot[], untilTime = '') {
-    for (const snapshot of doubted) if (knownSince(snapshot) <= untilTime) this.#done.add(snapshot.metadata.uid);
-    this.follow(doubted);
+  constructor(untrusted: readonly Snapshot[], untilTime = '') {
+    for (const snapshot of untrusted) if (knownSince(snapshot) <= untilTime) this.#done.add(snapshot.metadata.uid);
+    this.follow(untrusted);
   }
 
   /** Returns whether one of them is new. An archive that was missing or cold is new when it returns. */
-  follow(doubted: readonly Snapshot[]): boolean {
-    const before = this.#doubted;
-    this.#doubted = new Map(doubted.map((snapshot) => [snapshot.metadata.uid, snapshot]));
-    for (const uid of before.keys()) if (!this.#doubted.has(uid)) this.#forget(uid);
-    return doubted.some(({ metadata }) => !before.has(metadata.uid));
+  follow(untrusted: readonly Snapshot[]): boolean {
+    const before = this.#untrusted;
+    this.#untrusted = new Map(untrusted.map((snapshot) => [snapshot.metadata.uid, snapshot]));
+    for (const uid of before.keys()) if (!this.#untrusted.has(uid)) this.#forget(uid);
+    return untrusted.some(({ metadata }) => !before.has(metadata.uid));
   }
 
   get isEmpty(): boolean {
-    return this.#doubted.size === 0;
+    return this.#untrusted.size === 0;
   }
 
   /** The keys of the archives that are still to be read. */
   listUnread(): string[] {
-    return [...this.#doubted].flatMap(([uid, snapshot]) => (this.#done.has(uid) ? [] : archiveOf(snapshot)));
+    return [...this.#untrusted].flatMap(([uid, snapshot]) => (this.#done.has(uid) ? [] : archiveOf(snapshot)));
   }
 
   /** `results`: by the keys of the archives. Without `isFinal`, they count, but the archives are read once more. */
   record(results: ReadonlyMap<string, KeyResult>, isFinal = true): void {
-    for (const [uid, snapshot] of this.#doubted) {
+    for (const [uid, snapshot] of this.#untrusted) {
       const result = results.get(archiveOf(snapshot));
       if (result === undefined) continue;
       this.#results.set(uid, result);
@@ -52,14 +52,14 @@ export class TriedArchives {
   }
 
   listResults(): { archives: string[]; results: KeyResult[] } {
-    const archives = [...this.#results.keys()].map((uid) => archiveOf(this.#doubted.get(uid)!));
+    const archives = [...this.#results.keys()].map((uid) => archiveOf(this.#untrusted.get(uid)!));
     return { archives, results: [...this.#results.values()] };
   }
 
   /** Undefined while an archive lacks its result. */
   readUntilTime(): string | undefined {
-    if (this.#done.size < this.#doubted.size || [...this.#results.values()].includes(null)) return undefined;
-    return [...this.#doubted.values()].map(knownSince).sort().at(-1);
+    if (this.#done.size < this.#untrusted.size || [...this.#results.values()].includes(null)) return undefined;
+    return [...this.#untrusted.values()].map(knownSince).sort().at(-1);
   }
 
   forgetRefused(): void {

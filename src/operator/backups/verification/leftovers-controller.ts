@@ -17,14 +17,14 @@ import { type Key, keyOf, type Live, type ResourceType, refOf } from '../../../k
 import type { PodSpec } from '../../../kube/shapes.ts';
 import { byLabel, type Dependencies, selections, type Views } from '../../resources/dependencies.ts';
 import { CLUSTER, isMember } from '../../resources/labels.ts';
-import { clusterNames, mayBeProofName } from '../../resources/names.ts';
+import { clusterNames, mayBeVerificationName } from '../../resources/names.ts';
 import { secretNames } from '../../resources/tls/certificates.ts';
 import { warning } from '../../runtime/event-words.ts';
 import type { ControllerDefinition, ReconcileContext } from '../../runtime/runtime-types.ts';
 import { findOwnerKind, hasNoClaim, isWithoutTest, listToDelete, type Namesakes } from './leftovers.ts';
 
 /** Velero creates the disk first, and it is deleted at once. For this long it is still the proof for the objects that follow. */
-const PROOF_LASTS_MS = HOUR_MS;
+const EVIDENCE_LASTS_MS = HOUR_MS;
 
 export function observeNamesakes(views: Views, key: Key): Namesakes {
   const { namespace, name } = refOf(key);
@@ -72,7 +72,7 @@ export function leftoversController({
   }
 
   async function isOfTest(key: Key, found: Namesakes, { now, signal }: ReconcileContext): Promise<boolean> {
-    for (const [one, at] of provenAt) if (now - at > PROOF_LASTS_MS) provenAt.delete(one);
+    for (const [one, at] of provenAt) if (now - at > EVIDENCE_LASTS_MS) provenAt.delete(one);
     const kind = findOwnerKind(found);
     if (kind === 'user') provenAt.delete(key);
     else if (kind === 'test' || (await hasMemberWithoutClaim(key, found, signal))) provenAt.set(key, now);
@@ -81,7 +81,7 @@ export function leftoversController({
 
   async function reconcile(key: Key, context: ReconcileContext) {
     const { namespace, name } = refOf(key);
-    if (!mayBeProofName(name)) return {};
+    if (!mayBeVerificationName(name)) return {};
     const found = observeNamesakes(views, key);
     if (found.cluster && isWithoutTest(found.cluster)) {
       const message = `this cluster is left from a restore test that no longer exists. Run: kubectl delete raftcluster ${name} -n ${namespace}`;
@@ -120,7 +120,7 @@ export function leftoversController({
     watches: kinds.map((kind: ResourceType) => ({
       kind,
       selector: managed,
-      keys: (object) => byLabel(CLUSTER)(object).filter((key) => mayBeProofName(refOf(key).name)),
+      keys: (object) => byLabel(CLUSTER)(object).filter((key) => mayBeVerificationName(refOf(key).name)),
     })),
     workers: 1,
     reconcile,

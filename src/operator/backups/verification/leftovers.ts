@@ -6,8 +6,8 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../kube/objects.ts';
 import type { PodSpec } from '../../../kube/shapes.ts';
-import { clusterMarks, isFromVelero, isLasting, PROOF } from '../../resources/labels.ts';
-import { DISK, proofName } from '../../resources/names.ts';
+import { clusterMarks, isFromVelero, isLasting, VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
+import { DISK, verificationName } from '../../resources/names.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
 
 export interface Found {
@@ -30,8 +30,8 @@ export const hasNoClaim = (pod: Pick<PodSpec, 'volumes'> | undefined): boolean =
   pod?.volumes?.some(({ name, emptyDir }) => name === DISK && emptyDir !== undefined) ?? false;
 
 function isMarked(name: string, metadata: Pick<KubeObject['metadata'], 'labels'> | undefined): boolean {
-  const snapshot = metadata?.labels?.[PROOF];
-  return snapshot !== undefined && proofName(snapshot) === name;
+  const snapshot = metadata?.labels?.[VERIFIED_SNAPSHOT];
+  return snapshot !== undefined && verificationName(snapshot) === name;
 }
 
 /** Whose the objects are, as far as the cluster, the StatefulSet and the disks tell. One of a user's outweighs all of a test's. */

@@ -13,7 +13,7 @@ import { quantity } from '../../../kube/quantity.ts';
 import type { JobServer } from '../../resources/jobs/job-manifest.ts';
 import { mergeInherited } from '../../resources/pods/inheritance.ts';
 import { mergePodTemplates } from '../../resources/pods/pod-template-merge.ts';
-import type { ProofObserved } from './verification-types.ts';
+import type { VerificationObserved } from './verification-types.ts';
 
 const GIBIBYTE = 2 ** 30;
 /** The smallest disk, if there is no spec of a cluster that says how large it has to be. */
@@ -26,7 +26,7 @@ const MAX_QUOTA = 2 ** 40;
  * Pods of a proof run where those of the cluster may. They have none of the labels by which Services and users recognize
  * members. They do not have the cluster's priority either, so that no other pod has to make room for them.
  */
-export function podsOfProof({ cluster, policy }: Pick<ProofObserved, 'cluster' | 'policy'>): PodTemplate {
+export function podsOfVerification({ cluster, policy }: Pick<VerificationObserved, 'cluster' | 'policy'>): PodTemplate {
   const {
     metadata: _,
     topologySpreadConstraints: __,
@@ -37,13 +37,13 @@ export function podsOfProof({ cluster, policy }: Pick<ProofObserved, 'cluster' |
   return mergePodTemplates(pods, priorityClassName === undefined ? {} : { priorityClassName });
 }
 
-type Seen = Pick<ProofObserved, 'cluster' | 'policy' | 'snapshot' | 'store'>;
+type Seen = Pick<VerificationObserved, 'cluster' | 'policy' | 'snapshot' | 'store'>;
 
 export function throwAwaySpec(observed: Seen): AsWritten<NewClusterSpec> {
   const { cluster, policy } = observed;
   const { storage, resources } = policy?.spec.verification ?? {};
   const own = ownSpec(cluster);
-  const size = storage?.size ?? own?.storage.size ?? roomFor(cluster?.status?.sizeBytes);
+  const size = storage?.size ?? own?.storage.size ?? sizeDiskFor(cluster?.status?.sizeBytes);
   const storageClassName = storage?.storageClassName ?? own?.storage.storageClassName;
   const inheritedMetadata = mergeInherited(cluster?.spec, observed.store?.spec);
   return {
@@ -56,14 +56,14 @@ export function throwAwaySpec(observed: Seen): AsWritten<NewClusterSpec> {
       retention: { whenScaled: 'Delete', whenDeleted: 'Delete' },
     },
     networkPolicy: { enabled: own?.networkPolicy.enabled ?? true, clients: [] },
-    podTemplate: mergePodTemplates(podsOfProof(observed), resources === undefined ? {} : { resources }),
+    podTemplate: mergePodTemplates(podsOfVerification(observed), resources === undefined ? {} : { resources }),
   };
 }
 
 const ownSpec = (cluster: AnyCluster | undefined): NewClusterSpec | undefined =>
   cluster && !isExternal(cluster) ? cluster.spec : undefined;
 
-const roomFor = (bytes = 0): string => `${Math.max(MIN_GIBIBYTES, Math.ceil((DISK_FACTOR * bytes) / GIBIBYTE))}Gi`;
+const sizeDiskFor = (bytes = 0): string => `${Math.max(MIN_GIBIBYTES, Math.ceil((DISK_FACTOR * bytes) / GIBIBYTE))}Gi`;
 
 /** The engine of the cluster, in the version that its members run, whatever the default is now. Users stay as the archive has them. */
 function engineOf({ cluster, snapshot }: Seen, { engine }: NewClusterSpec): AsWritten<NewClusterSpec['engine']> {

@@ -8,8 +8,8 @@ import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { missingKeys } from './verification-outcome.ts';
-import { provenBad, provenGood, type Running, underProof, VERIFIED } from './verification-status.ts';
-import type { ProofAction, ProofObserved, ProofPlan } from './verification-types.ts';
+import { isBeingVerified, provenBad, provenGood, type Running, VERIFIED } from './verification-status.ts';
+import type { VerificationAction, VerificationObserved, VerificationPlan } from './verification-types.ts';
 
 /** Reasons of a proof that continues by itself. With any other, a user may have to do something. */
 const goesOn = new Set([PROVING, 'Waiting']);
@@ -18,21 +18,26 @@ const goesOn = new Set([PROVING, 'Waiting']);
 const TURN_MS = 60_000;
 
 export function planCondition(
-  { snapshot }: ProofObserved,
+  { snapshot }: VerificationObserved,
   running: Running,
   reason: string,
   message: string,
   now: Date,
-): ProofAction[] {
-  const status = underProof(snapshot, running, reason, message, now);
-  const actions: ProofAction[] = same(status, snapshot.status) ? [] : [{ kind: 'status', status }];
+): VerificationAction[] {
+  const status = isBeingVerified(snapshot, running, reason, message, now);
+  const actions: VerificationAction[] = same(status, snapshot.status) ? [] : [{ kind: 'status', status }];
   const before = findCondition(snapshot.status?.conditions, VERIFIED);
   if (!goesOn.has(reason) && before?.reason !== reason)
     actions.push({ kind: 'event', event: warning(reason, 'Prove', message) });
   return actions;
 }
 
-export function isGood({ snapshot, jobs }: ProofObserved, reason: string, message: string, now: Date): ProofPlan {
+export function isGood(
+  { snapshot, jobs }: VerificationObserved,
+  reason: string,
+  message: string,
+  now: Date,
+): VerificationPlan {
   return {
     actions: [
       { kind: 'status', status: provenGood(snapshot, reason, message, now) },
@@ -43,7 +48,12 @@ export function isGood({ snapshot, jobs }: ProofObserved, reason: string, messag
 }
 
 /** The archive does not hold what it should. */
-export function isBad({ snapshot, jobs }: ProofObserved, reason: string, message: string, now: Date): ProofPlan {
+export function isBad(
+  { snapshot, jobs }: VerificationObserved,
+  reason: string,
+  message: string,
+  now: Date,
+): VerificationPlan {
   return {
     actions: [
       { kind: 'status', status: provenBad(snapshot, reason, message, now) },
@@ -55,11 +65,11 @@ export function isBad({ snapshot, jobs }: ProofObserved, reason: string, message
 
 /** Undefined if the archive holds all that its policy expects. `where`: the archive, in words. */
 export function lacksKeys(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   where: string,
   counts: readonly number[],
   now: Date,
-): ProofPlan | undefined {
+): VerificationPlan | undefined {
   const missing = missingKeys(observed.policy?.spec.verification?.expect ?? [], counts);
   if (missing.length === 0) return undefined;
   const message = `${where} is whole, but does not hold what spec.verification.expect asks for: ${missing.join('; ')}`;
@@ -67,12 +77,12 @@ export function lacksKeys(
 }
 
 /** Why the proof cannot begin yet: its store is not ready, or too many other proofs are running. */
-export function heldUp(
-  observed: ProofObserved,
+export function explainWait(
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
   now: Date,
-): ProofPlan | undefined {
+): VerificationPlan | undefined {
   const found = storeFor('read', store, store.metadata);
   if (found.reason) {
     const message = `${found.message}. The archive is verified once it is`;

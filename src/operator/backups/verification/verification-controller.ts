@@ -13,8 +13,8 @@ import {
   selections,
 } from '../../resources/dependencies.ts';
 import { OwnedJobs } from '../../resources/jobs/owned-jobs.ts';
-import { isMember, POLICY, PROOF } from '../../resources/labels.ts';
-import { proofName } from '../../resources/names.ts';
+import { isMember, POLICY, VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
+import { verificationName } from '../../resources/names.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { Polls } from '../../runtime/polls.ts';
@@ -30,10 +30,10 @@ import { listInTheWay } from './leftovers.ts';
 import { observeNamesakes } from './leftovers-controller.ts';
 import { chooseDisk } from './verification-disk.ts';
 import { wantedKeys } from './verification-outcome.ts';
-import { planProof } from './verification-plan.ts';
-import type { Counts, ProofObserved } from './verification-types.ts';
+import { planVerification } from './verification-plan.ts';
+import type { Counts, VerificationObserved } from './verification-types.ts';
 
-const PROOF_CONTROLLER = 'proof';
+const VERIFICATION_CONTROLLER = 'proof';
 
 /** How many archives are proven at the same time, whatever policies ask for. */
 const AT_ONCE = 3;
@@ -41,17 +41,17 @@ const AT_ONCE = 3;
 /** Counting millions of keys takes a member a moment. */
 const COUNT = { timeoutMs: 60_000, againMs: 10_000 } as const;
 
-export interface ProofController {
+export interface VerificationController {
   readonly definition: ControllerDefinition<RaftSnapshot>;
   close(): void;
 }
 
-export function proofController(deps: Dependencies): ProofController {
+export function verificationController(deps: Dependencies): VerificationController {
   const { client, views } = deps;
   const own = new OwnedJobs<RaftSnapshot>(deps, {
-    controller: PROOF_CONTROLLER,
+    controller: VERIFICATION_CONTROLLER,
     index: 'proof',
-    names: [proofName],
+    names: [verificationName],
     isDone: ({ status }) => status?.verification?.running === undefined,
   });
   const places = new Places(AT_ONCE, (key) => isProving(views.snapshots.get(key)).length > 0);
@@ -61,16 +61,17 @@ export function proofController(deps: Dependencies): ProofController {
     everyMs: ({ failures }) => (failures > 0 ? COUNT.againMs : undefined),
     timeoutMs: COUNT.timeoutMs,
     concurrency: AT_ONCE,
-    wake: (key) => deps.manager.enqueue(PROOF_CONTROLLER, key),
+    wake: (key) => deps.manager.enqueue(VERIFICATION_CONTROLLER, key),
   });
 
   /** Counts the expected keys in the restored cluster, once its data have been compared. */
   function countsOf(
     key: Key,
-    { restore, target, policy }: Pick<ProofObserved, 'restore' | 'target' | 'policy'>,
+    { restore, target, policy }: Pick<VerificationObserved, 'restore' | 'target' | 'policy'>,
   ): Counts {
     const expected = policy?.spec.verification?.expect ?? [];
-    const isThere = target?.metadata.labels?.[PROOF] !== undefined && isTrue(restore?.status?.conditions, 'Complete');
+    const isThere =
+      target?.metadata.labels?.[VERIFIED_SNAPSHOT] !== undefined && isTrue(restore?.status?.conditions, 'Complete');
     const members = isThere ? views.pods.byIndex('cluster', keyOf(target)).filter(isMember) : [];
     const endpoint = members.flatMap((pod) => deps.certificates.endpoint(target!, pod) ?? [])[0];
     const wanted = wantedKeys(expected);
@@ -84,19 +85,19 @@ export function proofController(deps: Dependencies): ProofController {
   /** A test's restore that has come back from a backup without its owner cannot continue, and holds the name that the next one needs. */
   async function deleteLeftRestore(key: Key, signal: AbortSignal): Promise<void> {
     const { namespace, name } = refOf(key);
-    const ref = { namespace, name: proofName(name) };
+    const ref = { namespace, name: verificationName(name) };
     const restore = views.restores.get(keyOf(ref));
-    if (restore && isOrphan(restore, { [PROOF]: name }))
+    if (restore && isOrphan(restore, { [VERIFIED_SNAPSHOT]: name }))
       await deleteCascading(client, raftRestore, ref, restore.metadata.uid, signal);
   }
 
-  function observe(snapshot: Live<RaftSnapshot>): ProofObserved {
+  function observe(snapshot: Live<RaftSnapshot>): VerificationObserved {
     const { metadata, spec } = snapshot;
     const key = keyOf(snapshot);
     const policyName = metadata.labels?.[POLICY];
     const policy = policyName === undefined ? undefined : views.policies.get(keyBeside(snapshot, policyName));
-    const restore = views.restores.get(keyBeside(snapshot, proofName(metadata.name)));
-    const target = views.clusters.get(keyBeside(snapshot, proofName(metadata.name)));
+    const restore = views.restores.get(keyBeside(snapshot, verificationName(metadata.name)));
+    const target = views.clusters.get(keyBeside(snapshot, verificationName(metadata.name)));
     const proving = views.snapshots.cache.byIndex('proof', PROVING).map(keyOf);
     return {
       ...own.of(snapshot),
@@ -104,7 +105,7 @@ export function proofController(deps: Dependencies): ProofController {
       policy,
       restore,
       target,
-      leftovers: listInTheWay(observeNamesakes(views, keyBeside(snapshot, proofName(metadata.name)))),
+      leftovers: listInTheWay(observeNamesakes(views, keyBeside(snapshot, verificationName(metadata.name)))),
       counts: countsOf(key, { restore, target, policy }),
       cluster: anyCluster(views, keyBeside(snapshot, spec.clusterName)),
       store: views.stores.get(keyBeside(snapshot, spec.storeName)),
@@ -117,7 +118,7 @@ export function proofController(deps: Dependencies): ProofController {
       return await prove(key, context);
     } finally {
       const next = places.next();
-      if (next !== undefined) deps.manager.enqueue(PROOF_CONTROLLER, next);
+      if (next !== undefined) deps.manager.enqueue(VERIFICATION_CONTROLLER, next);
     }
   }
 
@@ -132,7 +133,7 @@ export function proofController(deps: Dependencies): ProofController {
       return {};
     }
     const observed = observe(snapshot);
-    return own.carryOut(snapshot, planProof(observed, new Date(now)), context, async (action, current) => {
+    return own.carryOut(snapshot, planVerification(observed, new Date(now)), context, async (action, current) => {
       switch (action.kind) {
         case 'status':
           return writeStatus(client, raftSnapshot, views.snapshots, current, action.status);
@@ -153,7 +154,7 @@ export function proofController(deps: Dependencies): ProofController {
 
   return {
     definition: {
-      name: PROOF_CONTROLLER,
+      name: VERIFICATION_CONTROLLER,
       kind: raftSnapshot,
       selector: selections(deps.namespace).own,
       watches: watchesOf(deps),
@@ -171,13 +172,13 @@ export function proofController(deps: Dependencies): ProofController {
 function watchesOf({ namespace, views }: Dependencies): Watch[] {
   const { own, managed } = selections(namespace);
   return [
-    { kind: jobs, selector: managed, keys: byLabel(PROOF) },
-    { kind: pods, selector: managed, keys: byLabel(PROOF) },
-    watch({ kind: raftRestore, selector: own, keys: byLabel(PROOF) }),
+    { kind: jobs, selector: managed, keys: byLabel(VERIFIED_SNAPSHOT) },
+    { kind: pods, selector: managed, keys: byLabel(VERIFIED_SNAPSHOT) },
+    watch({ kind: raftRestore, selector: own, keys: byLabel(VERIFIED_SNAPSHOT) }),
     watch({
       kind: raftCluster,
       selector: own,
-      keys: byLabel(PROOF),
+      keys: byLabel(VERIFIED_SNAPSHOT),
       changed: (before, after) => before.metadata.deletionTimestamp !== after.metadata.deletionTimestamp,
     }),
     watch({
@@ -225,7 +226,7 @@ export class Places {
   isFree(key: Key, since: string | undefined, proving: readonly Key[]): boolean {
     for (const one of proving) this.#taken.add(one);
     this.#taken.delete(key);
-    const free = this.#hasRoom();
+    const free = this.#hasFreePlace();
     this.#waiting.delete(key);
     if (since === undefined) return free;
     // A proof that does not use its slot loses it at the next look.
@@ -236,11 +237,11 @@ export class Places {
 
   /** The snapshot that has waited longest, if a slot is free. */
   next(): Key | undefined {
-    if (this.#waiting.size === 0 || !this.#hasRoom()) return undefined;
+    if (this.#waiting.size === 0 || !this.#hasFreePlace()) return undefined;
     return [...this.#waiting].reduce((first, one) => (one[1] < first[1] ? one : first))[0];
   }
 
-  #hasRoom(): boolean {
+  #hasFreePlace(): boolean {
     for (const one of this.#taken) if (!this.#isProving(one)) this.#taken.delete(one);
     return this.#taken.size < this.#max;
   }

@@ -8,7 +8,7 @@ import type { Manifest } from '../../../kube/objects.ts';
 import { NO_CLAIM } from '../../resources/labels.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import { throwAwaySpec } from './throw-away-cluster.ts';
-import type { ProofObserved } from './verification-types.ts';
+import type { VerificationObserved } from './verification-types.ts';
 
 /** Volumes of such a class are made by hand. Each has its own reclaim policy, by default `Retain`. */
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
@@ -17,7 +17,7 @@ const DEFAULT_MARKS = [
   'storageclass.beta.kubernetes.io/is-default-class',
 ];
 
-type Seen = Pick<ProofObserved, 'cluster' | 'policy' | 'snapshot'>;
+type Seen = Pick<VerificationObserved, 'cluster' | 'policy' | 'snapshot'>;
 
 /** Records the choice on the test's RaftRestore, so that it holds if the class changes or the operator restarts. */
 export async function chooseDisk(

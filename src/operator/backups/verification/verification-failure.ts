@@ -8,7 +8,7 @@ import { MAX_CAUSE } from '../../../api/verification.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import { planCondition } from './verification-conditions.ts';
 import type { Running } from './verification-status.ts';
-import type { ProofObserved, ProofPlan } from './verification-types.ts';
+import type { VerificationObserved, VerificationPlan } from './verification-types.ts';
 
 /** One accident, such as the drain of a node, can end several tries within this time. */
 const ACCIDENT_MS = 10 * MINUTE_MS;
@@ -34,12 +34,12 @@ const patienceMs = { ProofRefused: ACCIDENT_MS, Waiting: 60 * MINUTE_MS } as con
 
 /** No try can begin, so none would ever fail. */
 export function planBlocked(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   running: Running,
   reason: keyof typeof patienceMs,
   message: string,
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const { since, tried = since, next = tried, failure } = running;
   const leftMs = Date.parse(next) + patienceMs[reason] - now.getTime();
   if (leftMs > 0) return { actions: planCondition(observed, running, reason, message, now), requeueAfterMs: leftMs };

@@ -10,14 +10,14 @@ import { checksumFlag, keyFlag, literal } from '../../../engines/member-containe
 import { controllerOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, ManifestOf } from '../../../kube/shapes.ts';
 import { type JobServer, jobManifest } from '../../resources/jobs/job-manifest.ts';
-import { MANAGED_BY, NOT_BACKED_UP, PROOF } from '../../resources/labels.ts';
-import { proofName } from '../../resources/names.ts';
-import { podsOfProof, throwAwayServer, throwAwaySpec } from './throw-away-cluster.ts';
+import { MANAGED_BY, NOT_BACKED_UP, VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
+import { verificationName } from '../../resources/names.ts';
+import { podsOfVerification, throwAwayServer, throwAwaySpec } from './throw-away-cluster.ts';
 import { wantedKeys } from './verification-outcome.ts';
-import type { ProofAction, ProofObserved } from './verification-types.ts';
+import type { VerificationAction, VerificationObserved } from './verification-types.ts';
 
 function job(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   verb: Extract<Verb, 'verify' | 'note' | 'try'>,
   args: readonly string[],
@@ -26,24 +26,27 @@ function job(
   const { snapshot, settings } = observed;
   const { metadata, spec } = snapshot;
   return jobManifest({
-    name: proofName(metadata.name),
+    name: verificationName(metadata.name),
     namespace: metadata.namespace ?? 'default',
     owner: ownedBy(snapshot),
     cluster: spec.clusterName,
     component: 'proof',
-    labels: { [PROOF]: metadata.name },
+    labels: { [VERIFIED_SNAPSHOT]: metadata.name },
     verb,
     args,
     store: store.spec,
     storeName: store.metadata.name,
-    worksFor: { podTemplate: podsOfProof(observed), inheritedMetadata: observed.cluster?.spec.inheritedMetadata },
+    worksFor: {
+      podTemplate: podsOfVerification(observed),
+      inheritedMetadata: observed.cluster?.spec.inheritedMetadata,
+    },
     server,
     settings,
   });
 }
 
 /** Reads the whole archive, and records beside it that it was proven. With mode Restore, a server takes it first. */
-export function readingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>): JobManifest {
+export function readingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { key = '', checksum, engine, verification } = observed.snapshot.status ?? {};
   if (verification?.running?.mode === 'Restore' && isProduct(engine)) {
     const expected = observed.policy?.spec.verification?.expect ?? [];
@@ -61,24 +64,24 @@ export function readingJob(observed: ProofObserved, store: Live<RaftSnapshotStor
 }
 
 /** Builds the archive's state from the snapshot before it and the archived changes. */
-export function rebuildingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>): JobManifest {
+export function rebuildingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { key = '', checksum, engine } = observed.snapshot.status ?? {};
   const ofEngine = engine === undefined ? [] : [`--engine=${engine}`];
   return job(observed, store, 'verify', [keyFlag(key), ...checksumFlag(checksum), ...ofEngine, '--rebuild']);
 }
 
 /** Records beside the archive that a cluster was started from it. */
-export function notingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>, time: string): JobManifest {
+export function notingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>, time: string): JobManifest {
   const { key = '', sizeBytes = 0, givenUpBy: _, heldFor: _held, ...known } = observed.snapshot.status ?? {};
   const facts = factsText({ ...known, sizeBytes, verification: { mode: 'Restore', time } }).trimEnd();
   return job(observed, store, 'note', [keyFlag(key), `--facts=${facts}`]);
 }
 
 /** Names the archive by its key, so that this archive is restored, and not a copy of it. */
-export function proofRestore(observed: ProofObserved): ManifestOf<AsWritten<RaftRestore['spec']>> {
+export function buildTestRestore(observed: VerificationObserved): ManifestOf<AsWritten<RaftRestore['spec']>> {
   const { snapshot } = observed;
   const { metadata, spec, status } = snapshot;
-  const name = proofName(metadata.name);
+  const name = verificationName(metadata.name);
   const { key, checksum } = status ?? {};
   return {
     apiVersion,
@@ -86,7 +89,7 @@ export function proofRestore(observed: ProofObserved): ManifestOf<AsWritten<Raft
     metadata: {
       name,
       namespace: metadata.namespace ?? 'default',
-      labels: { [MANAGED_BY]: 'raftsman', [PROOF]: metadata.name, ...NOT_BACKED_UP },
+      labels: { [MANAGED_BY]: 'raftsman', [VERIFIED_SNAPSHOT]: metadata.name, ...NOT_BACKED_UP },
       ownerReferences: [ownedBy(snapshot)],
     },
     spec: {
@@ -97,18 +100,18 @@ export function proofRestore(observed: ProofObserved): ManifestOf<AsWritten<Raft
 }
 
 /** The restore that was created for this proof. A user's restore may have the same name. */
-export function ownRestore({ snapshot, restore }: ProofObserved): ProofObserved['restore'] {
+export function ownRestore({ snapshot, restore }: VerificationObserved): VerificationObserved['restore'] {
   return restore && controllerOf(restore)?.uid === snapshot.metadata.uid ? restore : undefined;
 }
 
-export function withoutJobs({ jobs }: ProofObserved): ProofAction[] {
+export function withoutJobs({ jobs }: VerificationObserved): VerificationAction[] {
   return jobs
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ metadata: { name, uid } }) => ({ kind: 'deleteJob', name, uid }));
 }
 
 /** Deletes the restore. Kubernetes deletes its cluster with it. */
-export function withoutRestore(observed: ProofObserved): ProofAction[] {
+export function withoutRestore(observed: VerificationObserved): VerificationAction[] {
   const restore = ownRestore(observed);
   if (!restore || restore.metadata.deletionTimestamp !== undefined) return [];
   return [{ kind: 'deleteRestore', name: restore.metadata.name, uid: restore.metadata.uid }];

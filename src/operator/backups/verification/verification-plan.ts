@@ -2,7 +2,7 @@
 
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { ProofMode } from '../../../api/verification.ts';
+import type { VerificationMode } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isOfOriginal } from '../../resources/backups/archive-ownership.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
@@ -11,16 +11,16 @@ import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { withoutJobs, withoutRestore } from './verification-jobs.ts';
 import { hasArchive, markAbandoned, markWanted } from './verification-status.ts';
-import type { ProofAction, ProofObserved, ProofPlan } from './verification-types.ts';
+import type { VerificationAction, VerificationObserved, VerificationPlan } from './verification-types.ts';
 import { planReading } from './verify-by-reading.ts';
 import { planRestoreTest } from './verify-by-restore.ts';
-import { planChangesProof } from './verify-changes.ts';
+import { planChangesVerification } from './verify-changes.ts';
 
 /** The ways to prove an archive that a user can ask for. */
-const modes: readonly ProofMode[] = ['Checksum', 'Restore'];
+const modes: readonly VerificationMode[] = ['Checksum', 'Restore'];
 const knownModes = modes.join(' or ');
 
-export function planProof(observed: ProofObserved, now: Date): ProofPlan {
+export function planVerification(observed: VerificationObserved, now: Date): VerificationPlan {
   const { snapshot, store } = observed;
   const { storeName } = snapshot.spec;
   const running = snapshot.status?.verification?.running;
@@ -31,21 +31,26 @@ export function planProof(observed: ProofObserved, now: Date): ProofPlan {
   if (found.reason === 'StoreNotFound') return planAbandoned(observed, found.message, now);
   const answered = failure?.needsYou && planAnswer(observed, running.mode, failure.message, now);
   if (answered) return answered;
-  const ofChanges = planChangesProof(observed, found.store, running, now);
+  const ofChanges = planChangesVerification(observed, found.store, running, now);
   if (ofChanges) return ofChanges;
   // The Job itself starts a server of Vault, Nomad or Consul.
   const needsCluster = running.mode === 'Restore' && !isProduct(snapshot.status?.engine);
   return (needsCluster ? planRestoreTest : planReading)(observed, found.store, running, now);
 }
 
-function planAbandoned(observed: ProofObserved, why: string, now: Date): ProofPlan {
+function planAbandoned(observed: VerificationObserved, why: string, now: Date): VerificationPlan {
   const event = warning('ProofAbandoned', 'Prove', `the archive cannot be verified: ${why}`);
   const status = { kind: 'status', status: markAbandoned(observed.snapshot, why, now) } as const;
   return { actions: [status, { kind: 'event', event }, ...planRemovals(observed)] };
 }
 
 /** A person answers a proof that cannot run: by a new request, since the next try may be hours away, or by no longer asking for it. */
-function planAnswer(observed: ProofObserved, mode: ProofMode, cause: string, now: Date): ProofPlan | undefined {
+function planAnswer(
+  observed: VerificationObserved,
+  mode: VerificationMode,
+  cause: string,
+  now: Date,
+): VerificationPlan | undefined {
   const { snapshot, policy } = observed;
   const request = requestOf(snapshot);
   if (request?.mode === mode)
@@ -55,7 +60,7 @@ function planAnswer(observed: ProofObserved, mode: ProofMode, cause: string, now
 }
 
 /** No proof is running: starts one if a user has asked for it. */
-function planRequested(observed: ProofObserved, now: Date): ProofPlan {
+function planRequested(observed: VerificationObserved, now: Date): VerificationPlan {
   const { snapshot, jobs } = observed;
   const request = isOfOriginal(snapshot) ? undefined : requestOf(snapshot);
   // An operator that was stopped right after the verdict has left the restored cluster.
@@ -73,7 +78,7 @@ function planRequested(observed: ProofObserved, now: Date): ProofPlan {
   };
 }
 
-function planRemovals(observed: ProofObserved): ProofAction[] {
+function planRemovals(observed: VerificationObserved): VerificationAction[] {
   return [...withoutJobs(observed), ...withoutRestore(observed)];
 }
 
@@ -81,7 +86,7 @@ interface Request {
   /** As it was written, cut to what the status can hold. */
   readonly text: string;
   /** Undefined: its first word is no known mode. */
-  readonly mode: ProofMode | undefined;
+  readonly mode: VerificationMode | undefined;
 }
 
 /** The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a new request. */
@@ -91,7 +96,7 @@ function requestOf({ metadata, status }: Live<RaftSnapshot>): Request | undefine
   return { text, mode: modeOf(text) };
 }
 
-function modeOf(annotation = ''): ProofMode | undefined {
+function modeOf(annotation = ''): VerificationMode | undefined {
   const [word = ''] = annotation
     .trim()
     .toLowerCase()

@@ -2,12 +2,12 @@
 import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { ProofMode, SnapshotProofs } from '../../../api/verification.ts';
+import type { SnapshotVerification, VerificationMode } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 
 export const VERIFIED = 'Verified';
 
-export type Running = NonNullable<SnapshotProofs['running']>;
+export type Running = NonNullable<SnapshotVerification['running']>;
 
 /** Whether the snapshot has an archive that can be proven. */
 export function hasArchive({ metadata, status }: Live<RaftSnapshot>): boolean {
@@ -18,10 +18,10 @@ export function hasArchive({ metadata, status }: Live<RaftSnapshot>): boolean {
 
 type VerifiedCondition = Omit<Observation, 'type' | 'observedGeneration'>;
 
-function withProofs(
+function withVerification(
   { metadata, status }: Live<RaftSnapshot>,
   verdict: VerifiedCondition,
-  verification: SnapshotProofs,
+  verification: SnapshotVerification,
   now: Date,
 ): RaftSnapshotStatus {
   const observed = { ...verdict, type: VERIFIED, observedGeneration: metadata.generation };
@@ -30,27 +30,27 @@ function withProofs(
 }
 
 /** The archive is being proven, or about to be. Its snapshot is not deleted meanwhile. */
-export function underProof(
+export function isBeingVerified(
   snapshot: Live<RaftSnapshot>,
   running: Running,
   reason: string,
   message: string,
   now: Date,
 ): RaftSnapshotStatus {
-  const proofs = { ...snapshot.status?.verification, running };
-  return withProofs(snapshot, { status: 'Unknown', reason, message }, proofs, now);
+  const verification = { ...snapshot.status?.verification, running };
+  return withVerification(snapshot, { status: 'Unknown', reason, message }, verification, now);
 }
 
 /** The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does. */
 export function markWanted(
   snapshot: Live<RaftSnapshot>,
-  mode: ProofMode,
+  mode: VerificationMode,
   now: Date,
   request?: string,
 ): RaftSnapshotStatus {
   // Only a result ends the report of a failure.
   const failure = snapshot.status?.verification?.running?.failure;
-  const status = underProof(
+  const status = isBeingVerified(
     snapshot,
     { mode, since: timestamp(now), ...(failure && { failure }) },
     'Waiting',
@@ -74,7 +74,7 @@ export function provenGood(
     ...(running?.mode === 'Restore' && restoreSeconds > 0 && { restoreSeconds }),
     time: timestamp(now),
   };
-  return withProofs(snapshot, { status: 'True', reason, message }, good, now);
+  return withVerification(snapshot, { status: 'True', reason, message }, good, now);
 }
 
 export function provenBad(
@@ -84,7 +84,7 @@ export function provenBad(
   now: Date,
 ): RaftSnapshotStatus {
   const { running: _, ...proofs } = snapshot.status?.verification ?? {};
-  return withProofs(snapshot, { status: 'False', reason, message }, proofs, now);
+  return withVerification(snapshot, { status: 'False', reason, message }, proofs, now);
 }
 
 /** The proof can never have a result, so the previous result counts again. */
@@ -94,7 +94,7 @@ export function markAbandoned(snapshot: Live<RaftSnapshot>, why: string, now: Da
   if (proofs.time !== undefined) {
     const reason = proofs.mode === 'Checksum' ? 'ChecksumRight' : 'Restored';
     const message = `the archive was good at ${proofs.time}; a later verification had no result: ${why}`;
-    return withProofs(snapshot, { status: 'True', reason, message }, proofs, now);
+    return withVerification(snapshot, { status: 'True', reason, message }, proofs, now);
   }
   const conditions = status?.conditions?.filter(({ type }) => type !== VERIFIED);
   return { ...status, conditions, verification: proofs };

@@ -9,7 +9,7 @@ import type { JobsObserved } from '../../resources/jobs/job-state.ts';
 import type { OwnerAction } from '../../resources/jobs/owned-jobs.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 
-export interface ProofObserved extends JobsObserved {
+export interface VerificationObserved extends JobsObserved {
   readonly snapshot: Live<RaftSnapshot>;
   /** The policy of the snapshot, while it exists. It says which resources a proof may use. */
   readonly policy?: Live<RaftSnapshotPolicy>;
@@ -33,10 +33,10 @@ export interface Counts {
   readonly error?: string;
 }
 
-export type ProofAction =
+export type VerificationAction =
   | OwnerAction
   | { readonly kind: 'status'; readonly status: RaftSnapshotStatus }
   | { readonly kind: 'createRestore'; readonly restore: Manifest }
   | { readonly kind: 'deleteRestore'; readonly name: string; readonly uid: string };
 
-export type ProofPlan = Plan<ProofAction>;
+export type VerificationPlan = Plan<VerificationAction>;

@@ -11,28 +11,28 @@ import { isArchiveResult, type ProductComparison } from '../../../archives/contr
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { currentJob, remedy, withCure } from '../../resources/jobs/job-state.ts';
-import { proofName } from '../../resources/names.ts';
+import { verificationName } from '../../resources/names.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
-import { counted, entries, heldWords } from '../../resources/words/units.ts';
+import { counted, describeContents, entries } from '../../resources/words/units.ts';
 import { nextTry } from '../../runtime/retry.ts';
-import { heldUp, isBad, isGood, lacksKeys, planCondition } from './verification-conditions.ts';
+import { explainWait, isBad, isGood, lacksKeys, planCondition } from './verification-conditions.ts';
 import { planBlocked, withFailure } from './verification-failure.ts';
 import { readingJob } from './verification-jobs.ts';
 import { listDifferences, verdictOf } from './verification-outcome.ts';
 import type { Running } from './verification-status.ts';
-import type { ProofObserved, ProofPlan } from './verification-types.ts';
+import type { VerificationObserved, VerificationPlan } from './verification-types.ts';
 
-export const PROOF_RECHECK_MS = 1_000;
+export const VERIFICATION_RECHECK_MS = 1_000;
 
 export function planReading(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const { snapshot } = observed;
   const { status } = snapshot;
-  const [job, state] = currentJob(observed, [proofName(snapshot.metadata.name)], now);
+  const [job, state] = currentJob(observed, [verificationName(snapshot.metadata.name)], now);
   if (!job || !state) return planStart(observed, store, running, now);
   const { name, uid, deletionTimestamp } = job.metadata;
   const again = { actions: [{ kind: 'deleteJob', name, uid }] } as const;
@@ -51,7 +51,7 @@ export function planReading(
     case 'running':
       return { actions: planCondition(observed, running, PROVING, `${where} is being read and checked`, now) };
     case 'ending':
-      return { actions: [], requeueAfterMs: PROOF_RECHECK_MS };
+      return { actions: [], requeueAfterMs: VERIFICATION_RECHECK_MS };
     case 'lost':
       return again;
     case 'succeeded': {
@@ -62,11 +62,11 @@ export function planReading(
         return isBad(observed, 'ArchiveChanged', message, now);
       }
       if (state.result.comparison) return judgeProductRestore(observed, where, state.result.comparison, now);
-      const held = heldWords(state.result);
+      const contents = describeContents(state.result);
       return isGood(
         observed,
         'ChecksumRight',
-        `${where} was read back whole and is as it was written${held && `: ${held}`}`,
+        `${where} was read back whole and is as it was written${contents && `: ${contents}`}`,
         now,
       );
     }
@@ -101,11 +101,11 @@ export function planReading(
 
 /** A server of Vault, Nomad or Consul has taken the archive. */
 function judgeProductRestore(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   where: string,
   comparison: ProductComparison,
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const { entries: all, missing, missingKinds, counts = [], isPartial } = comparison;
   const { engine, engineVersion } = observed.snapshot.status ?? {};
   const name = isOpenBao(observed.cluster?.status, observed.snapshot.status) ? 'OpenBao' : engine;
@@ -117,10 +117,10 @@ function judgeProductRestore(
   }
   const lacking = lacksKeys(observed, where, counts, now);
   if (lacking) return lacking;
-  const held = isPartial
+  const contents = isPartial
     ? `the first ${entries(all)} that users have stored (the rest is in a form that Raftsman cannot compare)`
     : `its ${entries(all)} that users have stored`;
-  return isGood(observed, 'Restored', `${took}, and held ${held}${describeKeys(engine, comparison)}`, now);
+  return isGood(observed, 'Restored', `${took}, and held ${contents}${describeKeys(engine, comparison)}`, now);
 }
 
 function describeKeys(engine: string | undefined, { isUnsealed, keyring }: ProductComparison): string {
@@ -141,16 +141,21 @@ function describeRecorded({ revision, keys = 0, hash, sizeBytes = 0 }: RaftSnaps
   return `which had ${counted(sizeBytes, 'byte')} with revision ${revision}, ${counted(keys, 'key')} and hash ${hash}`;
 }
 
-function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+function planStart(
+  observed: VerificationObserved,
+  store: Live<RaftSnapshotStore>,
+  running: Running,
+  now: Date,
+): VerificationPlan {
   const { refused } = observed;
-  const held = heldUp(observed, store, running, now);
-  if (held) return held;
+  const contents = explainWait(observed, store, running, now);
+  if (contents) return contents;
   const refusal = 'the Job that reads it cannot be created, and the operator tries again';
   const tried = { ...running, tried: running.tried ?? timestamp(now) };
-  const told =
+  const reporting =
     refused === undefined
       ? planCondition(observed, tried, PROVING, 'the Job that reads it is starting', now)
       : planBlocked(observed, tried, 'ProofRefused', `${refusal}: ${withCure(refused, store.metadata.name)}`, now)
           .actions;
-  return { actions: [...told, { kind: 'createJob', job: readingJob(observed, store) }] };
+  return { actions: [...reporting, { kind: 'createJob', job: readingJob(observed, store) }] };
 }

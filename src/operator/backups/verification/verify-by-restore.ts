@@ -10,16 +10,16 @@ import type { Live } from '../../../kube/objects.ts';
 import { findBlock } from '../../resources/conditions/progress-reasons.ts';
 import { weighRun } from '../../resources/conditions/run-reasons.ts';
 import { PROVING } from '../../resources/dependencies.ts';
-import { PROOF } from '../../resources/labels.ts';
+import { VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
 import { readySince } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/words/units.ts';
 import { MAX_RETRY_MS, retryDelay } from '../../runtime/retry.ts';
-import { heldUp, isBad, isGood, lacksKeys, planCondition } from './verification-conditions.ts';
+import { explainWait, isBad, isGood, lacksKeys, planCondition } from './verification-conditions.ts';
 import { planBlocked, withFailure } from './verification-failure.ts';
-import { notingJob, ownRestore, proofRestore, withoutJobs, withoutRestore } from './verification-jobs.ts';
+import { buildTestRestore, notingJob, ownRestore, withoutJobs, withoutRestore } from './verification-jobs.ts';
 import { listDifferences, verdictOf } from './verification-outcome.ts';
 import type { Running } from './verification-status.ts';
-import type { ProofObserved, ProofPlan } from './verification-types.ts';
+import type { VerificationObserved, VerificationPlan } from './verification-types.ts';
 
 const DEFAULT_MINUTES = 60;
 /** No watch of this controller reports that leftovers are gone. */
@@ -28,11 +28,11 @@ const LEFTOVERS_RECHECK_MS = 5000;
 const NOTICED_MS = 120_000;
 
 export function planRestoreTest(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const restore = ownRestore(observed);
   if (!restore) return planStart(observed, store, running, now);
   if (restore.metadata.deletionTimestamp !== undefined) return { actions: [] };
@@ -55,14 +55,14 @@ export function planRestoreTest(
 }
 
 /** A test also runs out of time if its member was evicted, or if no operator ran. `lateMs`: how long ago its time ended. */
-function wouldTimeOutAgain({ restore, target }: ProofObserved, lateMs: number): boolean {
+function wouldTimeOutAgain({ restore, target }: VerificationObserved, lateMs: number): boolean {
   const { members = [], conditions, quorumLoss } = target?.status ?? {};
   const complete = findCondition(restore?.status?.conditions, 'Complete');
-  const isHeldUp =
+  const isBlocked =
     members.some(({ obstacle }) => obstacle !== undefined) ||
     findBlock(conditions) !== undefined ||
     (complete !== undefined && weighRun(complete.reason).limit === 'none');
-  return isHeldUp || (quorumLoss === undefined && lateMs <= NOTICED_MS);
+  return isBlocked || (quorumLoss === undefined && lateMs <= NOTICED_MS);
 }
 
 /**
@@ -77,7 +77,7 @@ function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): num
 }
 
 /** Messages of the restore name fields of its own spec. Here they name the fields of the policy and of the cluster instead. */
-function translateFieldPaths({ snapshot }: ProofObserved, message: string): string {
+function translateFieldPaths({ snapshot }: VerificationObserved, message: string): string {
   return message
     .replaceAll('spec.target.newCluster.spec.storage.', 'spec.verification.storage.')
     .replace(
@@ -86,7 +86,12 @@ function translateFieldPaths({ snapshot }: ProofObserved, message: string): stri
     );
 }
 
-function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+function planStart(
+  observed: VerificationObserved,
+  store: Live<RaftSnapshotStore>,
+  running: Running,
+  now: Date,
+): VerificationPlan {
   const { target, refused, leftovers = [] } = observed;
   const { next, ...order } = running;
   if (next !== undefined && (readySince(store) ?? '') <= (running.tried ?? '')) {
@@ -94,12 +99,12 @@ function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, runn
     // No wait is longer than this, unless the clock was set back.
     if (waitMs > 0 && waitMs <= MAX_RETRY_MS) return { actions: [], requeueAfterMs: waitMs };
   }
-  const held = heldUp(observed, store, running, now);
-  if (held) return held;
+  const wait = explainWait(observed, store, running, now);
+  if (wait) return wait;
   const earlier = withoutJobs(observed);
   if (earlier.length > 0) return { actions: earlier };
   // The cluster of an earlier try is still being deleted.
-  if (target?.metadata.labels?.[PROOF] !== undefined) {
+  if (target?.metadata.labels?.[VERIFIED_SNAPSHOT] !== undefined) {
     const { name, namespace, ownerReferences, deletionTimestamp } = target.metadata;
     // One that has come back from a backup has no owner, and the operator has no right to delete RaftClusters.
     const cure =
@@ -114,20 +119,20 @@ function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, runn
   }
   const begun = { ...order, tried: refused === undefined ? timestamp(now) : (running.tried ?? timestamp(now)) };
   const refusal = `the RaftRestore for it cannot be created, and the operator tries again: ${refused}`;
-  const told =
+  const reporting =
     refused === undefined
       ? planCondition(observed, begun, PROVING, 'a cluster is being started from the archive', now)
       : planBlocked(observed, begun, 'ProofRefused', refusal, now).actions;
-  return { actions: [...told, { kind: 'createRestore', restore: proofRestore(observed) }] };
+  return { actions: [...reporting, { kind: 'createRestore', restore: buildTestRestore(observed) }] };
 }
 
 /** The data are restored and compared. Undefined while the expected keys are being counted. */
 function judgeRestored(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   { status }: Live<RaftRestore>,
   now: Date,
-): ProofPlan | undefined {
+): VerificationPlan | undefined {
   const { snapshot, policy, counts } = observed;
   const where = `archive "${snapshot.status?.key}" in RaftSnapshotStore "${snapshot.spec.storeName}"`;
   const different = listDifferences(snapshot.status ?? {}, status?.archive ?? {});
@@ -150,12 +155,12 @@ function judgeRestored(
 }
 
 function planFailure(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   { status }: Live<RaftRestore>,
   running: Running,
   message: string,
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const code = status?.failureCode ?? '';
   const verdict = code === 'DATA_DIFFER' ? 'DataDiffer' : verdictOf(code);
   const isCertain = findCondition(status?.conditions, 'Complete')?.reason === 'Rejected';
@@ -166,11 +171,11 @@ function planFailure(
 
 /** The failure says nothing about the archive. The cluster is deleted until the next try. */
 function triesAgain(
-  observed: ProofObserved,
+  observed: VerificationObserved,
   running: Running,
   { why, isCertain }: { readonly why: string; readonly isCertain: boolean },
   now: Date,
-): ProofPlan {
+): VerificationPlan {
   const waitMs = retryDelay(now.getTime() - Date.parse(running.since));
   const next = timestamp(new Date(now.getTime() + waitMs));
   const message = `no cluster could be started from the archive. This does not mean that the archive is bad: the operator tries again at ${next}. Cause: ${why}`;
@@ -181,6 +186,6 @@ function triesAgain(
   return addCleanup(observed, { actions, requeueAfterMs: waitMs });
 }
 
-function addCleanup(observed: ProofObserved, plan: ProofPlan): ProofPlan {
+function addCleanup(observed: VerificationObserved, plan: VerificationPlan): VerificationPlan {
   return { ...plan, actions: [...plan.actions, ...withoutRestore(observed)] };
 }

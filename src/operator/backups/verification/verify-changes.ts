@@ -11,32 +11,32 @@ import { isArchiveResult, type Rebuilt } from '../../../archives/contract/job-re
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { currentJob, remedy } from '../../resources/jobs/job-state.ts';
-import { proofName } from '../../resources/names.ts';
+import { verificationName } from '../../resources/names.ts';
 import { counted } from '../../resources/words/units.ts';
 import { warning } from '../../runtime/event-words.ts';
-import { heldUp, planCondition } from './verification-conditions.ts';
+import { explainWait, planCondition } from './verification-conditions.ts';
 import { planBlocked } from './verification-failure.ts';
 import { ownRestore, rebuildingJob } from './verification-jobs.ts';
-import { type Running, underProof } from './verification-status.ts';
-import type { ProofAction, ProofObserved, ProofPlan } from './verification-types.ts';
-import { PROOF_RECHECK_MS } from './verify-by-reading.ts';
+import { isBeingVerified, type Running } from './verification-status.ts';
+import type { VerificationAction, VerificationObserved, VerificationPlan } from './verification-types.ts';
+import { VERIFICATION_RECHECK_MS } from './verify-by-reading.ts';
 
 type Finding = Pick<Observation, 'status' | 'reason' | 'message'>;
 
 const COMPARING = 'the archived changes that lead to this snapshot are being verified';
 
 /** Undefined if this step is done, or not needed. */
-export function planChangesProof(
-  observed: ProofObserved,
+export function planChangesVerification(
+  observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
   now: Date,
-): ProofPlan | undefined {
+): VerificationPlan | undefined {
   const { snapshot, policy } = observed;
   const hasBegunWithout = running.changes === undefined && (running.tried !== undefined || ownRestore(observed));
   if (running.changes === 'Done' || hasBegunWithout || isProduct(snapshot.status?.engine)) return undefined;
   if (policy?.spec.changes === undefined && running.changes === undefined) return undefined;
-  const [job, state] = currentJob(observed, [proofName(snapshot.metadata.name)], now);
+  const [job, state] = currentJob(observed, [verificationName(snapshot.metadata.name)], now);
   if (!job || !state) return planStart(observed, store, running, now);
   const { name, uid, deletionTimestamp } = job.metadata;
   const again = { actions: [{ kind: 'deleteJob', name, uid }] } as const;
@@ -54,7 +54,7 @@ export function planChangesProof(
     case 'running':
       return { actions: planCondition(observed, running, PROVING, COMPARING, now) };
     case 'ending':
-      return { actions: [], requeueAfterMs: PROOF_RECHECK_MS };
+      return { actions: [], requeueAfterMs: VERIFICATION_RECHECK_MS };
     case 'lost':
       return again;
     case 'succeeded': {
@@ -67,7 +67,12 @@ export function planChangesProof(
   }
 }
 
-function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+function planStart(
+  observed: VerificationObserved,
+  store: Live<RaftSnapshotStore>,
+  running: Running,
+  now: Date,
+): VerificationPlan {
   const { snapshot, policy, refused } = observed;
   // The snapshot's last changes reach the store within this time.
   const delayMs = 2000 * fillChangesDefaults(policy?.spec.changes ?? {}).everySeconds;
@@ -76,23 +81,23 @@ function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, runn
     const text = 'waiting until the changes up to this snapshot are archived';
     return { actions: planCondition(observed, running, 'Waiting', text, now), requeueAfterMs: waitMs };
   }
-  const held = heldUp(observed, store, running, now);
-  if (held) return held;
+  const wait = explainWait(observed, store, running, now);
+  if (wait) return wait;
   const begun: Running = { ...running, changes: 'Running' };
   const refusal = `the Job that verifies changes cannot be created, and the operator tries again: ${refused}`;
-  const told =
+  const reporting =
     refused === undefined
       ? planCondition(observed, begun, PROVING, COMPARING, now)
       : planBlocked(observed, begun, 'ProofRefused', refusal, now).actions;
-  return { actions: [...told, { kind: 'createJob', job: rebuildingJob(observed, store) }] };
+  return { actions: [...reporting, { kind: 'createJob', job: rebuildingJob(observed, store) }] };
 }
 
 /** The proof of the archive takes this step's Job for that of an earlier proof, and deletes it. */
-function planEnd({ snapshot }: ProofObserved, running: Running, finding: Finding, now: Date): ProofPlan {
-  const next = underProof(snapshot, { ...running, changes: 'Done' }, PROVING, 'the archive is verified next', now);
+function planEnd({ snapshot }: VerificationObserved, running: Running, finding: Finding, now: Date): VerificationPlan {
+  const next = isBeingVerified(snapshot, { ...running, changes: 'Done' }, PROVING, 'the archive is verified next', now);
   const observation = { ...finding, type: CHANGES_VERIFIED, observedGeneration: snapshot.metadata.generation };
   const conditions = [...setCondition(next.conditions, observation, now)];
-  const actions: ProofAction[] = [{ kind: 'status', status: { ...next, conditions } }];
+  const actions: VerificationAction[] = [{ kind: 'status', status: { ...next, conditions } }];
   if (finding.status === 'False')
     actions.push({ kind: 'event', event: warning(finding.reason, 'Prove', finding.message) });
   return { actions };
@@ -132,7 +137,7 @@ function judge({ verdict, base, count = 0, detail }: Rebuilt): Finding {
 const notCompared = (message: string): Finding => ({ status: 'Unknown', reason: 'ChangesNotCompared', message });
 
 /** A Job that fails says nothing about the changes, so an earlier bad result stays. */
-function keepAlarm({ snapshot }: ProofObserved, why: string): Finding {
+function keepAlarm({ snapshot }: VerificationObserved, why: string): Finding {
   const earlier = findCondition(snapshot.status?.conditions, CHANGES_VERIFIED);
   if (earlier?.status !== 'False') return notCompared(`the changes could not be verified: ${why}`);
   return { status: 'False', reason: earlier.reason, message: earlier.message };

@@ -77,8 +77,8 @@ function judge(snapshot: ComparedSnapshot, hashes: readonly MemberHash[], last?:
   const { time, clusterId, revision } = snapshot;
   const votes = countVotes(snapshot, hashes);
   // A member that was odd may have sent its data to another. The two must not outvote the last one with the right data.
-  const doubted = last?.clusterId === clusterId ? (last.oddMembers ?? []) : [];
-  const trusted = hashes.filter((one) => one.hash === votes.hash && !doubted.some(({ id }) => id === one.id));
+  const suspected = last?.clusterId === clusterId ? (last.oddMembers ?? []) : [];
+  const trusted = hashes.filter((one) => one.hash === votes.hash && !suspected.some(({ id }) => id === one.id));
   const isDecided = votes.odd.length === 0 || trusted.length >= quorumOf(hashes.length);
   const { hash, odd } = isDecided ? votes : { hash: undefined, odd: hashes };
   const facts = { time, clusterId, revision, hash };

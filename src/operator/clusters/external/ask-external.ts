@@ -18,7 +18,7 @@ export async function askExternal(
   if ('obstacle' in seen) return { waitsFor: seen.obstacle.message };
   const access = polls.access(cluster);
   const names = new Map(seen.members.map(({ id, name }) => [id, name]));
-  const asked = seen.members.map(async ({ id, url, elusive }): Promise<Present[]> => {
+  const answers = seen.members.map(async ({ id, url, elusive }): Promise<Present[]> => {
     if (url === undefined) return [];
     const endpoint: Endpoint = { url, ...access };
     const status = await engine.status(endpoint, { signal, timeoutMs: ASK_TIMEOUT_MS }).catch(() => undefined);
@@ -26,7 +26,7 @@ export async function askExternal(
     const name = status && (status.memberId === id || elusive !== undefined) && names.get(status.memberId);
     return name ? [{ name, endpoint, status }] : [];
   });
-  const met = (await Promise.all(asked)).flat();
+  const met = (await Promise.all(answers)).flat();
   const elusive = new Map(seen.members.flatMap((one) => (one.elusive === undefined ? [] : [[one.id, one.elusive]])));
   const isOwn = ({ status, endpoint }: Present) =>
     seen.members.some(({ id, url }) => id === status.memberId && url === endpoint.url);

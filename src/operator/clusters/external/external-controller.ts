@@ -59,7 +59,7 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     // Only members that are compacted must not have two RaftClusters.
     const twin = 'clusterId' in seen && seen.led === undefined ? twinOf(deps, cluster, seen.clusterId) : undefined;
     // While the twin is not certain, the old status stays as well.
-    const isTold = twin !== undefined && (twin.isCertain || isTwinRecorded(twin.name, cluster));
+    const isReported = twin !== undefined && (twin.isCertain || isTwinRecorded(twin.name, cluster));
     const backups = {
       cluster,
       snapshots: views.snapshots.cache.byIndex('cluster', key),
@@ -69,7 +69,7 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
       {
         ...backups,
         seen,
-        twin: isTold ? twin.name : undefined,
+        twin: isReported ? twin.name : undefined,
         certificate: external.access(cluster)?.tls?.cert,
         operator: settings.operator,
         holderEnded: holderEnded(cluster, views),

@@ -366,9 +366,9 @@ export async function act(
         return labelPod(client, memory, namespace, action, now);
       case 'shrink': {
         // Asks the members for their list again, not a cache: Kubernetes may delete disks together with the pods above the new size.
-        const proof = await proveSize(deps, cluster, action.replicas, signal);
-        if (proof === 'done') await apply('statefulSet', action.object);
-        else if (typeof proof === 'object') postponed = proof;
+        const evidence = await proveSize(deps, cluster, action.replicas, signal);
+        if (evidence === 'done') await apply('statefulSet', action.object);
+        else if (typeof evidence === 'object') postponed = evidence;
         return;
       }
       case 'withdraw': {

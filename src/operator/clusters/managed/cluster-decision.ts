@@ -27,7 +27,7 @@ import { findHibernationBlock, withoutFatalRestart } from './members/deleted-cla
 import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
 import { type NewDisks, planNewDisks, presentAsOne } from './members/new-disks.ts';
-import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts';
+import { isFrozen, judgeQuorum, quorumLoss, unfit } from './members/quorum.ts';
 import { withRemount } from './members/read-only-mount.ts';
 import { foreignDisk, listKeptDisks } from './objects/cluster-ownership.ts';
 import { bornWith, hasOtherMarks, planDisks } from './objects/disks.ts';
@@ -107,7 +107,7 @@ function awaitVolumes({ pods }: ClusterObserved): ClusterWork | undefined {
 
 function planLossAndUpdate(observed: ClusterObserved, facts: ClusterFacts, membership: MembershipPlan, now: Date) {
   const loss = lossOf(observed, facts, membership, now);
-  return { loss, update: updateOf(observed, facts, isFrozen(loss) || membership.hasDiverged === true, now) };
+  return { loss, update: updateOf(observed, facts, isFrozen(loss) || membership.hasForcedOutMember === true, now) };
 }
 
 /** An update that does not wait for learners. One that needs a snapshot or a downgrade first is no cure. */
@@ -128,7 +128,7 @@ function lossOf(
   if (cluster.spec.replicas === 0 || ownership.blocked?.reason === NAMESPACE_COPY) return undefined;
   // These members will bring their data.
   if (pods.some(isBeingFilled)) return undefined;
-  if (replacement?.lineage && proofOfQuorum(members) !== 'serves') return cluster.status?.quorumLoss;
+  if (replacement?.lineage && judgeQuorum(members) !== 'serves') return cluster.status?.quorumLoss;
   const [newest] = snapshots.filter(isSound).sort(newestFirst);
   const storeName = newest && (chooseChanges(policies, now.getTime())?.store ?? newest.spec.storeName);
   const onUsedClaims = members.map(({ name }) => name).filter((name) => hasUsedClaim(disks, name));

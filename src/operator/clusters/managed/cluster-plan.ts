@@ -39,7 +39,7 @@ import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
 import type { ClusterStep, ClusterWork } from './cluster-step.ts';
 import { planAgreeingLabels } from './members/agreeing-members.ts';
-import { heldOn, mayGo } from './members/listed-members.ts';
+import { mayGo, readMemberOnDisk } from './members/listed-members.ts';
 import { newcomersOf } from './members/membership.ts';
 import { timeUntilStuck, WAKES_MS } from './members/quorum.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
@@ -380,7 +380,7 @@ function extraDisks({ cluster, children, disks }: ClusterObserved, { size, list 
   const running = children.statefulSet?.spec.replicas;
   if (list === undefined || running === undefined || cluster.status?.keptAside?.length) return [];
   const inUse = diskNames(cluster.metadata.name, Math.max(size, running, cluster.spec.replicas));
-  const hasLeft = (disk: Live<PersistentVolumeClaim>) => isExtraDisk(disk) && heldOn(disk)?.as === 'left';
+  const hasLeft = (disk: Live<PersistentVolumeClaim>) => isExtraDisk(disk) && readMemberOnDisk(disk)?.as === 'left';
   return disks
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && !inUse.includes(metadata.name))
     .filter((disk) => disk.metadata.deletionTimestamp === undefined && (hasLeft(disk) || isBlank(disk)))

@@ -40,7 +40,7 @@ import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import { strangerWords } from './members/listed-members.ts';
-import { awaitsKubelet, isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
+import { awaitsKubelet, isBeingReplaced, isHopeless, isStuck, judgeQuorum } from './members/quorum.ts';
 import { largestDisk } from './objects/disks.ts';
 import { alarmsOf, defined, evenness, leadership, roleOf, SEE_READY, type StatusReport } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
@@ -216,7 +216,7 @@ function findHungSince({ name, state, mayHang }: MemberObserved, input: StatusIn
   // A defragmentation may take ten minutes.
   if (status?.operation?.type === 'Compaction') return undefined;
   const { hungSince } = status?.members?.find((member) => member.name === name) ?? {};
-  const begins = state === 'Hung' && proofOfQuorum(input.members) === 'serves';
+  const begins = state === 'Hung' && judgeQuorum(input.members) === 'serves';
   return hungSince ?? (begins ? timestamp(input.now) : undefined);
 }
 
@@ -273,12 +273,12 @@ function statusFacts(input: StatusInput, ready: number, leader: string | undefin
     ...(input.loss ? [] : strangers.map(strangerWords)),
   ];
   const quorum = quorumOf(input.formed ? (input.voters?.length ?? input.size) + strangers.length : replicas);
-  const proof = proofOfQuorum(members);
+  const evidence = judgeQuorum(members);
   // Members that the operator cannot reach may serve all the same. If another member knows a leader, they do.
   const up = members.filter(({ pod }) => pod !== undefined && podReady(pod)).length;
   const agree = members.filter((member) => member.ready || hasJustJoined(member, input)).length;
   const writable =
-    agree >= quorum || (up >= quorum && proof === 'serves') ? 'yes' : proof === 'unknown' ? 'unknown' : 'no';
+    agree >= quorum || (up >= quorum && evidence === 'serves') ? 'yes' : evidence === 'unknown' ? 'unknown' : 'no';
   const why = [...(input.loss ? [input.loss.message] : []), ...down].map((cause) => `; ${cause}`).join('');
   return {
     input,
@@ -421,7 +421,7 @@ function readyCondition(facts: StatusFacts): ConditionBody {
   return { status: 'False', reason: formed ? missing : 'MembersStarting', message: `${serve}${rest}` };
 }
 
-const heldUpBy = ({ reason, message, advice }: Progress): ProgressBody => ({
+const blockedBy = ({ reason, message, advice }: Progress): ProgressBody => ({
   status: 'False',
   reason,
   message,
@@ -431,7 +431,7 @@ const heldUpBy = ({ reason, message, advice }: Progress): ProgressBody => ({
 function progressing({ input, serve, why }: StatusFacts): ProgressBody {
   const { blocked, formed, waiting, observed, operation, outdated, loss } = input;
   const { refused, cluster } = observed;
-  if (blocked) return heldUpBy(blocked);
+  if (blocked) return blockedBy(blocked);
   if (isReplaced(input) && refused === undefined) return { status: 'True', ...replacing(input) };
   if (cluster.spec.paused)
     return {
@@ -452,7 +452,7 @@ function progressing({ input, serve, why }: StatusFacts): ProgressBody {
       reason: 'QuorumLost',
       message: `the operator changes no member before a majority answers; ${SEE_READY}`,
     };
-  if (waiting) return heldUpBy(waiting);
+  if (waiting) return blockedBy(waiting);
   if (!formed && !hibernates(input)) return { status: 'True', reason: 'StartingMembers', message: `${serve}${why}` };
   if (operation) {
     const reason = operation.type === 'Update' ? 'ReplacingMembers' : operation.type;

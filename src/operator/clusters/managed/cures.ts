@@ -15,7 +15,7 @@ import type { UpdatePlan } from './updates/cluster-update.ts';
 /** The default of `nearQuota.percent`. */
 const NEAR_QUOTA_PERCENT = 80;
 /** The scheduler's words for a pod that might fit where another one has just ended. */
-const NEEDS_ROOM = /Insufficient|Too many pods|anti-affinity|topology spread|free ports|max volume count/;
+const NODE_IS_FULL = /Insufficient|Too many pods|anti-affinity|topology spread|free ports|max volume count/;
 
 /** How an update passes learners that cannot start. */
 export interface Bypass {
@@ -62,7 +62,7 @@ export function findBypass(observed: ClusterObserved, facts: ClusterFacts, now: 
   // A StatefulSet cannot leave out a lower ordinal.
   const competes = ({ ordinal, pod }: MemberObserved) => {
     const why = pod && obstacleOf(pod);
-    return ordinal < replicas && (why === undefined || NEEDS_ROOM.test(why));
+    return ordinal < replicas && (why === undefined || NODE_IS_FULL.test(why));
   };
   return idle.some(competes) ? undefined : { members, replicas };
 }
@@ -114,6 +114,6 @@ export function withCures(
 function mayDisarm(observed: ClusterObserved): boolean {
   const isForbidden = observed.related?.policies.some(({ spec }) => 'disarm' in spec && !spec.disarm);
   const isDiskFull = [...statusesIn(observed.views).values()].some(({ room }) => room?.isDiskFull);
-  const hasRoom = !isDiskFull && usedPercent(observed) <= DISARM_BELOW_PERCENT;
-  return hasSpaceAlarm(observed.cluster) && !isForbidden && hasRoom;
+  const isBelowLimits = !isDiskFull && usedPercent(observed) <= DISARM_BELOW_PERCENT;
+  return hasSpaceAlarm(observed.cluster) && !isForbidden && isBelowLimits;
 }

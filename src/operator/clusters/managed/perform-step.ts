@@ -37,7 +37,7 @@ import {
   type Postponed,
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
-import { type HeldMember, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
+import { type MemberOnDisk, markFor, readMemberOnDisk, strangersIn, strangerWords } from './members/listed-members.ts';
 import { readEndOfRemoved } from './members/removed-data.ts';
 import { formatGrowth, isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
@@ -348,8 +348,8 @@ async function releaseDisk(
   const disk = deps.views.disks.get(keyOf(ref));
   if (!disk) return;
   const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
-  const held = isOlder ? undefined : heldOn(disk);
-  if (held && (held.memberId !== id || held.as !== 'in')) return;
+  const onDisk = isOlder ? undefined : readMemberOnDisk(disk);
+  if (onDisk && (onDisk.memberId !== id || onDisk.as !== 'in')) return;
   const isLearner = list.some((one) => one.id === id && one.isLearner);
   const verdicts = readVerdicts(deps, cluster, member, isLearner);
   const endsOnItsData = verdicts.includes('removed') || verdicts.includes('corrupt');
@@ -359,7 +359,7 @@ async function releaseDisk(
   // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
   if (isOlder && !hasOwnData && !isGivenUp) return;
   // The kubelet may restart this pod as the next learner. If the disk went then, that learner would be lost too, and so on for ever.
-  const isEmpty = !held && !hasOwnData && verdicts.includes('lost');
+  const isEmpty = !onDisk && !hasOwnData && verdicts.includes('lost');
   if (isEmpty && !isDue && isLearner) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
   const isAlone = present.some(({ status }) => status.memberId === id && leadsAlone(status, leader.status.memberId));
@@ -384,7 +384,7 @@ async function keepDisk(
   signal: AbortSignal,
 ): Promise<void> {
   const disk = deps.views.disks.get(keyBeside(cluster, diskOf(member)));
-  if (disk && heldOn(disk)?.as === 'left')
+  if (disk && readMemberOnDisk(disk)?.as === 'left')
     await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: 'in' }, signal);
 }
 
@@ -392,11 +392,11 @@ async function markDisk(
   { client }: Dependencies,
   { status }: Live<RaftCluster>,
   { metadata: { namespace, name, uid } }: Live<PersistentVolumeClaim>,
-  held: HeldMember,
+  onDisk: MemberOnDisk,
   signal: AbortSignal,
 ): Promise<void> {
   const lineage = status?.lineage === undefined ? {} : { [LINEAGE]: String(status.lineage) };
-  const metadata = { uid, annotations: { [MEMBER]: markFor(held), ...lineage } };
+  const metadata = { uid, annotations: { [MEMBER]: markFor(onDisk), ...lineage } };
   try {
     await client.patch(persistentVolumeClaims, { namespace, name }, { metadata }, { signal });
   } catch (error) {

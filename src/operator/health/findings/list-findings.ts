@@ -19,7 +19,7 @@ import { addKeyFindings } from './key-findings.ts';
 import { listNotes } from './note-findings.ts';
 import { listOtherWriters } from './other-writers.ts';
 import { listPolicyFindings } from './policy-findings.ts';
-import { findProofTrouble } from './proof-findings.ts';
+import { findVerificationTrouble } from './proof-findings.ts';
 import {
   byKindAndName,
   explainOpenRestore,
@@ -94,7 +94,7 @@ export function listFindings(
     ...listBackupFindings(cluster, runs, isUnderway ? undefined : lack),
     ...ofRuns.filter(({ id }) => id === 'SnapshotNeedsYou'),
     ...listPolicyFindings(cluster, policies, patience),
-    findProofTrouble(cluster, runs),
+    findVerificationTrouble(cluster, runs),
     ...listOtherWriters(cluster, own),
     ...listHeartbeatFindings(policies, related.policies, patience),
     findChange(cluster),

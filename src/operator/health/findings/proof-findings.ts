@@ -7,7 +7,7 @@ import type { Finding, Trouble } from '../finding.ts';
 import { nameWithKind } from '../related.ts';
 import type { Run } from '../run-state.ts';
 
-export function findProofTrouble(cluster: AnyCluster, runs: readonly Run[]): Trouble | undefined {
+export function findVerificationTrouble(cluster: AnyCluster, runs: readonly Run[]): Trouble | undefined {
   const snapshots = runs.filter((run) => run.kind === 'RaftSnapshot');
   // Other findings explain why an archive that does not restore cannot be tested.
   const [stuck] = snapshots.filter((one) => isStuck(one, snapshots) && isSound(one)).sort(newestFirst);
@@ -35,6 +35,6 @@ function isStuck({ status }: RaftSnapshot, all: readonly RaftSnapshot[]): boolea
   });
 }
 
-/** Whether a finding comes from `findProofTrouble`. */
-export const isProofTrouble = ({ id, about }: Pick<Finding, 'id' | 'about'>): boolean =>
+/** Whether a finding comes from `findVerificationTrouble`. */
+export const isVerificationTrouble = ({ id, about }: Pick<Finding, 'id' | 'about'>): boolean =>
   id === 'PolicyFails' && about?.startsWith('RaftSnapshot/') === true;

@@ -3,7 +3,7 @@ import { raftSnapshot } from '../../../api/kinds.ts';
 import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { parseStoredArchive, type StoredArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { provenOutcome } from '../conditions/outcome.ts';
 import type { Dependencies } from '../dependencies.ts';
@@ -26,7 +26,7 @@ export const keyInRecord = (snapshot: Live<RaftSnapshot>): string =>
 export const idOfArchive = (key: string): string => key.slice(-'12345678.snap'.length, -'.snap'.length);
 
 /** The name for the record of an archive, if another snapshot has the name in its key. */
-export const spareName = ({ key, snapshot }: HeldArchive): string =>
+export const spareName = ({ key, snapshot }: StoredArchive): string =>
   `${snapshot.slice(0, maxRunName - '-12345678'.length)}-${idOfArchive(key)}`;
 
 /** Whether Velero has created this object for an archive that another one wrote. It also labels objects that it only updates. */
@@ -46,23 +46,24 @@ export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapsh
   if (store === undefined) return false;
   const isMarked = (annotation: string) => metadata.annotations?.[annotation] === store.metadata.uid;
   if (!isMarked(INHERITED_IN) && !(store.spec.earlierArchives === 'Owned' && isMarked(FOUND_BY))) return false;
-  const held = heldAs({ key, sizeBytes: 0 });
-  if (held === undefined || held.namespace !== metadata.namespace || held.cluster !== spec.clusterName) return false;
-  return [held.snapshot, spareName(held)].includes(metadata.name);
+  const stored = parseStoredArchive({ key, sizeBytes: 0 });
+  if (stored === undefined || stored.namespace !== metadata.namespace || stored.cluster !== spec.clusterName)
+    return false;
+  return [stored.snapshot, spareName(stored)].includes(metadata.name);
 }
 
 /** Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be written beside it. */
 export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
   if (!isFromVelero({ metadata }) || status?.key === undefined) return false;
-  const held = heldAs({ key: status.key, sizeBytes: 0 });
-  return held !== undefined && held.namespace !== metadata.namespace;
+  const stored = parseStoredArchive({ key: status.key, sizeBytes: 0 });
+  return stored !== undefined && stored.namespace !== metadata.namespace;
 }
 
 /**
  * Whether Raftsman's finalizer holds a snapshot until its archive is deleted. If the operator or its Role is deleted with the namespace, it
  * could never remove that finalizer.
  */
-export function isHeldBack(snapshot: Live<RaftSnapshot>, { operatorNamespace, hasRoles }: PodSettings): boolean {
+export function isKeptByFinalizer(snapshot: Live<RaftSnapshot>, { operatorNamespace, hasRoles }: PodSettings): boolean {
   return isSingleToDelete(snapshot) && snapshot.metadata.namespace !== operatorNamespace && !hasRoles;
 }
 

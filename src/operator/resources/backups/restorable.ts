@@ -5,7 +5,7 @@
 import type { ChangesStatus } from '../../../api/changes.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../../api/snapshot.ts';
-import { findFailedProof } from '../../../api/verification.ts';
+import { findFailedVerification } from '../../../api/verification.ts';
 
 /**
  * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: it has a wrong size, or a verification could not restore it.
@@ -98,7 +98,7 @@ export function describeFault(snapshot: RaftSnapshot): string | undefined {
   const stored = findCondition(snapshot.status?.conditions, STORED);
   if (stored?.reason === WRONG_SIZE) return stored.message;
   const noted = judgeArchive(snapshot) === 'Bad' ? 'a note in its store says that its archive is damaged' : undefined;
-  return findFailedProof(snapshot.status?.conditions)?.message ?? noted;
+  return findFailedVerification(snapshot.status?.conditions)?.message ?? noted;
 }
 
 /** A snapshot that was found in a store has only that store's note. */

@@ -15,9 +15,9 @@ export interface KnownRights {
 }
 
 /** Only etcd knows this question. A node of Raftsman is recognized by its error. */
-export async function whoAreWe(asked: Promise<KnownUser | undefined>): Promise<KnownRights> {
+export async function whoAreWe(request: Promise<KnownUser | undefined>): Promise<KnownRights> {
   try {
-    return { user: await asked };
+    return { user: await request };
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'ENGINE_MISTAKEN') throw error;
     return { node: error.message };

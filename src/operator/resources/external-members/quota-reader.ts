@@ -17,8 +17,8 @@ export class QuotaReader {
     this.#clock = clock;
   }
 
-  async addQuota(asked: Promise<MemberStatus>, readQuota: () => Promise<number | undefined>): Promise<MemberStatus> {
-    const status = await asked.catch((error: unknown) => {
+  async addQuota(request: Promise<MemberStatus>, readQuota: () => Promise<number | undefined>): Promise<MemberStatus> {
+    const status = await request.catch((error: unknown) => {
       // The member may be restarting with another quota.
       this.#read = undefined;
       throw error;

@@ -17,7 +17,7 @@ export const findOwn = <T extends { readonly name?: unknown }>(containers: reado
   containers.find(({ name }) => name === memberContainer || name === JOB_CONTAINER) ?? containers[0];
 
 /** What the operator keeps of a pod. All the rest of a spec takes several times as much memory. */
-export function briefly(pod: Live<Pod>): Live<Pod> {
+export function trimPod(pod: Live<Pod>): Live<Pod> {
   // The evidence of a copy is in its spec.
   if (findOriginalOfPods(pod, pod.spec) !== undefined) return pod;
   const { nodeName, containers, initContainers = [] } = pod.spec;
@@ -57,9 +57,9 @@ export const listClaims = ({ volumes = [] }: Pick<Pod['spec'], 'volumes'>): stri
 /** The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no spec names. */
 export function findMemoryLimit(
   pods: readonly Live<Pod>[],
-  asked: string | number | undefined,
+  requested: string | number | undefined,
 ): string | number | undefined {
-  return [asked, ...pods.map(({ spec }) => findOwn(spec.containers)?.resources?.limits?.['memory'])]
+  return [requested, ...pods.map(({ spec }) => findOwn(spec.containers)?.resources?.limits?.['memory'])]
     .filter((limit) => limit !== undefined)
     .sort((a, b) => (quantity(a) ?? 0) - (quantity(b) ?? 0))[0];
 }

@@ -62,7 +62,7 @@ export function describeEndedKeys(keys: number | undefined, { endsLeases }: Leas
 }
 
 interface UsersFacts {
-  readonly isAsked?: boolean | undefined;
+  readonly wantsBackupUsers?: boolean | undefined;
   readonly undoOf?: string | undefined;
   readonly isOfEarlierCluster?: boolean | undefined;
 }
@@ -70,12 +70,12 @@ interface UsersFacts {
 /** Why a restore in place takes the users of its data, as far as that is known before the members are asked. */
 export function findUsersCause(
   cluster: RaftCluster,
-  { isAsked, undoOf, isOfEarlierCluster }: UsersFacts,
+  { wantsBackupUsers, undoOf, isOfEarlierCluster }: UsersFacts,
   operator?: Operator,
 ): BackupUsersCause | undefined {
   const { pastRestores = [] } = cluster.status ?? {};
   const undone = pastRestores.findLastIndex(({ name }) => name === undoOf);
-  if (isAsked) return 'Asked';
+  if (wantsBackupUsers) return 'Asked';
   if (hasLostAllData(cluster)) return 'NoData';
   if (isOfEarlierCluster) return 'CreatedAgain';
   // An undo takes back all later restores too.

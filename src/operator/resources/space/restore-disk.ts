@@ -19,13 +19,13 @@ export function findSmallestDisk(
   { metadata, spec, status }: RaftCluster,
   claims: readonly PersistentVolumeClaim[],
 ): RestoreDisk {
-  const asked: RestoreDisk = { size: spec.storage.size };
+  const requested: RestoreDisk = { size: spec.storage.size };
   const disks = memberNames(metadata.name, status?.size ?? spec.replicas).map((member) => {
     const claim = claims.find((one) => one.metadata.name === diskOf(member) && !one.metadata.deletionTimestamp);
     const size = claim?.status?.capacity?.['storage'];
-    return size === undefined || quantity(size) === quantity(asked.size) ? asked : { size, member };
+    return size === undefined || quantity(size) === quantity(requested.size) ? requested : { size, member };
   });
-  return disks.sort((a, b) => (quantity(a.size) ?? 0) - (quantity(b.size) ?? 0))[0] ?? asked;
+  return disks.sort((a, b) => (quantity(a.size) ?? 0) - (quantity(b.size) ?? 0))[0] ?? requested;
 }
 
 /** Whether new disks could hold the cluster's present data. Its own volumes may be larger, as after an automatic resizer. */

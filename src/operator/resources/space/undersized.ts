@@ -26,8 +26,8 @@ export function findUndersized(seen: Seen): Observation | undefined {
 }
 
 function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Shortage | undefined {
-  const asked = memberPods(settings, cluster.spec).resources?.limits?.['memory'];
-  const limit = findMemoryLimit(pods, asked);
+  const requested = memberPods(settings, cluster.spec).resources?.limits?.['memory'];
+  const limit = findMemoryLimit(pods, requested);
   if (limit === undefined || (load?.versions === 0 && load.valueBytes === undefined)) return undefined;
   if (load?.versions === undefined) return recallShortage(cluster, 'MemoryLow');
   const memory = sizeMemory(cluster, limit, load);
@@ -37,10 +37,10 @@ function findMemoryShortage({ cluster, settings, pods = [], load }: Seen): Short
       ? `A member keeps its log in memory, and with values of this size it may run out. Set the limit to ${describeLimit(cluster.spec, memory.suggested)}, or keep fewer entries with spec.log.snapshotThreshold and spec.log.trailingLogs`
       : `With this many keys and older versions, a member may run out of memory when it starts and catches up. Set the limit to ${describeLimit(cluster.spec, memory.suggested)}, or delete keys and compact the cluster`;
   const admitted =
-    limit === asked ? '' : `, but members run with ${limit}, from a LimitRange, a webhook or an earlier spec`;
+    limit === requested ? '' : `, but members run with ${limit}, from a LimitRange, a webhook or an earlier spec`;
   return {
     reason: 'MemoryLow',
-    message: `spec.podTemplate.resources.limits.memory is ${asked ?? 'not set'}${admitted}. ${advice}`,
+    message: `spec.podTemplate.resources.limits.memory is ${requested ?? 'not set'}${admitted}. ${advice}`,
   };
 }
 

@@ -16,18 +16,18 @@ export const describeVersions = ({ keepsVersions }: Partial<StoreTrial>): string
     ? 'it keeps deleted archives as versions, which cost money until a lifecycle rule expires them'
     : undefined;
 
-export const ROOM_WITH_VERSIONS =
+export const FULL_WITH_VERSIONS =
   'the bucket keeps deleted archives as versions, so deleting frees nothing: add a lifecycle rule that expires old versions, or raise its quota';
 
 /** Adds the cure for a full store to the message of an error with this code. */
-export function withRoomCure(
+export function withFullStoreCure(
   message: string,
   code: string | undefined,
   { namespace, trial }: { readonly namespace: string | undefined; readonly trial: StoreTrial | undefined },
 ): string {
   if (code !== 'STORE_FULL') return message;
   const cure = trial?.keepsVersions
-    ? `But ${ROOM_WITH_VERSIONS}`
+    ? `But ${FULL_WITH_VERSIONS}`
     : `"${expireCommand(namespace)}" deletes a snapshot with its archive`;
   return `${message.replace(/\.$/, '')}. ${cure}`;
 }

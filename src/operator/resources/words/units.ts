@@ -6,7 +6,11 @@ export function counted(count: number, what: string): string {
 export const entries = (count: number): string => (count === 1 ? '1 entry' : `${count} entries`);
 
 /** What an archive holds: `revision 7, 2 keys`, or for Vault, Nomad and Consul `index 41, 33 entries`. Empty if that is unknown. */
-export function heldWords({ revision, index, keys }: Partial<Record<'revision' | 'index' | 'keys', number>>): string {
+export function describeContents({
+  revision,
+  index,
+  keys,
+}: Partial<Record<'revision' | 'index' | 'keys', number>>): string {
   if (keys === undefined) return '';
   return revision === undefined ? `index ${index}, ${entries(keys)}` : `revision ${revision}, ${counted(keys, 'key')}`;
 }
@@ -17,7 +21,7 @@ export function listedMember(id: string): string {
 }
 
 /** In a unit that people can read: `12.5 MiB`. */
-export function inUnits(bytes: number): string {
+export function formatSize(bytes: number): string {
   if (bytes === 1) return '1 byte';
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
   let unit = 0;

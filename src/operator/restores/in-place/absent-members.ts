@@ -4,7 +4,7 @@ import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import type { Underway } from './replacement-steps.ts';
 
 /** A hash is asked for only once, so it does not show that its member still runs. */
-export const hasToldData = ({ status, data }: ReplacedMember): boolean =>
+export const hasReportedData = ({ status, data }: ReplacedMember): boolean =>
   status !== undefined && data?.hash !== undefined;
 
 /** The names of those that crash, are on a dead node, or still need an archive that is on one. */
@@ -12,7 +12,7 @@ export function listHopeless({ replaced, replacement: { lineage }, serverWait }:
   return (lineage?.members ?? []).filter((name) => {
     const member = replaced?.members.find((one) => one.name === name);
     const hasBegun = member?.lineage === lineage?.number;
-    if (hasBegun && member && hasToldData(member)) return false;
+    if (hasBegun && member && hasReportedData(member)) return false;
     const lacksArchive = serverWait?.silentNode !== undefined && !(hasBegun && (member?.isPrepared || member?.status));
     return member?.isSilent || (hasBegun && member?.hasCrashed) || lacksArchive;
   });

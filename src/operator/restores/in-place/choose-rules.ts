@@ -32,7 +32,7 @@ function findCause(observed: WithCluster, { origin }: Goal): BackupUsersCause | 
   const { archive } = restore.status ?? {};
   const replacing = pastRestores.find(({ from }) => from.lineage === origin.aside);
   const wasOn = origin.archive ? archive?.usersOn : replacing?.from.usersOn;
-  const known = { isAsked: restore.spec.target.cluster?.restoreUsers, undoOf: restore.spec.source.undoOf };
+  const known = { wantsBackupUsers: restore.spec.target.cluster?.restoreUsers, undoOf: restore.spec.source.undoOf };
   const cause = findUsersCause(target, { ...known, isOfEarlierCluster: archive?.ofEarlierCluster }, settings);
   // In doubt the present users stay.
   return cause ?? (wasOn && replaced?.usersOn === false ? 'OnlyThenOn' : undefined);

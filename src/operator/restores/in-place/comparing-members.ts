@@ -5,13 +5,13 @@ import { quorumOf } from '../../../engines/engine.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import { describeSilence, hasToldData, listHopeless } from './absent-members.ts';
+import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import { ABSENT_MS, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
 
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
-  const compared = listBeginners(underway).filter(hasToldData);
+  const compared = listBeginners(underway).filter(hasReportedData);
   const size = replacement.lineage?.members?.length ?? 1;
   const possible = size - listHopeless(underway).length;
   const silence = describeSilence(underway);

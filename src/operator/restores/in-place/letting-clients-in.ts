@@ -175,7 +175,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
   const who = compared === size ? all : `${compared} of the ${size} members`;
   const [hold, take] = compared === 1 ? ['holds', 'takes'] : ['hold', 'take'];
   const what = keys === undefined ? 'the data' : `the ${counted(keys, 'key')}`;
-  const doubts = uninformed.map(
+  const warnings = uninformed.map(
     (store) =>
       `RaftSnapshotStore "${store}" has not recorded this restore. Until it has a new snapshot, its last moment has the data that were given up`,
   );
@@ -187,7 +187,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
     ...describeAppliedChanges(restore.status?.archive),
     ...describeRules(underway),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
-    ...doubts,
+    ...warnings,
     adviseRestart(nameClients(target.status?.clients)),
     describeUndo(restore, { ...replacement, undoUntil }),
   ].join('. ');
@@ -201,7 +201,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
   const onCluster = `RaftRestore "${restore.metadata.name}" has restored ${what} of revision ${restored}`;
   const events = [
     note('RestoreCompleted', 'CompareData', message),
-    ...doubts.map((text) => warning('RestoreMayNeedYou', 'CompareData', text)),
+    ...warnings.map((text) => warning('RestoreMayNeedYou', 'CompareData', text)),
   ];
   return {
     actions: [

@@ -84,7 +84,7 @@ export function inPlaceObserver(
       // The users of a paused cluster are not changed, and the time of a pause does not count.
       const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
       // Nor does a time without an operator.
-      const waitedMs = replaced.askedMs(keyOf(restore), questionsOf(restore, target, false));
+      const waitedMs = replaced.pollingMs(keyOf(restore), questionsOf(restore, target, false));
       const areUsersReady = isUnderway && (isSettled || waitedMs >= USERS_MS);
       return {
         replaced: replaced.poll(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),

@@ -15,7 +15,7 @@ import { diskOf, memberNames } from '../../resources/names.ts';
 import { lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { lockedAgainst } from '../../resources/replacement/lock.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
-import { inUnits } from '../../resources/words/units.ts';
+import { formatSize } from '../../resources/words/units.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Goal } from './goal.ts';
@@ -78,9 +78,9 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
 
 /** Why the members could not start with these data, or could take no writes with them. */
 export function goalObstacle(observed: WithCluster, goal: Goal): Obstacle | undefined {
-  const misfit = versionObstacle(observed, goal);
-  if (misfit) return misfit;
-  const found = storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? roomObstacle(observed, goal);
+  const incompatibility = versionObstacle(observed, goal);
+  if (incompatibility) return incompatibility;
+  const found = storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? findDiskObstacle(observed, goal);
   if (found === undefined || !isReading(observed.restore)) return found;
   // First, since a message may end with a command.
   return {
@@ -118,11 +118,11 @@ function quotaObstacle({ restore, target }: WithCluster, { origin, sizeBytes: pr
     return undefined;
   return {
     reason: 'QuotaTooSmall',
-    message: `the restored database would take up to ${inUnits(sizeBytes)}, and the quota is ${inUnits(quota)}: every write would be refused. Set spec.engine.quotaBytes of RaftCluster "${target.metadata.name}" to more, and the restore goes on`,
+    message: `the restored database would take up to ${formatSize(sizeBytes)}, and the quota is ${formatSize(quota)}: every write would be refused. Set spec.engine.quotaBytes of RaftCluster "${target.metadata.name}" to more, and the restore goes on`,
   };
 }
 
-function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
+function findDiskObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
   const { target, disks } = observed;
   const { name } = target.metadata;
   const size = target.status?.size ?? target.spec.replicas;
@@ -130,9 +130,9 @@ function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obsta
   // Clients can change roles whatever spec says. Then only an earlier restore that took two lineages tells of it.
   const mayRepeat =
     wantsUsers(target) || target.status?.pastRestores?.some(({ lineage, from }) => lineage > from.lineage + 1);
-  const { roomToRenew } = profileOf(target.spec.engine.type);
-  const twice = size > 1 && mayRepeat ? 2 * roomToRenew(sizeBytes, false) : 0;
-  const needed = Math.max(roomToRenew(sizeBytes, origin.archive !== undefined), twice);
+  const { bytesToRenew } = profileOf(target.spec.engine.type);
+  const twice = size > 1 && mayRepeat ? 2 * bytesToRenew(sizeBytes, false) : 0;
+  const needed = Math.max(bytesToRenew(sizeBytes, origin.archive !== undefined), twice);
   const [least] = memberNames(name, size)
     .flatMap((member) => {
       const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
@@ -149,7 +149,7 @@ function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obsta
       : '';
   return {
     reason: 'VolumesTooSmall',
-    message: `the members keep their present data beside the restored ones, and need ${inUnits(needed)} for that, while ${inUnits(Math.max(0, least.free))} are free on the volume of ${least.member}: set spec.storage.size of RaftCluster "${name}" to more, and the restore goes on${giveUp}`,
+    message: `the members keep their present data beside the restored ones, and need ${formatSize(needed)} for that, while ${formatSize(Math.max(0, least.free))} are free on the volume of ${least.member}: set spec.storage.size of RaftCluster "${name}" to more, and the restore goes on${giveUp}`,
   };
 }
 

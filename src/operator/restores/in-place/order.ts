@@ -68,19 +68,19 @@ export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | unde
 /** Asks the user, if the restore may not be what they want any more. */
 export function questionOf(observed: WithCluster): Obstacle | undefined {
   const { restore, target } = observed;
-  const ofOrder = doubtOf(observed);
+  const ofOrder = explainRisk(observed);
   const isLost = hasLostAllData(target);
-  const doubt = [ofOrder, doubtOfDisks(observed)].filter(Boolean).join('. Also, ') || undefined;
+  const risk = [ofOrder, explainDiskRisk(observed)].filter(Boolean).join('. Also, ') || undefined;
   // An answer from before the loss does not accept it.
   const facts = [restore.metadata.uid, target.metadata.uid, target.status?.lineage, ...(isLost ? [REBUILD] : [])];
   const acknowledge = `${isLost && !ofOrder ? REBUILD : 'replace-'}${hashOf(facts).slice(0, 6)}`;
-  if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;
-  const words = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it.`;
+  if (risk === undefined || restore.spec.acknowledge === acknowledge) return undefined;
+  const words = `${risk}. Nothing was changed: delete this RaftRestore if you do not want it.`;
   const message = formatRestoreQuestion(restore, words, acknowledge);
   return { reason: 'NeedsAcknowledgement', message, acknowledge };
 }
 
-function doubtOfDisks({ restore, target }: WithCluster): string | undefined {
+function explainDiskRisk({ restore, target }: WithCluster): string | undefined {
   const cluster = `RaftCluster "${target.metadata.name}"`;
   if (hasDamagedData(target))
     return `the data of the only member of ${cluster} are damaged. This restore starts it with a backup, so later writes are lost. The damaged files stay on its volume for spec.target.cluster.undoHours`;
@@ -91,7 +91,7 @@ function doubtOfDisks({ restore, target }: WithCluster): string | undefined {
     : undefined;
 }
 
-function doubtOf(observed: WithCluster): string | undefined {
+function explainRisk(observed: WithCluster): string | undefined {
   const { restore, target } = observed;
   const { metadata, spec, status } = restore;
   const { pastRestores = [], keptAside = [], lineage = 1, autoRestore } = target.status ?? {};
@@ -125,8 +125,8 @@ function isLaterCluster({ restore, target }: WithCluster): boolean {
   // This is when an operator first looked at the restore. If that was before this cluster, it has found none.
   const { lastTransitionTime = '' } = findCondition(restore.status?.conditions, 'Complete') ?? {};
   const lookedAt = Date.parse(lastTransitionTime);
-  const askedAt = Date.parse(restore.metadata.creationTimestamp);
+  const orderedAt = Date.parse(restore.metadata.creationTimestamp);
   // A late look proves nothing: a user may have deleted the cluster in between.
-  const hadNone = lookedAt < createdAt && lookedAt - askedAt <= AT_ONCE_MS;
-  return createdAt - askedAt > (hadNone ? TOGETHER_MS : AT_ONCE_MS);
+  const hadNone = lookedAt < createdAt && lookedAt - orderedAt <= AT_ONCE_MS;
+  return createdAt - orderedAt > (hadNone ? TOGETHER_MS : AT_ONCE_MS);
 }

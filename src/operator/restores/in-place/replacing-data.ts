@@ -20,7 +20,7 @@ import { isObstacle, suspensionOf } from '../existing-cluster/existing-cluster.t
 import type { Questions, ReplacedMember, ReplacedMembers } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import { describeSilence, hasToldData, listHopeless } from './absent-members.ts';
+import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
 import { compareMembers } from './comparing-members.ts';
 import { goalOf } from './goal.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
@@ -70,8 +70,8 @@ export function planReplacement(
   if (replacement === undefined)
     return recordStep({ ...observed, now }, { step: 'Shutting', ...(server && { server }) }, 'clients are kept out');
   // After a time without an operator, members first get the time to answer.
-  const { askedMs = 0 } = replaced ?? {};
-  const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);
+  const { pollingMs = 0 } = replaced ?? {};
+  const ageMs = pollingMs < ABSENT_MS ? pollingMs : now.getTime() - Date.parse(replacement.since);
   const state = decodeRestoreState(replacement);
   const underway = { ...observed, replaced, replacement, state, ageMs, now, serverWait };
   const { step } = state;
@@ -84,7 +84,7 @@ export function planReplacement(
   if (outcome.isHopeless && isUntaken(underway)) return abandon(underway, outcome.failure);
   if (standstill)
     return { ...planWait(observed, standstill.reason, standstill.message, now), requeueAfterMs: LOOK_AGAIN_MS };
-  const isLate = (limitMs: number) => ageMs >= limitMs && askedMs >= START_MS;
+  const isLate = (limitMs: number) => ageMs >= limitMs && pollingMs >= START_MS;
   const yieldsLock = isLate(START_MS) && !hadNoData(replacement) && isRecoveryDue(underway);
   const moreMs = extendDeadline(step, observed.target.status?.sizeBytes, restore.status?.archive?.stateBytes);
   if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs + moreMs))
@@ -238,7 +238,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   const { target, replacement, ageMs, serverWait } = underway;
   const { members: names = [] } = replacement.lineage ?? {};
   const members = listBeginners(underway);
-  const there = members.filter(hasToldData);
+  const there = members.filter(hasReportedData);
   const crashed = members.filter((member) => member.hasCrashed && !there.includes(member));
   const hopeless = listHopeless(underway);
   const isAll = there.length + hopeless.length === names.length;

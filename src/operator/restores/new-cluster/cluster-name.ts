@@ -50,8 +50,9 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
 
 /** Kubernetes deletes no object that has a finalizer: the program that added it still has to do its part. */
 function describeTerminating(what: string, finalizers: readonly string[]): Taken {
-  const held = finalizers.length === 0 ? '' : `. It is held back by metadata.finalizers: ${finalizers.join(', ')}`;
-  return { final: false, reason: 'TargetTerminating', message: `waiting until the old ${what} is gone${held}` };
+  const finalizing =
+    finalizers.length === 0 ? '' : `. It is held back by metadata.finalizers: ${finalizers.join(', ')}`;
+  return { final: false, reason: 'TargetTerminating', message: `waiting until the old ${what} is gone${finalizing}` };
 }
 
 export function isOfRestore(restore: Live<RaftRestore>, cluster: RaftCluster): boolean {

@@ -19,10 +19,10 @@ import {
   NO_CLAIM,
   NODE_DISK,
   NOT_BACKED_UP,
-  PROOF,
   RESTORE,
   RESTORE_REVISION,
   RESTORE_UID,
+  VERIFIED_SNAPSHOT,
 } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { type Ancestor, withMarksCure } from '../../resources/pods/inheritance.ts';
@@ -136,8 +136,9 @@ function awaitMembers(
   const progressing = findCondition(conditions, 'Progressing');
   const words = [ready?.message ?? 'its members are being created'];
   // What keeps the cluster from being changed is not always what its members wait for.
-  const held = progressing?.status === 'False' && progressing.reason !== 'UpToDate' ? progressing.message : undefined;
-  if (held !== undefined && !words[0]!.includes(held)) words.push(held);
+  const blocked =
+    progressing?.status === 'False' && progressing.reason !== 'UpToDate' ? progressing.message : undefined;
+  if (blocked !== undefined && !words[0]!.includes(blocked)) words.push(blocked);
   words.push(...describeInherited(observed));
   // A RaftCluster that asked for its data may have waited long before its members could start.
   const verifiedAt = Date.parse(
@@ -325,17 +326,17 @@ function restoredCluster(
   const { name, spec } = newClusterOf(restore);
   const { revision, firstRevision } = archive;
   const { archive: stored, ...until } = toOrigin(restore, archive) ?? {};
-  const proof = restore.metadata.labels?.[PROOF];
-  const hasNoClaim = proof !== undefined && restore.metadata.annotations?.[NO_CLAIM] !== undefined;
+  const verifiedSnapshot = restore.metadata.labels?.[VERIFIED_SNAPSHOT];
+  const hasNoClaim = verifiedSnapshot !== undefined && restore.metadata.annotations?.[NO_CLAIM] !== undefined;
   return {
     apiVersion,
     kind: 'RaftCluster',
     metadata: {
       name,
       namespace: restore.metadata.namespace ?? 'default',
-      ...(proof === undefined
+      ...(verifiedSnapshot === undefined
         ? {}
-        : { labels: { [PROOF]: proof, ...NOT_BACKED_UP }, ownerReferences: [ownedBy(restore)] }),
+        : { labels: { [VERIFIED_SNAPSHOT]: verifiedSnapshot, ...NOT_BACKED_UP }, ownerReferences: [ownedBy(restore)] }),
       annotations: {
         [RESTORE]: restore.metadata.name,
         [RESTORE_UID]: restore.metadata.uid,

@@ -100,8 +100,8 @@ function planNextStep(into: Into, now: Date): RestorePlan {
     return planEnd(into, 'Rejected', message, now);
   }
   if (sending.step === 'Asking' && acknowledge !== sending.acknowledge) return askAgain(into, sending, now);
-  const held = acquireLock(into, now);
-  if (held) return held;
+  const locking = acquireLock(into, now);
+  if (locking) return locking;
   if (sending.step === 'Asking')
     return recordStep(into, { ...sending, step: 'Saving' }, 'a snapshot of the present data is taken', now);
   const storeName = restore.spec.target.cluster?.safetyStoreName ?? restore.status?.archive?.storeName;
@@ -348,7 +348,7 @@ function compareAfterSending(into: Into, { failure }: Sending, now: Date): Resto
       return planEnd(into, 'Failed', message, now);
     }
     if (keyring?.answer === 'Unusable') return describeUnusableKeyring(comparison);
-    const doubts = [
+    const warnings = [
       ...(isProven
         ? []
         : [`${productName} has accepted the archive, but these entries could be the same without a restore`]),
@@ -366,7 +366,7 @@ function compareAfterSending(into: Into, { failure }: Sending, now: Date): Resto
     const first = describeOutcome(into, undefined)
       .map((one) => `${one}. `)
       .join('');
-    const message = `${first}${productName} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}${doubts.map((one) => `. ${one}`).join('')}. To undo this, restore ${before}`;
+    const message = `${first}${productName} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}${warnings.map((one) => `. ${one}`).join('')}. To undo this, restore ${before}`;
     const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
     const actions: RestoreAction[] = [
       { kind: 'status', status: restoreStatus(restore, [done], now, { completed: true, percent: 100 }) },

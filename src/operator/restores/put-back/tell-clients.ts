@@ -22,8 +22,8 @@ export async function tellClients(
   for (const client of views.clients.byIndex('cluster', key)) {
     if (!client.spec.restoreMarker || client.status?.lastPutBack === metadata.uid) continue;
     if (!selectsKeysOf(spec.target, client, views.clusters.get(key))) continue;
-    const told: RaftClientStatus = { ...client.status, lastPutBack: metadata.uid };
-    await writeStatus(api, raftClient, views.clients, client, told).catch((error: unknown) => {
+    const notified: RaftClientStatus = { ...client.status, lastPutBack: metadata.uid };
+    await writeStatus(api, raftClient, views.clients, client, notified).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });
   }

@@ -47,15 +47,15 @@ export function planQuestion(
     fence.length === 0
       ? ''
       : ` ${fence.join(', and ')}, and serve clients that reach it: switch ${running.length === 1 ? 'that machine' : 'those machines'} off first.`;
-  const held = cluster.status?.members?.filter(
+  const blocked = cluster.status?.members?.filter(
     ({ name, obstacle, state }) => obstacle && state !== 'Lost' && others.some((one) => one.member === name),
   );
-  const names = held?.map(({ name }) => name).join(' and ');
+  const names = blocked?.map(({ name }) => name).join(' and ');
   const first = names
     ? ` Kubernetes cannot start ${names}, and status.others says why: if you fix that instead, their data may come back.`
     : '';
   const odd = listOddMembers(cluster).filter((name) => survivors.some((one) => one.member === name));
-  const doubt =
+  const difference =
     odd.length === 0
       ? ''
       : ` The data of ${odd.join(' and ')} differed from the majority's: a restore of a backup is safer.`;
@@ -68,7 +68,7 @@ export function planQuestion(
   const choice = archivedChanges ? ` ${describeChoice(cluster.metadata.name, archivedChanges, best)}` : '';
   const message = formatRecoveryQuestion(
     observed.recovery,
-    `${more.problem ?? ''}${loss}.${doubt}${divergence}${first}${choice}${off}`,
+    `${more.problem ?? ''}${loss}.${difference}${divergence}${first}${choice}${off}`,
     acknowledge,
   );
   const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, archivedChanges, ...more.facts };

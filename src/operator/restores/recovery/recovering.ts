@@ -238,7 +238,7 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
 
 /** After a time without an operator, members first get the time to answer. */
 function isOverdue({ replaced, cluster }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
-  const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
+  const isHeard = replacement.step === 'Choosing' || (replaced?.pollingMs ?? 0) >= SPEAK_MS;
   const moreMs = extendDeadline(replacement.step, cluster?.status?.sizeBytes);
   return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step] + moreMs;
 }

@@ -102,7 +102,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     const answers = polled.members(clusterKey);
     const isHolder = holdsLock(own, recovery);
     const member = status && findChosen(status);
-    const asked = member === undefined ? members : members.filter(({ metadata }) => metadata.name === member);
+    const wanted = member === undefined ? members : members.filter(({ metadata }) => metadata.name === member);
     return {
       settings: deps.settings,
       recovery,
@@ -117,7 +117,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
         ? {
             changes: findFurthest(own, deps.changes.inStores(clusterKey)),
             hash: hashOf(recovery, own, answers),
-            replaced: replaced.poll(key, isHolder ? questionsOf(recovery) : undefined, own, asked),
+            replaced: replaced.poll(key, isHolder ? questionsOf(recovery) : undefined, own, wanted),
           }
         : {}),
     };
@@ -167,8 +167,8 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
         return current;
       case 'status': {
         const begins = isUnderway(action) && !isUnderway(current);
-        const held = begins ? await addFinalizer(client, raftRecovery, current, REPLACING_FINALIZER) : current;
-        return writeRecord(client, raftRecovery, views.recoveries, held, action.status);
+        const finalized = begins ? await addFinalizer(client, raftRecovery, current, REPLACING_FINALIZER) : current;
+        return writeRecord(client, raftRecovery, views.recoveries, finalized, action.status);
       }
     }
   }

@@ -19,7 +19,7 @@ import { notFound } from '../../resources/words/not-found.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
-import { findDoubt } from './majority-doubts.ts';
+import { explainNoMajority } from './no-majority.ts';
 import { beginRecovery, planNextStep, unrecoveredLineage } from './recovering.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
@@ -47,9 +47,9 @@ export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPla
     };
   }
   const { conditions, startTime, state } = recovery.status ?? {};
-  const doubt = conditions === undefined ? mayHaveRun(recovery) : undefined;
-  if (doubt !== undefined) {
-    const message = `this recovery may have run before, and how it ended is unknown: ${doubt}. Nothing was changed. To recover the cluster now, create another RaftRecovery`;
+  const earlierRun = conditions === undefined ? mayHaveRun(recovery) : undefined;
+  if (earlierRun !== undefined) {
+    const message = `this recovery may have run before, and how it ended is unknown: ${earlierRun}. Nothing was changed. To recover the cluster now, create another RaftRecovery`;
     return planStatus(observed, { state: 'Rejected', message }, now);
   }
   if (startTime === undefined) return planBeforeBegin(observed, now);
@@ -92,7 +92,7 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
   if (!left && hasLookedLong(observed, own, now)) return giveUpLooking(observed, own, now);
   if (!left || waitsFor(observed, own, left, now)) return keepLooking(observed, own, left, now);
   const problem = seemsMajority(observed, own, left)
-    ? `${describeSeeming(left)}, but no leader is elected: ${findDoubt(observed, left)}. If kubectl describe raftcluster ${own.metadata.name} shows another cause, fix that instead. `
+    ? `${describeSeeming(left)}, but no leader is elected: ${explainNoMajority(observed, left)}. If kubectl describe raftcluster ${own.metadata.name} shows another cause, fix that instead. `
     : describeDisarmed(left);
   return (
     beginIfAcknowledged(observed, own, left, now) ??
@@ -219,11 +219,11 @@ function describeWait(observed: RecoveryObserved, cluster: Live<RaftCluster>, le
   const { survivors } = left;
   const { name } = cluster.metadata;
   const more = `kubectl describe raftcluster ${name} says what they wait for`;
-  const doubt = findDoubt(observed, left);
-  if (doubt === undefined)
+  const earlierRun = explainNoMajority(observed, left);
+  if (earlierRun === undefined)
     return `${joinNames(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of RaftCluster "${name}": without any loss, it serves again once they do. ${more}`;
   if (now.getTime() - Date.parse(observed.recovery.metadata.creationTimestamp) >= ELECTS_MS) return undefined;
-  return `${describeSeeming(left)} of RaftCluster "${name}", but ${doubt}. So the recovery waits five minutes for a leader, and then asks. ${more}`;
+  return `${describeSeeming(left)} of RaftCluster "${name}", but ${earlierRun}. So the recovery waits five minutes for a leader, and then asks. ${more}`;
 }
 
 /** Why the members that are left are not enough to begin, or why none is needed yet. */

@@ -63,10 +63,10 @@ export function whatIsLeft(
     const disk = disks.find(({ metadata }) => metadata.name === diskOf(name));
     const pod = pods.find(({ metadata }) => metadata.name === name);
     const { state, message } = states.find((one) => one.name === name) ?? {};
-    const { isHeld = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
-    const isUndecided = isHeld && mayBeEmpty(pod!, disk, now);
-    if (diverged && isHeld) lastResort.push({ member: name });
-    if (answers || (state !== 'Lost' && isHeld && !isUndecided && !diverged)) {
+    const { hasData = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
+    const isUndecided = hasData && mayBeEmpty(pod!, disk, now);
+    if (diverged && hasData) lastResort.push({ member: name });
+    if (answers || (state !== 'Lost' && hasData && !isUndecided && !diverged)) {
       survivors.push(describeSurvivor(recorded, disk, statuses.get(name)?.revision));
       if (!answers && lacksMark(disk)) unheard.push(name);
       continue;
@@ -167,7 +167,7 @@ interface Seen {
   /**
    * It runs and only waits for the others, or is restarted and has data. An etcd that has started without a majority does not answer.
    */
-  readonly isHeld: boolean;
+  readonly hasData: boolean;
   /** Its process has ended, or could not start for lack of data. */
   readonly hasEnded: boolean;
 }
@@ -184,10 +184,10 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
   const lacksData = (message?: string) => crash(message).verdict !== undefined || saysEmpty(parseLastWords(message));
   // A member that is ready has data, however an earlier start ended.
   const isEmpty = !main?.ready && ends.some(({ exitCode, message }) => exitCode !== 0 && lacksData(message));
-  if (isUnreachable) return { isHeld: false, hasEnded: isEmpty && !runs };
+  if (isUnreachable) return { hasData: false, hasEnded: isEmpty && !runs };
   const restarts = !runs && ends.some(({ exitCode }) => exitCode !== 0);
   return {
-    isHeld: metadata.deletionTimestamp === undefined && !isEmpty && (runsUnready(pod) || restarts),
+    hasData: metadata.deletionTimestamp === undefined && !isEmpty && (runsUnready(pod) || restarts),
     hasEnded: isEmpty || restarts,
   };
 }

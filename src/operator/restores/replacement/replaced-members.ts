@@ -98,7 +98,7 @@ export interface ReplacedMembers {
   /** That question has no answer yet. */
   readonly isAskingUsers?: boolean;
   /** For how long this operator has asked the members in the present step. */
-  readonly askedMs: number;
+  readonly pollingMs: number;
   /** Clients are let in, and a write has gone through. */
   readonly takesWrites: boolean;
 }
@@ -132,7 +132,7 @@ export interface ReplacedMembersPolls {
     pods: readonly Live<Pod>[],
   ): ReplacedMembers;
   /** For how long this operator has asked in the step of these questions. */
-  askedMs(key: Key, questions: Questions | undefined): number;
+  pollingMs(key: Key, questions: Questions | undefined): number;
   forget(key: Key): void;
   close(): void;
 }
@@ -156,7 +156,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
   const all = [statusPolls, hashes, fingerprints, shutCalls, endedKeys, usersOn];
   /** Since when the members are asked in the present step. */
   const steps = new Map<Key, { readonly step: string; readonly at: number }>();
-  const askedMs = (key: Key, questions: Questions | undefined) => {
+  const pollingMs = (key: Key, questions: Questions | undefined) => {
     const begun = steps.get(key);
     return begun && begun.step === questions?.step ? deps.clock.monotonic() - begun.at : 0;
   };
@@ -169,7 +169,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
     poll(key, questions, target, pods) {
       if (questions === undefined) {
         forget(key);
-        return { members: [], askedMs: 0, takesWrites: false };
+        return { members: [], pollingMs: 0, takesWrites: false };
       }
       const { step, revision, expectedHash, isWhole = false, move } = questions;
       if (steps.get(key)?.step !== step) steps.set(key, { step, at: deps.clock.monotonic() });
@@ -248,11 +248,11 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         usersOn: areOn,
         isAskingUsers: asksUsers && areOn === undefined,
         ...(shutCall && { shutCall: readCallFailure(shutCall) }),
-        askedMs: askedMs(key, questions),
+        pollingMs: pollingMs(key, questions),
         takesWrites: move === 'Opening' && shutCall?.value === true,
       };
     },
-    askedMs,
+    pollingMs,
     forget,
     close() {
       for (const each of all) each.close();

@@ -15,7 +15,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { COPIES_IN_RESTORE_TEST, sizeMember } from '../../resources/pods/sizing.ts';
 import { holdsData, type RestoreDisk } from '../../resources/space/restore-disk.ts';
 import { rootSecretName } from '../../resources/tls/certificates.ts';
-import { inUnits } from '../../resources/words/units.ts';
+import { formatSize } from '../../resources/words/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
 /** What an archive holds, as its verification found it. A stored status may lack some of these fields. */
@@ -35,8 +35,8 @@ export interface ArchiveHoldings {
  */
 const FRAME_BYTES = 1024 * 1024;
 /** Why members could not serve with what is in the archive, and what to request instead. */
-export function misfit(target: RestoreTarget, held: ArchiveHoldings): string | undefined {
-  return versionMisfit(target.spec, held) ?? quotaMisfit(target, held) ?? diskMisfit(target, held);
+export function findIncompatibility(target: RestoreTarget, holdings: ArchiveHoldings): string | undefined {
+  return versionMisfit(target.spec, holdings) ?? quotaMisfit(target, holdings) ?? diskMisfit(target, holdings);
 }
 
 /** Undefined if the new cluster has another engine: the version of the old one then says nothing. */
@@ -44,8 +44,8 @@ export function archivedVersion(spec: NewClusterSpec, { engine, engineVersion }:
   return engine === undefined || engine === spec.engine.type ? engineVersion : undefined;
 }
 
-function versionMisfit(spec: NewClusterSpec, held: ArchiveHoldings): string | undefined {
-  const archived = archivedVersion(spec, held);
+function versionMisfit(spec: NewClusterSpec, holdings: ArchiveHoldings): string | undefined {
+  const archived = archivedVersion(spec, holdings);
   if (archived === undefined) return undefined;
   const profile = profileOf(spec.engine.type);
   const target = orderedVersion(restoredSpec(spec, archived).engine, profile);
@@ -69,12 +69,12 @@ function boundedBytes(
   return countsFreePages ? stateBytes : stateBytes && (dbSizeInUse ?? stateBytes);
 }
 
-function quotaMisfit({ spec, phrases }: RestoreTarget, held: ArchiveHoldings): string | undefined {
-  const bounded = boundedBytes(spec, held);
+function quotaMisfit({ spec, phrases }: RestoreTarget, holdings: ArchiveHoldings): string | undefined {
+  const bounded = boundedBytes(spec, holdings);
   const quota = quotaOf({ spec });
   if (bounded === undefined || bounded - FRAME_BYTES < quota) return undefined;
   const verb = spec.engine.quotaBytes === undefined ? 'is not set, which means' : 'is';
-  return `${phrases.specField}.engine.quotaBytes ${verb} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
+  return `${phrases.specField}.engine.quotaBytes ${verb} ${quota} (${formatSize(quota)}), and the data in the archive take ${bounded} bytes (${formatSize(bounded)}): every write would be refused. Set it to ${suggestQuota(bounded)} or more`;
 }
 
 const diskOfTarget = ({ disk, spec }: RestoreTarget): RestoreDisk => disk ?? { size: spec.storage.size };
@@ -95,36 +95,36 @@ function diskMisfit(target: RestoreTarget, { stateBytes = 0 }: ArchiveHoldings):
     member === undefined
       ? `${target.isInPlace ? 'a disk of that size could not' : 'no member could'} hold them. Set it`
       : `it could not hold them. Set ${phrases.specField}.storage.size`;
-  return `${describeDisk(target)}, and the data in the archive take ${stateBytes} bytes (${inUnits(stateBytes)}): ${cure} to ${sizeMember(spec, { dataBytes: stateBytes }).disk.suggested} or more`;
+  return `${describeDisk(target)}, and the data in the archive take ${stateBytes} bytes (${formatSize(stateBytes)}): ${cure} to ${sizeMember(spec, { dataBytes: stateBytes }).disk.suggested} or more`;
 }
 
 /** What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster. */
-export function listDoubts(
+export function listRestoreWarnings(
   target: RestoreTarget,
-  held: ArchiveHoldings,
+  holdings: ArchiveHoldings,
   isRestoreTest = false,
   takesUsers = true,
 ): string[] {
   return [
-    isRestoreTest ? undefined : quotaDoubt(target, held),
-    diskDoubt(target, held, isRestoreTest),
-    takesUsers ? usersDoubt(target, held) : undefined,
-    isRestoreTest || !takesUsers ? undefined : authenticationDoubt(target, held),
-  ].filter((doubt) => doubt !== undefined);
+    isRestoreTest ? undefined : warnOfQuota(target, holdings),
+    warnOfDisk(target, holdings, isRestoreTest),
+    takesUsers ? warnOfUsers(target, holdings) : undefined,
+    isRestoreTest || !takesUsers ? undefined : warnOfAuthentication(target, holdings),
+  ].filter((warning) => warning !== undefined);
 }
 
 /** From this share of its quota on, a cluster that has just been restored counts as nearly full. */
 const NEARLY_FULL = 0.9;
 
-function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: ArchiveHoldings): string | undefined {
-  const bounded = boundedBytes(spec, held) ?? 0;
+function warnOfQuota({ name: cluster, spec, phrases }: RestoreTarget, holdings: ArchiveHoldings): string | undefined {
+  const bounded = boundedBytes(spec, holdings) ?? 0;
   const quota = quotaOf({ spec });
   if (bounded < NEARLY_FULL * quota) return undefined;
-  return `the data take ${inUnits(bounded)} of the ${inUnits(quota)} that ${phrases.specField}.engine.quotaBytes allows, and writes are refused once that is full: set spec.engine.quotaBytes of RaftCluster "${cluster}" to ${roomFor(bounded)} or more`;
+  return `the data take ${formatSize(bounded)} of the ${formatSize(quota)} that ${phrases.specField}.engine.quotaBytes allows, and writes are refused once that is full: set spec.engine.quotaBytes of RaftCluster "${cluster}" to ${suggestQuota(bounded)} or more`;
 }
 
 /** No reason to refuse: a volume may be larger than requested, and can grow. */
-function diskDoubt(
+function warnOfDisk(
   target: RestoreTarget,
   { stateBytes = 0 }: ArchiveHoldings,
   isRestoreTest: boolean,
@@ -136,13 +136,13 @@ function diskDoubt(
     { dataBytes: stateBytes },
   ).disk;
   if (fits || (isRestoreTest && holdsData(size, COPIES_IN_RESTORE_TEST * stateBytes))) return undefined;
-  return `the data take ${inUnits(stateBytes)} and members should have ${suggested} with snapshots and log, while ${describeDisk(target)}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
+  return `the data take ${formatSize(stateBytes)} and members should have ${suggested} with snapshots and log, while ${describeDisk(target)}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
 }
 
 /**
  * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored cluster.
  */
-function usersDoubt(
+function warnOfUsers(
   { name: cluster, spec: { tls, engine }, phrases }: RestoreTarget,
   { users }: ArchiveHoldings,
 ): string | undefined {
@@ -160,7 +160,7 @@ function usersDoubt(
 }
 
 /** Changes do not carry users, so they may have keys that were written only after authentication was turned on. */
-function authenticationDoubt(
+function warnOfAuthentication(
   { name, spec, takesPart }: RestoreTarget,
   { users, changes }: ArchiveHoldings,
 ): string | undefined {
@@ -171,7 +171,7 @@ function authenticationDoubt(
   return `authentication is off in the archive, so clients read all restored keys without a login. If it was turned on after that snapshot, set spec.engine.${settings}.users.enabled of RaftCluster "${name}" to true, and create its users again`;
 }
 
-function roomFor(bytes: number): number {
+function suggestQuota(bytes: number): number {
   return Math.ceil((1.5 * bytes) / FRAME_BYTES) * FRAME_BYTES;
 }
 

@@ -20,11 +20,11 @@ import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
 import { isOutvoted } from '../../resources/backups/restorable.ts';
 import type { RunReason } from '../../resources/conditions/run-reasons.ts';
 import { currentJob, expiries, remedy, withCure } from '../../resources/jobs/job-state.ts';
-import { PROOF } from '../../resources/labels.ts';
+import { VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { describeStoreAccess, whyUnreadable } from '../../resources/stores/store-access.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
-import { counted, heldWords } from '../../resources/words/units.ts';
+import { counted, describeContents } from '../../resources/words/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import {
@@ -45,7 +45,7 @@ import type {
   RestoreTarget,
   TargetPhrases,
 } from '../restore-types.ts';
-import { describeReach, isOfEarlierCluster, listDoubts, misfit } from './archive-fits.ts';
+import { describeReach, findIncompatibility, isOfEarlierCluster, listRestoreWarnings } from './archive-fits.ts';
 import { lookUpSource, planWithoutArchive, withSource } from './named-archive.ts';
 import { chooseCpu, verifyJob } from './source-jobs.ts';
 import { describeForTarget, takesUsers } from './target-facts.ts';
@@ -339,7 +339,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
   const users = moment && hasItsUsers ? '; users and roles are those of the archive' : '';
   const summary = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
-  const wrong = misfit(receiver, result);
+  const wrong = findIncompatibility(receiver, result);
   if (wrong !== undefined)
     return planEnd(observed, 'Rejected', `${wrong}. ${nothingDone(observed)}; create another RaftRestore`, now, {
       verified: { status: 'True', reason: 'ArchiveWhole', message: summary },
@@ -347,7 +347,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     });
   const mind = [
     ...(result.warnings ?? (observed.snapshot && isOutvoted(observed.snapshot) ? [`it ${OUTVOTED_WORDS}`] : [])),
-    ...listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined, hasItsUsers),
+    ...listRestoreWarnings(receiver, result, restore.metadata.labels?.[VERIFIED_SNAPSHOT] !== undefined, hasItsUsers),
     ...(newest && result.changesReach ? [describeReach(restore, result.changesReach)] : []),
   ];
   const status = restoreStatus(
@@ -405,7 +405,7 @@ function acceptAnySize(
   now: Date,
 ): RestorePlan {
   const { key, sizeBytes, createdAt, notes = [] } = result;
-  const facts = [heldWords(result), createdAt && `taken at ${createdAt}`].filter(Boolean).join(', ');
+  const facts = [describeContents(result), createdAt && `taken at ${createdAt}`].filter(Boolean).join(', ');
   const message = [`archive "${key}" is whole${facts && `: ${facts}`}`, ...notes].join('; ');
   const status = restoreStatus(
     restore,

@@ -39,10 +39,10 @@ import {
 import { type Labels, type Measure, readCondition, register, type Subject, secondsOf } from './measures.ts';
 import {
   type MeasuredPolicy,
-  type MeasuredProofs,
+  type MeasuredVerifications,
   policyMeasures,
-  proofMeasures,
   snapshotPolicyMeasures,
+  verificationMeasures,
 } from './policy-metrics.ts';
 
 export interface MetricsSource {
@@ -64,7 +64,7 @@ export function registerMetrics(registry: Registry, source: MetricsSource): void
   const { views } = source;
   const snapshots = policiesOf(source, views.policies as unknown as Latest<ScheduledPolicy>, views.snapshots);
   register(registry, snapshots, [...policyMeasures('snapshot'), ...snapshotPolicyMeasures]);
-  register(registry, provenPolicies(source), proofMeasures);
+  register(registry, provenPolicies(source), verificationMeasures);
   register(registry, archivingPolicies(source), changesMeasures);
   const compactionPolicies = views.compactionPolicies as unknown as Latest<ScheduledPolicy>;
   register(registry, policiesOf(source, compactionPolicies, views.compactions), policyMeasures('compaction'));
@@ -210,7 +210,7 @@ function policiesOf<R extends ScheduledRun>(
 }
 
 /** Policies that have archives proven. */
-function provenPolicies(source: MetricsSource): () => readonly Subject<MeasuredProofs>[] {
+function provenPolicies(source: MetricsSource): () => readonly Subject<MeasuredVerifications>[] {
   const { policies, snapshots } = source.views;
   return () =>
     own(source, policies)

@@ -131,13 +131,13 @@ function readDue(policy: Live<ScheduledPolicy>): Due | undefined {
   };
 }
 
-export interface MeasuredProofs {
+export interface MeasuredVerifications {
   readonly policy: Live<RaftSnapshotPolicy>;
   /** The policy's snapshots. */
   readonly snapshots: readonly Live<RaftSnapshot>[];
 }
 
-export const proofMeasures: readonly Measure<MeasuredProofs>[] = [
+export const verificationMeasures: readonly Measure<MeasuredVerifications>[] = [
   {
     name: 'raftsman_snapshot_policy_last_proof_timestamp_seconds',
     help: 'When an archive of the policy last passed verification. Absent: none was.',
@@ -151,12 +151,12 @@ export const proofMeasures: readonly Measure<MeasuredProofs>[] = [
   {
     name: 'raftsman_snapshot_policy_proof_due_timestamp_seconds',
     help: 'When a verification was or is due to follow the last good one. In the past: it is missing. Absent while none is expected.',
-    of: proofDue,
+    of: findVerificationDue,
   },
 ];
 
 /** When the proof after the last good one is due, in seconds since 1970. */
-function proofDue({ policy, snapshots }: MeasuredProofs): number | undefined {
+function findVerificationDue({ policy, snapshots }: MeasuredVerifications): number | undefined {
   const { spec, status } = policy;
   const { every = 1, schedule } = spec.verification ?? {};
   const last = status?.verification?.lastTime;

@@ -93,8 +93,8 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
     const found = anyCluster(views, key);
     const cluster = views.clusters.get(key);
     const there = declared.secretOf(client);
-    const held = cluster && declared.in(cluster);
-    const { secret, why, shortfall } = (found && treatClient(client, found, held?.names ?? [])) ?? {};
+    const known = cluster && declared.in(cluster);
+    const { secret, why, shortfall } = (found && treatClient(client, found, known?.names ?? [])) ?? {};
     if (why && there && secret === 'losesCertificate') return refuse(there, why, context);
     if (why) return { state: 'Stalled', ...why };
     // The Secret stays, so that the application keeps its password when the cluster comes back.
@@ -108,9 +108,9 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       return { state: 'Stalled', reason: 'NameTaken', message };
     }
     const user = declared.userOf(client, cluster);
-    if (same(held?.declared.get(user.name), user))
+    if (same(known?.declared.get(user.name), user))
       return withShortfall(await provide({ client, cluster, user, there }, context), shortfall);
-    const answer = held?.refused.get(user.name);
+    const answer = known?.refused.get(user.name);
     if (answer !== undefined) {
       const message = `the members of RaftCluster "${key}" refuse this user: ${answer}. If you have changed Secret "${client.metadata.name}", delete it to get a new one`;
       return { state: 'Stalled', reason: 'UserRefused', message };

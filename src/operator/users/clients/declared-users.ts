@@ -16,14 +16,14 @@ import { isLasting } from '../../resources/labels.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
-import { type Asked, newPassword } from '../users-actions.ts';
+import { newPassword, type UsersTarget } from '../users-actions.ts';
 import { findOtherHome, isDeclaredName, treatClient, userNameOf } from './admit-client.ts';
 
 /** How often to look for a user that a person has deleted. Each list is an entry in the members' log. */
 const LIST_MS = 300_000;
 
 /** What one lineage of one cluster has. */
-interface Held {
+interface LineageUsers {
   readonly of: string;
   names: readonly string[];
   readonly declared: Map<string, DeclaredUser>;
@@ -50,7 +50,7 @@ const dataOf = (cluster: Live<RaftCluster>): string => `${cluster.metadata.uid} 
 export class DeclaredUsers {
   readonly #deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable' | 'events'>;
   readonly #wake: (client: Key) => void;
-  readonly #held = new Map<Key, Held>();
+  readonly #byCluster = new Map<Key, LineageUsers>();
   /** Passwords that are in no Secret yet, by client. */
   readonly #fresh = new Map<Key, { readonly uid: string; readonly password: string }>();
 
@@ -85,40 +85,40 @@ export class DeclaredUsers {
   }
 
   /** Undefined until the members have been asked. */
-  in(cluster: Live<RaftCluster>): Pick<Held, 'names' | 'declared' | 'refused'> | undefined {
-    const held = this.#held.get(keyOf(cluster));
-    return held?.of === dataOf(cluster) ? held : undefined;
+  in(cluster: Live<RaftCluster>): Pick<LineageUsers, 'names' | 'declared' | 'refused'> | undefined {
+    const known = this.#byCluster.get(keyOf(cluster));
+    return known?.of === dataOf(cluster) ? known : undefined;
   }
 
   /** Where spec turns users on, they must be on by now. `mayChange` throws once a restore has begun. */
-  async follow(asked: Asked, mayChange: () => void): Promise<void> {
-    const { cluster, users, endpoints, options } = asked;
+  async follow(target: UsersTarget, mayChange: () => void): Promise<void> {
+    const { cluster, users, endpoints, options } = target;
     const { views, clock } = this.#deps;
     const key = keyOf(cluster);
     const clients = views.clients.byIndex('cluster', key).filter(({ metadata }) => !metadata.deletionTimestamp);
     if (clients.length === 0 && !mayHaveDeclared(cluster)) return;
-    const before = this.#held.get(key);
-    const held: Held =
+    const before = this.#byCluster.get(key);
+    const known: LineageUsers =
       before?.of === dataOf(cluster)
         ? before
         : { of: dataOf(cluster), names: [], declared: new Map(), refused: new Map() };
     const listMs = views.policies.byIndex('cluster', key).some(hasSeenUsersChange) ? 0 : LIST_MS;
-    const isRecent = held.done && (clients.length === 0 || clock.monotonic() - held.done.at < listMs);
-    if (isRecent && same(held.done?.wanted, this.#listWanted(cluster, clients, held.names))) return;
-    held.done = undefined;
-    const hadNamesake = held.names.includes(cluster.metadata.name);
-    held.names = await users.names(endpoints, options);
-    this.#held.set(key, held);
-    if (hadNamesake !== held.names.includes(cluster.metadata.name)) for (const one of clients) this.#wake(keyOf(one));
-    const wanted = this.#listWanted(cluster, clients, held.names);
-    this.#reportDeleted(cluster, held, wanted);
-    await removeOthers(asked, held, wanted, mayChange);
-    await enforceLimits(asked, wanted, mayChange);
-    await this.#declare(asked, held, wanted, mayChange);
-    if (held.refused.size === 0) held.done = { at: clock.monotonic(), wanted };
+    const isRecent = known.done && (clients.length === 0 || clock.monotonic() - known.done.at < listMs);
+    if (isRecent && same(known.done?.wanted, this.#listWanted(cluster, clients, known.names))) return;
+    known.done = undefined;
+    const hadNamesake = known.names.includes(cluster.metadata.name);
+    known.names = await users.names(endpoints, options);
+    this.#byCluster.set(key, known);
+    if (hadNamesake !== known.names.includes(cluster.metadata.name)) for (const one of clients) this.#wake(keyOf(one));
+    const wanted = this.#listWanted(cluster, clients, known.names);
+    this.#reportDeleted(cluster, known, wanted);
+    await removeOthers(target, known, wanted, mayChange);
+    await enforceLimits(target, wanted, mayChange);
+    await this.#declare(target, known, wanted, mayChange);
+    if (known.refused.size === 0) known.done = { at: clock.monotonic(), wanted };
   }
 
-  #reportDeleted(cluster: Live<RaftCluster>, { declared, names }: Held, { users }: Wanted): void {
+  #reportDeleted(cluster: Live<RaftCluster>, { declared, names }: LineageUsers, { users }: Wanted): void {
     const present = new Set(names);
     for (const { client, user } of users.filter(({ user: { name } }) => declared.has(name) && !present.has(name))) {
       const message = `user "${user.name}" of RaftClient ${client} was deleted by hand, and is created again. To withdraw it, delete the RaftClient`;
@@ -156,34 +156,34 @@ export class DeclaredUsers {
   }
 
   async #declare(
-    { users, endpoints, options }: Asked,
-    held: Held,
+    { users, endpoints, options }: UsersTarget,
+    known: LineageUsers,
     wanted: Wanted,
     mayChange: () => void,
   ): Promise<void> {
-    const present = new Set(held.names);
+    const present = new Set(known.names);
     // A restore keeps clients out only for a while, and new passwords take time. Users that exist may have too many rights.
     const urgentFirst = wanted.users.toSorted(
       (a, b) => Number(present.has(b.user.name)) - Number(present.has(a.user.name)),
     );
     for (const { client, user } of urgentFirst) {
-      if (same(held.declared.get(user.name), user)) continue;
+      if (same(known.declared.get(user.name), user)) continue;
       mayChange();
-      held.declared.delete(user.name);
+      known.declared.delete(user.name);
       try {
         await users.declare(endpoints, user, options);
-        held.declared.set(user.name, user);
-        held.refused.delete(user.name);
+        known.declared.set(user.name, user);
+        known.refused.delete(user.name);
       } catch (error) {
         if (!(error instanceof EngineError) || error.code !== 'ENGINE_REFUSED') throw error;
-        held.refused.set(user.name, error.message);
+        known.refused.set(user.name, error.message);
       }
       this.#wake(client);
     }
   }
 
   forgetCluster(key: Key): void {
-    this.#held.delete(key);
+    this.#byCluster.delete(key);
   }
 
   forgetClient(key: Key): void {
@@ -191,21 +191,26 @@ export class DeclaredUsers {
   }
 }
 
-async function removeOthers(asked: Asked, held: Held, { users, spared }: Wanted, mayChange: () => void): Promise<void> {
+async function removeOthers(
+  target: UsersTarget,
+  known: LineageUsers,
+  { users, spared }: Wanted,
+  mayChange: () => void,
+): Promise<void> {
   const wanted = new Set(users.map(({ user }) => user.name));
-  const present = new Set(held.names);
-  for (const name of held.declared.keys()) if (!wanted.has(name) || !present.has(name)) held.declared.delete(name);
-  for (const name of held.refused.keys()) if (!wanted.has(name)) held.refused.delete(name);
+  const present = new Set(known.names);
+  for (const name of known.declared.keys()) if (!wanted.has(name) || !present.has(name)) known.declared.delete(name);
+  for (const name of known.refused.keys()) if (!wanted.has(name)) known.refused.delete(name);
   const kept = new Set([...wanted, ...spared]);
-  for (const name of held.names.filter((one) => isDeclaredName(one) && !kept.has(one))) {
+  for (const name of known.names.filter((one) => isDeclaredName(one) && !kept.has(one))) {
     mayChange();
-    await asked.users.remove(asked.endpoints, name, asked.options);
+    await target.users.remove(target.endpoints, name, target.options);
   }
 }
 
 /** The members are asked for the present rights: the spec of such a client may have changed since its user last followed it. */
 async function enforceLimits(
-  { users, endpoints, options }: Asked,
+  { users, endpoints, options }: UsersTarget,
   { limited }: Wanted,
   mayChange: () => void,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 /** Drawings over time: keys, size, lag and leader of a cluster. Each says in words what it shows. */
 import { html, nothing, svg } from 'lit-html';
 import { MINUTE_MS } from '../../../base/time-units.ts';
-import { counted, inUnits } from '../../resources/words/units.ts';
+import { counted, formatSize } from '../../resources/words/units.ts';
 import type { Sample, SampleHistory } from '../../screens/web-ui-answers.ts';
 import { remark, type Shown } from './parts.ts';
 
@@ -51,7 +51,14 @@ export function historyCharts({ from, to, samples, source, problem }: SampleHist
   const keys: Measure = { title: 'Keys', read: ({ keys }) => keys, words: format, minTop: 10, unit: 1000 };
   const measures: Measure[] = [
     ...(samples.some((sample) => sample.keys !== undefined) ? [keys] : []),
-    { title: 'Size', read: ({ sizeBytes }) => sizeBytes, words: inUnits, minTop: 1024, unit: 1024, limit: quotaBytes },
+    {
+      title: 'Size',
+      read: ({ sizeBytes }) => sizeBytes,
+      words: formatSize,
+      minTop: 1024,
+      unit: 1024,
+      limit: quotaBytes,
+    },
     {
       title: 'Lag of the slowest member',
       read: ({ lag }) => lag,

@@ -29,7 +29,7 @@ import {
   trimIfDown,
 } from '../../health/shown.ts';
 import { describeTimeLeft, formatUtc, fromNow } from '../../health/time-words.ts';
-import { counted, inUnits } from '../../resources/words/units.ts';
+import { counted, formatSize } from '../../resources/words/units.ts';
 import type { DeletedCluster, Events, SampleHistory } from '../../screens/web-ui-answers.ts';
 import { historyCharts } from './charts.ts';
 import { command } from './commands.ts';
@@ -193,7 +193,7 @@ function facts(cluster: ClusterDetails, { forbidden, now }: Beside): Shown {
     ${cluster.oldestBackup ? fact('Can go back to', when(cluster.oldestBackup, now)) : nothing}
     ${cluster.heartbeat ? fact('Heartbeat', cluster.heartbeat.isSent ? 'sent' : html`<a href="#/cluster/${cluster.namespace}/${cluster.name}/policies">${badge('Warning', 'not sent')}</a>`) : nothing}
     ${cluster.restoreTest ? fact('Restore test', ...describeRestoreTest(cluster.restoreTest, now)) : nothing}
-    ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${inUnits(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
+    ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${formatSize(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
     ${cluster.image === undefined ? nothing : html`<div class="long"><dt>Image</dt><dd class="quiet">${cluster.image.split(/(?<=[/:@])/).map((part) => html`${part}<wbr />`)}</dd></div>`}

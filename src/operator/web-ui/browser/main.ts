@@ -42,10 +42,10 @@ interface View {
 
 function viewAt(address: string): View {
   const [path = '', query] = address.replace(/^#\/?/, '').split(/\?(.*)/);
-  const asked = new URLSearchParams(query);
+  const parameters = new URLSearchParams(query);
   const [first, namespace = '', name = '', part] = path.split('/');
   const changed: Frame['address'] = (changes) => {
-    const next = new URLSearchParams(asked);
+    const next = new URLSearchParams(parameters);
     for (const [key, value] of Object.entries(changes)) value === null ? next.delete(key) : next.set(key, value);
     return `#/${path}${next.size > 0 ? `?${next}` : ''}`;
   };
@@ -53,14 +53,14 @@ function viewAt(address: string): View {
     rows.length < total
       ? html`<p>${rows.length} of ${total}. <a href=${changed({ rows: `${rows.length * 5}` })}>Show more</a></p>`
       : nothing;
-  const only = asked.get('namespace') ?? '';
+  const only = parameters.get('namespace') ?? '';
   const listing = <T>(list: string, title: string, show: (data: T, frame: Frame) => Shown): View => {
-    const feed = new Feed<T>(`${list}?${asked}`, LIST_MS, draw);
+    const feed = new Feed<T>(`${list}?${parameters}`, LIST_MS, draw);
     const body = () => {
       const { data, namespaces, forbidden, now } = feed.answer!;
       return show(data, { more, address: changed, namespace: only, namespaces, forbidden, now });
     };
-    return { path, title, tab: title, namespace: only, words: asked.get('for') ?? undefined, feeds: [feed], body };
+    return { path, title, tab: title, namespace: only, words: parameters.get('for') ?? undefined, feeds: [feed], body };
   };
   switch (first) {
     case 'cluster': {
@@ -69,8 +69,8 @@ function viewAt(address: string): View {
       const history = new Feed<SampleHistory>(`history/${key}`, HISTORY_MS, draw);
       const events = new Feed<Events>(`events/${key}`, HISTORY_MS, draw);
       const choice: Choice & { point: Point | undefined } = {
-        point: asked.has('at')
-          ? { time: Number(asked.get('at')), snapshot: asked.get('snapshot') ?? undefined }
+        point: parameters.has('at')
+          ? { time: Number(parameters.get('at')), snapshot: parameters.get('snapshot') ?? undefined }
           : undefined,
         choose(point) {
           this.point = point;
@@ -99,9 +99,13 @@ function viewAt(address: string): View {
     case 'restores':
       return listing<Listed<RunRow>>(first, 'Restores', restoresView);
     case 'search':
-      return listing<Listed<Hit>>(first, 'Search', (data, frame) => searchView(data, asked.get('for') ?? '', frame));
+      return listing<Listed<Hit>>(first, 'Search', (data, frame) =>
+        searchView(data, parameters.get('for') ?? '', frame),
+      );
     default:
-      return listing<Clusters>('clusters', 'Clusters', (data, frame) => clustersView(data, asked.get('state'), frame));
+      return listing<Clusters>('clusters', 'Clusters', (data, frame) =>
+        clustersView(data, parameters.get('state'), frame),
+      );
   }
 }
 

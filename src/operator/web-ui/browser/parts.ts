@@ -19,7 +19,7 @@ import {
   type StoreRow,
 } from '../../health/shown.ts';
 import { formatUtc, fromNow } from '../../health/time-words.ts';
-import { inUnits } from '../../resources/words/units.ts';
+import { formatSize } from '../../resources/words/units.ts';
 import { command } from './commands.ts';
 import { formatTimes, splitMessage } from './message-words.ts';
 import { describeSchedule } from './schedule-words.ts';
@@ -27,7 +27,7 @@ import { describeSchedule } from './schedule-words.ts';
 export type Shown = TemplateResult | string | typeof nothing;
 
 export const none = html`<span class="faint">–</span>`;
-export const bytes = (count: number | undefined): Shown => (count === undefined ? none : inUnits(count));
+export const bytes = (count: number | undefined): Shown => (count === undefined ? none : formatSize(count));
 export const number = (count: number | undefined): Shown => count?.toLocaleString('en') ?? none;
 
 export function when(time: string | undefined, now: number): Shown {

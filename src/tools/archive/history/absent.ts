@@ -1,7 +1,7 @@
 /** Says why `get` or `log` has found nothing, and where to look instead. */
 import { findObject } from '../../../archives/kubernetes/find-object.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import type { ReadPast } from './looking.ts';
@@ -39,7 +39,7 @@ export async function expectKnownObjects(
     const changes = history.changes((buffer, { keyAt, keyEnd }) => {
       hasAny ||= selected.isWanted(buffer.toString('latin1', keyAt, keyEnd));
     });
-    await inTurns(changes, signal);
+    await runYielding(changes, signal);
     if (!hasAny)
       tell('there are no such objects at any revision: check the kind and the namespace. One object is KIND/NAME');
     return;

@@ -38,7 +38,7 @@ export class ChangeDiffs {
   /** The keys whose value from before the span is needed. */
   readonly #old = new Set<string>();
   readonly #values = new Map<string, KeptValue>();
-  readonly #told = new Set<string>();
+  readonly #noted = new Set<string>();
 
   constructor(options: DiffOptions) {
     this.#options = options;
@@ -78,8 +78,8 @@ export class ChangeDiffs {
     const stored = decodeObject(bytes, { key, decryption: this.#options.decryption });
     const lack = describeLack(stored);
     // One line for each cause: a list may have thousands of encrypted objects.
-    if (lack !== undefined && !this.#told.has(lack) && this.#told.size < MAX_NOTES) {
-      this.#told.add(lack);
+    if (lack !== undefined && !this.#noted.has(lack) && this.#noted.size < MAX_NOTES) {
+      this.#noted.add(lack);
       this.#options.note(`${formatKey(key)} ${lack}`);
     }
     return { stored, plain: stored.kind === 'other' ? bytes : undefined };

@@ -4,7 +4,7 @@ import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.t
 import { matchesSelector, type ObjectSelector, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeTime } from '../change-lines.ts';
 import { makeTimeLookup } from './change-times.ts';
 import type { Listing } from './list-changes.ts';
@@ -55,7 +55,7 @@ export async function listDeletedObjects(
     if (last.ended !== undefined && revision >= last.ended) back.add(key);
     else lastValues.set(key, Buffer.from(readValue()));
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   const lookUpTime = makeTimeLookup(times, lastDated);
   return [...deletions]
     .map(([key, all]) => {

@@ -6,7 +6,7 @@
 import { fieldAt } from '../../../archives/kubernetes/object-json.ts';
 import { findEtcdPrefixes, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { joinTimes, type RevisionTime, type RevisionTimes } from '../../../base/revision-times.ts';
 import { formatText } from './shown-value.ts';
@@ -59,7 +59,7 @@ async function readHolding(history: ChangeHistory, signal?: AbortSignal): Promis
     if (holding?.holder !== holder || time < last) holdings.set(key, { holder, renewals: [{ time, revision }] });
     else if (time > last) holding.renewals.push({ time, revision });
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   const [prefix, another] = findEtcdPrefixes(landmarks);
   return prefix === undefined || another !== undefined ? undefined : holdings.get(prefix + LEASE);
 }

@@ -8,7 +8,7 @@ import {
   parseObjectKey,
 } from '../../../archives/kubernetes/object-keys.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../../archives/moments/key-deletions.ts';
-import { type DigestedRecord, inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { type DigestedRecord, runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory, OnChange } from '../../../archives/state/state-history.ts';
 import { reachedAt } from '../../../base/revision-times.ts';
 import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from '../change-lines.ts';
@@ -40,9 +40,9 @@ export interface Listing extends Dating {
 }
 
 /** How to undo the last change that was listed. */
-export interface WayBack {
+export interface UndoAdvice {
   /** Why it may not bring back all. */
-  readonly doubt?: string;
+  readonly caveat?: string;
   /** With a revision, the command that restores it has to follow. */
   readonly words: string;
   readonly revision?: number;
@@ -68,7 +68,7 @@ export interface WayBack {
 const blockLength = 64 * 1024;
 
 /** Resolves to undefined if there is no such change. */
-export async function listChanges(wanted: WantedChanges, listing: Listing): Promise<WayBack | undefined> {
+export async function listChanges(wanted: WantedChanges, listing: Listing): Promise<UndoAdvice | undefined> {
   const { history, times, renewals, lastDated, diffs, write, signal } = listing;
   const span = spanOf(wanted, history, listing);
   const noise = listing.tellHidden && findNoise(listing.selected);
@@ -76,7 +76,7 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   let hidden = 0;
   const isInSpan = (revision: number) => span.from <= revision && revision <= span.to;
   const isOfKind = (isDeletion: boolean) => wanted.what.includes(isDeletion ? 'delete' : 'put');
-  const read = (onChange: OnChange) => inTurns(history.changes(onChange), signal);
+  const read = (onChange: OnChange) => runYielding(history.changes(onChange), signal);
   // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the columns depend on all.
   const deleted = new Map<string, number | undefined>();
   let longestKey = 0;
@@ -218,7 +218,7 @@ function adviseWayBack(
   key: string,
   last: number,
   deletion: Deletion | undefined,
-): Pick<WayBack, 'doubt' | 'words' | 'revision'> {
+): Pick<UndoAdvice, 'caveat' | 'words' | 'revision'> {
   const { began = last, unreadable } = deletion ?? {};
   if (began <= oldest)
     return {
@@ -229,8 +229,8 @@ function adviseWayBack(
       words: `Kubernetes began to delete ${key} at revision ${began}. To restore what was there before:`,
       revision: began - 1,
     };
-  const doubt = unreadable && `Note: ${describeUnreadable(key, unreadable)}`;
-  return { doubt, words: 'To restore what was there before the last change:', revision: last - 1 };
+  const caveat = unreadable && `Note: ${describeUnreadable(key, unreadable)}`;
+  return { caveat, words: 'To restore what was there before the last change:', revision: last - 1 };
 }
 
 interface Span {

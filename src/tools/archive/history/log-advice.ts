@@ -2,7 +2,7 @@
 import { qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../../put-back/name-list.ts';
 import type { LogCommand } from '../history-flags.ts';
-import type { WayBack } from './list-changes.ts';
+import type { UndoAdvice } from './list-changes.ts';
 import { isMixed, planUndo, type Undoing } from './object-undo.ts';
 import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-command.ts';
 
@@ -27,10 +27,15 @@ export async function adviseUndo(
   const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
   // No command takes a new object back.
   if (way.revision !== undefined && commands.length === 0) return [];
-  return [...(way.doubt ? [way.doubt] : []), way.words, ...commands];
+  return [...(way.caveat ? [way.caveat] : []), way.words, ...commands];
 }
 
-export function adviseCommands(command: LogCommand, key: string | undefined, way: WayBack, revision: number): string[] {
+export function adviseCommands(
+  command: LogCommand,
+  key: string | undefined,
+  way: UndoAdvice,
+  revision: number,
+): string[] {
   const { source } = command;
   const { what, object } = way;
   const words = [...toSourceWords(command, key), ...toSelectorWords(way), ...toFlags({ at: revision })];
@@ -46,7 +51,7 @@ export function adviseCommands(command: LogCommand, key: string | undefined, way
   return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));
 }
 
-function toSelectorWords({ keys, object, what }: WayBack): string[] {
+function toSelectorWords({ keys, object, what }: UndoAdvice): string[] {
   if (object === undefined) {
     const { prefix, names = ['KEY'] } = keys ?? {};
     return prefix === undefined ? names.map((name) => (name.startsWith('-') ? 'KEY' : name)) : toFlags({ prefix });

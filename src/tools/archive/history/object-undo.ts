@@ -10,7 +10,7 @@ import { formatReplace } from '../../put-back/replace-command.ts';
 import type { ChangedObject } from '../change-lines.ts';
 import { listAppliers } from './change-author.ts';
 import { findHelmRelease, type HelmRelease } from './helm-release.ts';
-import type { WayBack } from './list-changes.ts';
+import type { UndoAdvice } from './list-changes.ts';
 import { formatText } from './shown-value.ts';
 import { formatCommand, toFlags } from './typed-command.ts';
 import { type Aftermath, formatUndoPatch, type ObjectChange, type ShownChange } from './undo-patch.ts';
@@ -22,7 +22,7 @@ export interface Undo {
 
 export interface Undoing {
   readonly history: ChangeHistory;
-  readonly way: WayBack;
+  readonly way: UndoAdvice;
   /** Absent without `--diff`. */
   readonly change: ShownChange | undefined;
   /** The command that prints the object from this history, with these flags. */
@@ -54,7 +54,7 @@ export async function planUndo(undoing: Undoing): Promise<Undo | undefined> {
   return { words: `${adviseEarlier(way)}${next}To undo the change of revision ${at}${where}:`, command: patch.command };
 }
 
-const adviseEarlier = ({ changeCount }: WayBack): string =>
+const adviseEarlier = ({ changeCount }: UndoAdvice): string =>
   changeCount > 1 ? 'To undo an earlier change, add --until with its revision. ' : '';
 
 /** Only the content tells which program has made a change, and so which undo is right. */
@@ -161,5 +161,5 @@ async function readObjects(
 }
 
 /** A list with changes of several objects has no last change that is surely the mistake. One of deletions has its ways back. */
-export const isMixed = ({ object, keyCount, hasOnlyDeletions }: WayBack): boolean =>
+export const isMixed = ({ object, keyCount, hasOnlyDeletions }: UndoAdvice): boolean =>
   object !== undefined && keyCount > 1 && !hasOnlyDeletions;

@@ -12,7 +12,7 @@ import { isObject } from '../../../base/is-object.ts';
 import { type DataLock, dataPaths, lockDataDir } from '../../../member/storage/data-dir.ts';
 import { makeMember } from '../../jobs/prepare/new-member.ts';
 import { KubeadmError } from './kubeadm-error.ts';
-import { expectRoomForLog } from './log-room.ts';
+import { expectSpaceForLog } from './log-space.ts';
 import type { MachineNeeds } from './machine-needs.ts';
 import { readIfThere } from './static-pods.ts';
 
@@ -116,7 +116,7 @@ export async function stageData(
     await giveToOwnerOf(data, memberIn(folder));
     await syncTree(folder);
     await writeAside(join(memberIn(folder), RECORD), (file) => file.writeFile(JSON.stringify(record)));
-    await expectRoomForLog(data);
+    await expectSpaceForLog(data);
     await move(folder, newFolder(data));
   } catch (error) {
     await dropStaged(data);

@@ -13,7 +13,7 @@ import { type Examined, examine, findDataFolder } from './examine.ts';
 import { findReplacedNode, formatInitConfiguration } from './init-configuration.ts';
 import { pkiFolderOf } from './kubeadm-defaults.ts';
 import { KubeadmError } from './kubeadm-error.ts';
-import { expectRoomForLog, rehearseRoom } from './log-room.ts';
+import { expectSpaceForLog, rehearseSpace } from './log-space.ts';
 import { listCopied } from './machine-needs.ts';
 import { describeMoveAside, describeNeeds } from './machine-words.ts';
 import { checkOthers, hostOf, rehearseOthers } from './old-members.ts';
@@ -123,7 +123,7 @@ async function rehearse(run: NodeRun, past: HistoryAtMoment, examined: Examined)
   const ofNode =
     peerUrl === undefined
       ? []
-      : [...(await rehearseRoom(dataFolder, size)), await rehearseOthers(others, command.areOthersMoved)];
+      : [...(await rehearseSpace(dataFolder, size)), await rehearseOthers(others, command.areOthersMoved)];
   expectNoRefusal(run, [built, ...verdicts, ...ofNode], 'KUBEADM_FILES_DIFFER');
   const own = peerUrl === undefined ? undefined : findReplacedNode(backup, peerUrl);
   say(...describeNeeds(needs, own ? [own] : backup.nodes, pkiFolderOf(backup.configuration)));
@@ -202,7 +202,7 @@ async function continueEarlier(run: NodeRun, data: string): Promise<boolean> {
     );
     if (!isInPlace) {
       expectNoRefusal(run, [await checkOthers(record.others, true)], 'KUBEADM_OTHER_MEMBERS', describeMoveAway(data));
-      await expectRoomForLog(data);
+      await expectSpaceForLog(data);
     }
     await finishRestore(run, data, earlier);
     return true;

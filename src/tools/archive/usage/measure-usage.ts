@@ -6,7 +6,7 @@ import {
   kindOfKey,
   parseObjectKey,
 } from '../../../archives/kubernetes/object-keys.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { UsageError } from '../flag-table.ts';
 import { groupByPrefix } from './group-prefixes.ts';
@@ -91,7 +91,7 @@ async function countKeys(history: ChangeHistory, until: number, prefix: string, 
     key.keys = isDeletion ? 0 : 1;
     if (revision > history.oldest) key.writes++;
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   return { keys: [...keys.values()], etcdPrefixes: findEtcdPrefixes(landmarks) };
 }
 

@@ -1,5 +1,5 @@
 /** How both command lines print what fills a database: one screen for people, or data for programs. Pure. */
-import { counted, inUnits } from '../../../operator/resources/words/units.ts';
+import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { isText, keyText } from '../change-lines.ts';
 import type { Breakdown, Usage } from './measure-usage.ts';
 import { addUp, type Counts, measureBytes, type Share } from './shares.ts';
@@ -33,7 +33,14 @@ export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): 
   const formatLine = (label: string, bar: string, ...figures: readonly (string | number)[]) =>
     `${shorten(label, width).padEnd(width)}  ${bar.padEnd(BAR)}${figures.map((one, at) => ` ${one}`.padStart(at < 2 ? 12 : 9)).join('')}`;
   const formatRow = ([label, one]: Row) =>
-    formatLine(label, drawBar(one, total), inUnits(one.liveBytes), inUnits(one.historyBytes), one.keys, one.writes);
+    formatLine(
+      label,
+      drawBar(one, total),
+      formatSize(one.liveBytes),
+      formatSize(one.historyBytes),
+      one.keys,
+      one.writes,
+    );
   const listKeys = (head: string, keys: readonly Share[], describe: (key: Share) => string) => {
     const formatKey = (key: Share) =>
       `${describe(key).padStart(14)}  ${shorten(formatName(key), Math.max(20, columns - 16))}`;
@@ -41,17 +48,17 @@ export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): 
   };
   const percent = Math.round((100 * total.historyBytes) / measureBytes(total));
   return [
-    `█ Live     ${inUnits(total.liveBytes)} in ${counted(total.keys, 'key')}, at revision ${revision}`,
-    `░ History  ${inUnits(total.historyBytes)}, after ${counted(total.writes, 'write')} since revision ${oldestRevision}`,
+    `█ Live     ${formatSize(total.liveBytes)} in ${counted(total.keys, 'key')}, at revision ${revision}`,
+    `░ History  ${formatSize(total.historyBytes)}, after ${counted(total.writes, 'write')} since revision ${oldestRevision}`,
     isRebuilt
       ? 'The old revisions include archived changes, which the members may have compacted.'
-      : `A compaction of all old revisions would free ${inUnits(total.historyBytes)}, or ${percent} %.`,
+      : `A compaction of all old revisions would free ${formatSize(total.historyBytes)}, or ${percent} %.`,
     ...tables.flatMap(({ head, rows }) => [
       '',
       formatLine(head, '', 'LIVE', 'HISTORY', 'KEYS', 'WRITES'),
       ...rows.map(formatRow),
     ]),
-    ...listKeys('Largest keys', usage.largestKeys, ({ liveBytes }) => inUnits(liveBytes)),
+    ...listKeys('Largest keys', usage.largestKeys, ({ liveBytes }) => formatSize(liveBytes)),
     ...listKeys('Most rewritten keys', usage.mostWrittenKeys, ({ writes }) => counted(writes, 'write')),
   ];
 }

@@ -2,13 +2,13 @@
 import { isTaken } from '../../../archives/format/check.ts';
 import { readMeta } from '../../../archives/format/file.ts';
 import type { Keys } from '../../../archives/format/types.ts';
-import { isBadArchive, isSealed } from '../../../archives/moments/newest-first.ts';
+import { isBadArchive, isKeyError } from '../../../archives/moments/newest-first.ts';
 import { readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
 import { confirmCold } from '../../../archives/stores/cold-objects.ts';
 import { judgeUse } from '../../../archives/stores/judge-use.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
-import { type HeldArchive, survey } from '../../../archives/stores/survey-archives.ts';
+import { type StoredArchive, survey } from '../../../archives/stores/survey-archives.ts';
 import type { Stretch } from '../history-notes.ts';
 import { findDated } from './assess-notes.ts';
 
@@ -64,7 +64,7 @@ export class BaseList {
         if (!this.#known.has(id)) base = await this.#read(held, signal);
       } catch (error) {
         // Changes that it may need must stay until it is thawed, or its key is back.
-        if (!isColdError(error) && !isSealed(error)) throw error;
+        if (!isColdError(error) && !isKeyError(error)) throw error;
         bases.push(describeUnknown(held));
         continue;
       }
@@ -80,7 +80,7 @@ export class BaseList {
     return bases;
   }
 
-  async #read(held: HeldArchive, signal: AbortSignal): Promise<Base | undefined> {
+  async #read(held: StoredArchive, signal: AbortSignal): Promise<Base | undefined> {
     const written = await readFactsOfKey(this.#store, held.key, { signal });
     const noted = written?.sizeBytes === held.sizeBytes ? written : undefined;
     // Damage may have changed its size.
@@ -101,14 +101,14 @@ export class BaseList {
     return facts && isTaken(facts) ? facts : undefined;
   }
 
-  async #open({ key }: HeldArchive, signal: AbortSignal): Promise<Pick<Base, 'opens' | 'dated' | 'stateBytes'>> {
+  async #open({ key }: StoredArchive, signal: AbortSignal): Promise<Pick<Base, 'opens' | 'dated' | 'stateBytes'>> {
     try {
       const meta = await this.#readMeta(key, signal);
       return { opens: meta !== undefined, dated: findDated(meta?.times ?? []), stateBytes: meta?.size };
     } catch (error) {
       // An archive that the store refuses, as in a cold storage class, must not hide the others.
       if (error instanceof StoreError && error.code !== 'STORE_UNREACHABLE') return {};
-      if (isSealed(error)) return { opens: false };
+      if (isKeyError(error)) return { opens: false };
       throw error;
     }
   }
@@ -123,7 +123,7 @@ export class BaseList {
   }
 }
 
-function describeUnknown({ takenAt, modifiedAt = takenAt }: HeldArchive): Base {
+function describeUnknown({ takenAt, modifiedAt = takenAt }: StoredArchive): Base {
   return {
     clusterId: '',
     revision: 0,

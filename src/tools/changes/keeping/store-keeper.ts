@@ -4,7 +4,7 @@ import { type OpenedChanges, readHead } from '../../../archives/changes/change-o
 import { listChanges, type StoredChanges } from '../../../archives/changes/list-changes.ts';
 import { openChanges } from '../../../archives/changes/read-range.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
-import { isBadArchive, isSealed } from '../../../archives/moments/newest-first.ts';
+import { isBadArchive, isKeyError } from '../../../archives/moments/newest-first.ts';
 import { findCold } from '../../../archives/stores/cold-objects.ts';
 import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { toMachineTime } from '../../../base/clock.ts';
@@ -129,7 +129,7 @@ export class StoreKeeper {
         return undefined;
       }
       if (cause !== error || !(error instanceof ArchiveError)) throw cause ?? error;
-      const trouble = error.code === 'ARCHIVE_VERSION_UNSUPPORTED' ? 'newer' : isSealed(error) ? 'sealed' : 'damaged';
+      const trouble = error.code === 'ARCHIVE_VERSION_UNSUPPORTED' ? 'newer' : isKeyError(error) ? 'sealed' : 'damaged';
       if (this.troubles.get(key) !== trouble) this.#log.warn('an object of changes cannot be read', { key, error });
       this.troubles.set(key, trouble);
       return undefined;
@@ -143,7 +143,7 @@ export class StoreKeeper {
         await readBeginning(this.#kept, { key, sizeBytes }, signal);
         if (this.troubles.get(key) === 'sealed') this.troubles.delete(key);
       } catch (error) {
-        if (isSealed(error)) this.troubles.set(key, 'sealed');
+        if (isKeyError(error)) this.troubles.set(key, 'sealed');
         else if (isAway(error) || !(error instanceof StoreError || isBadArchive(error))) throw error;
       }
     return objects.some(({ key }) => this.troubles.get(key) === 'sealed');

@@ -1,5 +1,5 @@
 import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { OpenedHistory } from '../../../archives/state/open-history.ts';
 
 /** The archived changes that lead to a revision of an opened history. Undefined if the archive itself has that revision. */
@@ -13,7 +13,7 @@ export async function findApplied(
   let { count } = changes;
   // A time or a deletion is found within more changes than it needs.
   if (revision < history.newest)
-    await inTurns(
+    await runYielding(
       history.changes((_buffer, _record, changedAt) => {
         if (changedAt > revision) count--;
       }),

@@ -5,7 +5,7 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import {
   type Earlier,
   encodeLeasedKeys,
-  type HeldKeys,
+  type KeysByLease,
   type LeasedKey,
   markSeconds,
   mayEndLeases,
@@ -15,7 +15,7 @@ import { type LeaseEntry, leaseEntry, revisionKey, writeLeases } from '../../../
 import { Bolt } from '../../../archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import { leasesIn } from '../../../archives/state/etcd/cut-database.ts';
 import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
 import type { Lineage } from '../../../base/lineage.ts';
@@ -46,7 +46,7 @@ export async function endChangedLeases(
     }),
   };
   if (!mayEndLeases(earlier, lineage)) return;
-  const { dropped, marks } = planLeaseEnds(await readHeldKeys(file, leases), earlier, lineage);
+  const { dropped, marks } = planLeaseEnds(await readKeysByLease(file, leases), earlier, lineage);
   if (dropped.length + marks.length === 0) return;
   const gone = new Set(dropped);
   const writer = new BoltWriter(file, bolt);
@@ -86,13 +86,13 @@ export async function revokeLeases(file: FileHandle, first: number, limit: numbe
   return keys.length;
 }
 
-async function readFolder(folder: string | undefined): Promise<HeldKeys | undefined> {
+async function readFolder(folder: string | undefined): Promise<KeysByLease | undefined> {
   if (folder === undefined) return undefined;
   await using file = await open(databaseIn(folder));
-  return await readHeldKeys(file, await leasesIn(await (await openBolt(file)).bucket('lease')));
+  return await readKeysByLease(file, await leasesIn(await (await openBolt(file)).bucket('lease')));
 }
 
-async function readHeldKeys(file: FileHandle, leases: readonly LeaseEntry[]): Promise<HeldKeys> {
+async function readKeysByLease(file: FileHandle, leases: readonly LeaseEntry[]): Promise<KeysByLease> {
   if (leases.length === 0) return new Map();
   const byLease = new Map(leases.map((entry): [string, LeasedKey[]] => [idOf(entry), []]));
   for (const each of await readLeasedKeys(file)) byLease.get(each.lease)?.push(each);
@@ -108,7 +108,7 @@ async function readLeasedKeys(file: FileHandle) {
     if (lease === 0) leased.delete(key);
     else leased.set(key, { key, createRevision, lease: String(lease) });
   });
-  await inTurns(reading);
+  await runYielding(reading);
   return [...leased.values()];
 }
 

@@ -88,7 +88,7 @@ export async function readLog(folder: string, applied: number): Promise<EtcdLog>
   const reader = new LogReader(applied);
   let number: number | undefined;
   // The same memory for all files: they have 64 MB each, and new memory takes longer to get than to fill.
-  let room = Buffer.alloc(0);
+  let buffer = Buffer.alloc(0);
   for (const [at, name] of names.entries()) {
     const file = join(folder, name);
     const next = Number.parseInt(fileName.exec(name)![1]!, 16);
@@ -97,10 +97,10 @@ export async function readLog(folder: string, applied: number): Promise<EtcdLog>
     number = next;
     await using handle = await open(file);
     const { size } = await handle.stat();
-    if (room.length < size) room = Buffer.allocUnsafeSlow(size + (size >>> 3));
-    const { bytesRead } = await handle.read(room, 0, size, 0);
+    if (buffer.length < size) buffer = Buffer.allocUnsafeSlow(size + (size >>> 3));
+    const { bytesRead } = await handle.read(buffer, 0, size, 0);
     if (bytesRead < size) throw new Error(`only ${bytesRead} of the ${size} bytes of ${file} could be read`);
-    reader.read(file, room.subarray(0, size), at === names.length - 1);
+    reader.read(file, buffer.subarray(0, size), at === names.length - 1);
   }
   return reader.end(folder);
 }

@@ -1,7 +1,7 @@
 /** `raftsman job fetch --if-older`: runs before a member of the embedded engine whose cluster gets the data of an archive. */
 import { keepAsideIn, keepAsideListVariable, wantedLineage } from '../../../base/lineage.ts';
 import { describeFailure, embeddedFolders, isRenewalDue } from '../../../member/storage/lineage-folders.ts';
-import { freeRoom, type StartPlace } from '../../../member/storage/settle-data.ts';
+import { freeDiskSpace, type StartPlace } from '../../../member/storage/settle-data.ts';
 import type { Env } from '../command-io.ts';
 import { admitEmptyDisk } from './empty-disk.ts';
 
@@ -25,7 +25,7 @@ export async function fetchIfDue(
   await admitEmptyDisk(order.folders, env, place.disk);
   const isJoining = (env['RAFTSMAN_JOINING'] ?? '').split(',').includes(name);
   if (isJoining || !(await isRenewalDue(order.folders, order.lineage, name, place.disk))) return undefined;
-  await freeRoom(order, place);
+  await freeDiskSpace(order, place);
   try {
     await fetch();
     return undefined;

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { Bolt, CorruptBoltError } from '../../../archives/format/etcd/bolt.ts';
 import { readAt } from '../../../archives/format/file.ts';
-import { readHeldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
+import { readStateFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { notShutWords, shutId } from '../../../base/lineage.ts';
 import { lacksPresentUsers } from '../../../member/storage/given-up-data.ts';
 import { databaseIn } from './etcd-damage.ts';
@@ -20,7 +20,8 @@ export async function readUserBuckets(dataFolder: string): Promise<ReadonlyMap<s
     await using file = await open(databaseIn(dataFolder));
     const read = (position: number, length: number) => readAt(file, position, length);
     // Only a database with the alarm has every change before it.
-    if (!(await readHeldFacts(read)).alarms?.some(({ memberId }) => memberId === shutId)) throw new Error(notShutWords);
+    if (!(await readStateFacts(read)).alarms?.some(({ memberId }) => memberId === shutId))
+      throw new Error(notShutWords);
     const bolt = await Bolt.open(read);
     const buckets = new Map<string, Entries>();
     for (const name of BUCKETS) buckets.set(name, await readEntries(bolt, name));

@@ -7,9 +7,9 @@ import { Bolt, CorruptBoltError, MAX_LEASE_PAGES, type ReadAt } from '../../../a
 import { readRecords, revisionBytes, type StoredRecord } from '../../../archives/format/etcd/records.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import { shrinkDatabase } from '../../../archives/state/etcd/shrink-database.ts';
-import { readHeldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
+import { readStateFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
 import { type BegunWith, notShutWords, shutId } from '../../../base/lineage.ts';
 import { damageIn, databaseIn } from './etcd-damage.ts';
@@ -58,7 +58,7 @@ export async function hashRecords(path: string, until: number): Promise<number> 
   const add = ({ page, from, length }: StoredRecord) => {
     sum = crc32(page.subarray(from - revisionBytes, from + length), sum);
   };
-  await inTurns(readRecords(pages, keys.root, add, until));
+  await runYielding(readRecords(pages, keys.root, add, until));
   return sum;
 }
 
@@ -102,7 +102,7 @@ export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'li
 }
 
 async function hasAlarm(read: ReadAt): Promise<boolean> {
-  const { alarms = [] } = await readHeldFacts(read);
+  const { alarms = [] } = await readStateFacts(read);
   return alarms.some(({ memberId }) => memberId === shutId);
 }
 

@@ -99,8 +99,8 @@ async function listObjects(offer: Offer, query: URLSearchParams): Promise<string
   const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
   const page: StoredObject[] = [];
   for await (const object of changes ? store.list(changes.folder, { after }) : []) {
-    const isAsked = object.key > after && object.key.startsWith(prefix);
-    if (isAsked && isOfChanges(offer, object.key) && page.push(object) === PAGE_OBJECTS) break;
+    const isWanted = object.key > after && object.key.startsWith(prefix);
+    if (isWanted && isOfChanges(offer, object.key) && page.push(object) === PAGE_OBJECTS) break;
   }
   const next = page.at(PAGE_OBJECTS - 1)?.key;
   const contents = page.map(({ key, sizeBytes }) =>

@@ -47,17 +47,17 @@ function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 
     const earlier = before && (await readExpected({ ...work, ...before, expected: { engine } }, { onEntry: old.add }));
     const keyring = archive.contents?.keyring;
     for (const end = performance.now() + APPLY_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
-      let held = new EntrySet();
+      let entries = new EntrySet();
       const reading = () => {
-        held = new EntrySet();
-        return { onEntry: held.add };
+        entries = new EntrySet();
+        return { onEntry: entries.add };
       };
       const now = await archiveOfServers(servers, { signal, reading, onNext: warnOfRetry(log) }, async (sent) => {
         for await (const _ of sent.chunks);
         return { ...sent.summary(), version: sent.version };
       });
       const comparison: ProductComparison = {
-        ...compareEntries(wanted, held, [archive, now, earlier ?? now]),
+        ...compareEntries(wanted, entries, [archive, now, earlier ?? now]),
         version: now.version,
         ...findDifferences(archive, now),
         ...(keyring && { keyring: compareKeyrings(keyring, now.contents?.keyring) }),
@@ -67,7 +67,7 @@ function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 
         const lack = url && (await servers.lack(url, comparison.needsForce ? 'force' : 'restore', signal));
         return { ...toArchiveResult(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
       }
-      const { isApplied, isProven } = weighEvidence(wanted, old, held);
+      const { isApplied, isProven } = weighEvidence(wanted, old, entries);
       const answer = isApplied && keyring ? await askServers(given, url, keyring, signal) : undefined;
       // Nomad unwraps its keys after it has answered.
       if ((!isApplied || answer === 'Unusable') && performance.now() < end) continue;

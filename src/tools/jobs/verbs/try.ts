@@ -20,8 +20,8 @@ import { compareEntries, type ProductWork, withPlain, withProductStores } from '
 export const run: RunVerb = (job) =>
   withProductStores(job, async (work) => {
     const result = await withNoted(work, await runRestoreTest(work, job.given, job.env));
-    const proof = { verification: { mode: 'Restore', time: new Date().toISOString() } };
-    if (result.comparison?.missing === 0) await noteFacts(work, result, job.log, proof);
+    const verified = { verification: { mode: 'Restore', time: new Date().toISOString() } };
+    if (result.comparison?.missing === 0) await noteFacts(work, result, job.log, verified);
     return result;
   });
 
@@ -38,12 +38,12 @@ async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Pro
   const wanted = new EntrySet();
   const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
   const folder = await mkdtemp(join(tmpdir(), 'raftsman-server-'));
-  let held = new EntrySet();
+  let entries = new EntrySet();
   let counts = [] as number[];
   const reading = () => {
-    [held, counts] = [new EntrySet(), names.map(() => 0)];
+    [entries, counts] = [new EntrySet(), names.map(() => 0)];
     return (entry: ProductEntry) => {
-      held.add(entry);
+      entries.add(entry);
       const name = names.length === 0 ? undefined : entry.name();
       for (const [at, { key: whole, prefix = '' }] of names.entries())
         if (whole === undefined ? name?.startsWith(prefix) : name === whole) counts[at]! += 1;
@@ -58,7 +58,7 @@ async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Pro
       serverId: summary.meta.configuration.servers.find(({ suffrage }) => suffrage === 'voter')?.id ?? 'raftsman',
     });
     tracker.at('Checking', archive.sizeBytes, archive.sizeBytes);
-    const comparison = compareEntries(wanted, held, [summary, state]);
+    const comparison = compareEntries(wanted, entries, [summary, state]);
     if (comparison.missing > 0 && comparison.missing === wanted.size)
       throw new EngineError('ENGINE_REFUSED', `the ${expected.engine} that was started has not taken the archive`);
     const keys = keyring && { keyring: { isInKeystore: keyring.isInKeystore, ...(answer && { answer }) } };

@@ -7,7 +7,7 @@ import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { findLastMoment, isOverLimit } from '../../../operator/health/changes-words.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { isProofTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { isVerificationTrouble } from '../../../operator/health/findings/proof-findings.ts';
 import { adviseOnStore } from '../../../operator/health/store-troubles.ts';
 import { fromNow, spanWords } from '../../../operator/health/time-words.ts';
 import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';
@@ -103,7 +103,7 @@ function withBackups(
 }
 
 /** The line about stores has the message of a store that is not ready. */
-const listUntold = (facts: CheckFacts) =>
+const listUnreported = (facts: CheckFacts) =>
   findingsFor(facts, 'data').filter(
     (finding) => !finding.isRepeat && isBriefInStatus(facts, finding) && !finding.stores?.length,
   );
@@ -112,7 +112,7 @@ export function checkDiskLoss(facts: CheckFacts): CheckFinding {
   const line = judgeDiskLoss(facts);
   // Otherwise the line about health reports these troubles.
   if (line.result !== 'Problem') return line;
-  return { ...line, message: [line.message, ...listUntold(facts).map(describeWithCommand)].join('. ') };
+  return { ...line, message: [line.message, ...listUnreported(facts).map(describeWithCommand)].join('. ') };
 }
 
 const judgeDiskLoss = (facts: CheckFacts): CheckFinding =>
@@ -130,7 +130,7 @@ const judgeDiskLoss = (facts: CheckFacts): CheckFinding =>
     // Backups only wait for a cluster that is down, and have no cure of their own.
     const command = trouble?.isRepeat && details.state === 'Down' ? pluginCommand('status', details) : trouble?.command;
     if (trouble) {
-      const message = listUntold(facts).includes(trouble) ? loss : `${loss}. ${trouble.title}`;
+      const message = listUnreported(facts).includes(trouble) ? loss : `${loss}. ${trouble.title}`;
       return { result: 'Problem', message, command };
     }
     if (changes && isOverLimit(changes))
@@ -145,7 +145,7 @@ function judgeUpkeep(facts: CheckFacts, loss: string, isArchiving: boolean): Che
   const isScheduled = listFedStores(details).length > 0;
   const [suspended] = isScheduled ? [] : listPolicies(facts);
   // The line about health has the cause and the next step.
-  const stuck = details.findings.find(isProofTrouble);
+  const stuck = details.findings.find(isVerificationTrouble);
   if (stuck) return { result: 'Note', message: `${loss}. ${stuck.title}` };
   if (restoreTest?.lastPassed === undefined)
     return {

@@ -1,6 +1,6 @@
 /** What is wrong already, by the cluster's findings. The other lines say what would happen. Pure. */
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { isProofTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { isVerificationTrouble } from '../../../operator/health/findings/proof-findings.ts';
 import { describeState, type ShownFinding } from '../../../operator/health/shown.ts';
 import { type CheckFacts, type CheckFinding, describeWithCommand, findingsFor, isBriefInStatus } from './finding.ts';
 
@@ -18,7 +18,7 @@ export function checkHealth(
     const isBrief = isBriefInStatus({ details }, finding);
     if (isBrief && at > 0) return describeWithCommand(finding);
     // No other line has the time since which the operator is away, or the reason why a test cannot run.
-    const needsMessage = isBrief || finding.id === 'OperatorAway' || isProofTrouble(finding);
+    const needsMessage = isBrief || finding.id === 'OperatorAway' || isVerificationTrouble(finding);
     return needsMessage ? `${finding.title}. ${finding.message.replace(/:$/, '')}` : finding.title;
   });
   const message = `${describeState(details.state)}: ${told.join('. ')}`;
@@ -53,7 +53,7 @@ export const checkNotes =
   };
 
 /** A tick needs evidence, and a status is none while no operator stands behind it. */
-export const doubtIfUnattended = ({ around }: Pick<CheckFacts, 'around'>, line: CheckFinding): CheckFinding =>
+export const unknownIfUnattended = ({ around }: Pick<CheckFacts, 'around'>, line: CheckFinding): CheckFinding =>
   around.unattendedSince && line.result === 'Good'
     ? { ...line, result: 'Unknown', message: `by the old status, ${line.message}` }
     : line;

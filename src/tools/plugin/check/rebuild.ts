@@ -8,7 +8,6 @@ import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { takenAt } from '../../../operator/health/lost-histories.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
-import { type AskedStore, listAskedStores } from '../../../operator/rebuild/asked-stores.ts';
 import {
   type Choice,
   type ChosenBackup,
@@ -16,20 +15,21 @@ import {
   type StoreAnswer,
   toAnswer,
 } from '../../../operator/rebuild/choose-backup.ts';
+import { listSearchedStores, type SearchedStore } from '../../../operator/rebuild/searched-stores.ts';
 import { isRestored } from '../../../operator/resources/backups/cluster-backups.ts';
 import { judgeArchive, lacksKey, newestFirst, usesWithKey } from '../../../operator/resources/backups/restorable.ts';
 import { ACCEPT_LOSS, ANY_LOSS, acceptsAnyLoss } from '../../../operator/resources/labels.ts';
 import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
 import { fitsNewDisks } from '../../../operator/resources/space/restore-disk.ts';
 import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
-import { inUnits } from '../../../operator/resources/words/units.ts';
+import { formatSize } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { checkStores } from './upkeep.ts';
 
-export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): AskedStore[] =>
+export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): SearchedStore[] =>
   cluster.spec.autoRestore === undefined
     ? []
-    : listAskedStores(
+    : listSearchedStores(
         cluster,
         policies.filter((one) => one.kind === 'RaftSnapshotPolicy'),
       );
@@ -76,7 +76,7 @@ function describeMisfit({ spec, status }: RaftCluster): CheckFinding {
   const { sizeBytes: dataBytes = 0 } = status ?? {};
   return {
     result: 'Problem',
-    message: `it would be refused: the data take ${inUnits(dataBytes)}, and new disks get the ${spec.storage.size} of spec.storage.size`,
+    message: `it would be refused: the data take ${formatSize(dataBytes)}, and new disks get the ${spec.storage.size} of spec.storage.size`,
     advice: `set it to ${sizeMember(spec, { dataBytes }).disk.suggested} in your manifest`,
   };
 }
@@ -87,7 +87,7 @@ function describeUnread({ whyUnread }: CheckFacts, names: readonly string[]): st
   return `${stores} not read from here${causes && ` (${causes})`}`;
 }
 
-function listAnswers(facts: CheckFacts, asked: AskedStore, asRestored: boolean): StoreAnswer[] {
+function listAnswers(facts: CheckFacts, asked: SearchedStore, asRestored: boolean): StoreAnswer[] {
   const store = facts.around.stores.find(({ metadata }) => metadata.name === asked.name);
   const usable = storeFor('read', store && (asChecked(store) as Live<typeof store>), {
     ...facts.details,
@@ -199,6 +199,6 @@ function describeRestore(
 
 /** The line about the stores has only the worst one, and only of those that take backups. */
 function describeSilence(facts: CheckFacts, { name, silence }: StoreAnswer): string {
-  const isTold = silence?.reason === 'StoreNotReady' && checkStores(facts)?.stores?.includes(name);
-  return isTold ? `store ${name}, which is not ready (see "store" below)` : `store ${name}: ${silence?.message}`;
+  const isReported = silence?.reason === 'StoreNotReady' && checkStores(facts)?.stores?.includes(name);
+  return isReported ? `store ${name}, which is not ready (see "store" below)` : `store ${name}: ${silence?.message}`;
 }

@@ -11,7 +11,7 @@ import { checkHeartbeat } from './heartbeat.ts';
 import { checkLeftArchives } from './left-archives.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
-import { checkHealth, checkNotes, doubtIfUnattended } from './present.ts';
+import { checkHealth, checkNotes, unknownIfUnattended } from './present.ts';
 import { checkRebuild } from './rebuild.ts';
 import { checkRetention } from './retention.ts';
 import { checkSize } from './size.ts';
@@ -74,7 +74,7 @@ export function checkCluster(facts: CheckFacts): CheckReport {
       const found = check(facts);
       const line = found && unformed && ofFormed.includes(id) ? NOT_FORMED : found;
       // These two come from the members themselves.
-      return line ? [[id, id === 'disks' || id === 'network' ? line : doubtIfUnattended(facts, line)] as const] : [];
+      return line ? [[id, id === 'disks' || id === 'network' ? line : unknownIfUnattended(facts, line)] as const] : [];
     }),
   );
   const health = checkHealth(facts, others);

@@ -5,7 +5,7 @@ import { persistentVolumeClaims } from '../../../kube/kinds.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { describeLimit, loadAtQuota, sizeMember } from '../../../operator/resources/pods/sizing.ts';
-import { inUnits } from '../../../operator/resources/words/units.ts';
+import { formatSize } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { advisePending, findUnseenPod, listRunning, type RunningMember, readFlag } from './running-members.ts';
 
@@ -37,8 +37,8 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
   const members = listRunning(facts);
   const smallest = findSmallest(members, 'capacity');
   const size = smallest?.capacity ?? spec.storage.size;
-  const askedLimit = spec.podTemplate?.resources?.limits?.['memory'];
-  const limit = findSmallest(members, 'memoryLimit')?.memoryLimit ?? askedLimit;
+  const givenLimit = spec.podTemplate?.resources?.limits?.['memory'];
+  const limit = findSmallest(members, 'memoryLimit')?.memoryLimit ?? givenLimit;
   const dataBytes = Math.max(quotaOf(cluster), ...members.map((one) => readQuota(one, cluster)));
   const limitTo = (memory: typeof limit): RaftCluster['spec'] => ({
     ...spec,
@@ -49,19 +49,19 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
     loadAtQuota(dataBytes, status),
   );
   // The operator may add a limit of its own, which only the pods show.
-  const asked = sizeMember(limitTo(askedLimit ?? limit), loadAtQuota(quotaOf(cluster), status));
-  const quota = `the quota of ${inUnits(dataBytes)}`;
-  const setMemory = `spec.podTemplate.resources.limits.memory to ${describeLimit(spec, asked.memory.suggested)}`;
+  const given = sizeMember(limitTo(givenLimit ?? limit), loadAtQuota(quotaOf(cluster), status));
+  const quota = `the quota of ${formatSize(dataBytes)}`;
+  const setMemory = `spec.podTemplate.resources.limits.memory to ${describeLimit(spec, given.memory.suggested)}`;
   const short = [...(memory.fits ? [] : [`${limit} of memory`]), ...(disk.fits ? [] : [`a volume of ${size}`])];
   const fields = [
-    ...(asked.memory.fits ? [] : [setMemory]),
-    ...(asked.disk.fits ? [] : [`spec.storage.size to ${asked.disk.suggested}`]),
+    ...(given.memory.fits ? [] : [setMemory]),
+    ...(given.disk.fits ? [] : [`spec.storage.size to ${given.disk.suggested}`]),
   ];
   const advice = fields.length > 0 ? `set ${joinNames(fields)}, or lower spec.engine.quotaBytes` : undefined;
   if (short.length > 0) {
     const problem = { result: 'Problem', message: `${joinNames(short)} cannot hold ${quota}` } as const;
     // A new disk would have the size in the spec.
-    const wouldHelp = !disk.fits && (!asked.disk.fits || quantity(size)! < quantity(spec.storage.size)!);
+    const wouldHelp = !disk.fits && (!given.disk.fits || quantity(size)! < quantity(spec.storage.size)!);
     if (wouldHelp && smallest && cannotGrow(facts, smallest))
       return {
         ...problem,
@@ -80,7 +80,7 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
   if (!unlimited) return { result: 'Good', message: `fit ${quota}` };
   return {
     result: 'Note',
-    message: `the volume fits ${quota}, but ${askedLimit ? `${unlimited.name} has` : 'spec sets'} no memory limit`,
-    ...(askedLimit ? advisePending(facts) : { advice: `set ${setMemory}, and request as much` }),
+    message: `the volume fits ${quota}, but ${givenLimit ? `${unlimited.name} has` : 'spec sets'} no memory limit`,
+    ...(givenLimit ? advisePending(facts) : { advice: `set ${setMemory}, and request as much` }),
   };
 }

@@ -133,8 +133,8 @@ export function checkNetwork(facts: CheckFacts, { spec: { engine }, status }: Ra
   const links = listLinks('roundTrips');
   const usual = links.filter(({ isUsual }) => isUsual);
   const field = engine.type === 'Etcd' ? 'etcd' : 'embedded';
-  const askedMs = engine[field].electionMilliseconds;
-  const timeoutMs = Math.min(...listRunning(facts).map((one) => Number(readFlag(one, 'election-timeout')) || askedMs));
+  const givenMs = engine[field].electionMilliseconds;
+  const timeoutMs = Math.min(...listRunning(facts).map((one) => Number(readFlag(one, 'election-timeout')) || givenMs));
   // etcd's guide to tuning asks for an election timeout of ten round trips.
   const slow = [...usual, ...listLinks('newRoundTrips')].filter(({ ms }) => 10 * ms > timeoutMs);
   const worst = slow.find(({ isUsual }) => isUsual) ?? slow[0];
@@ -144,7 +144,7 @@ export function checkNetwork(facts: CheckFacts, { spec: { engine }, status }: Ra
     return {
       result: isUsual ? 'Problem' : 'Note',
       message: `${isUsual ? 'a usual' : 'one'} round trip from ${from} to ${to} ${took}`,
-      ...(10 * ms > askedMs ? { advice } : advisePending(facts)),
+      ...(10 * ms > givenMs ? { advice } : advisePending(facts)),
     };
   }
   const unseen = findUnmeasured(facts) ?? findUnseenPod(facts);

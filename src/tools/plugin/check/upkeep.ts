@@ -29,8 +29,8 @@ import {
 } from '../../../operator/resources/space/quota-guard.ts';
 import { expireCommand } from '../../../operator/resources/stores/expired-snapshots.ts';
 import { asChecked, NOT_CHECKED, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
-import { describeFault, describeVersions, ROOM_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
-import { counted, inUnits } from '../../../operator/resources/words/units.ts';
+import { describeFault, describeVersions, FULL_WITH_VERSIONS } from '../../../operator/resources/stores/trial-words.ts';
+import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { holdsKubernetes } from './control-plane.ts';
 import {
   adviseResuming,
@@ -167,12 +167,12 @@ const MISSING_STORE: CheckFinding = {
 };
 
 /** A lower retention frees nothing at once, since archived changes build on the snapshots. `own`: the newest first. */
-function adviseOnRoom(
+function adviseOnFullStore(
   store: RaftSnapshotStore,
   own: readonly RaftSnapshot[],
 ): Pick<CheckFinding, 'advice' | 'command'> {
   const { status } = store;
-  if (status?.trial?.keepsVersions) return { advice: ROOM_WITH_VERSIONS };
+  if (status?.trial?.keepsVersions) return { advice: FULL_WITH_VERSIONS };
   const orChanges = status?.archives?.changesBytes ? ", or lower the policy's spec.changes.keepDays" : '';
   const older = own.filter(isSound).slice(1) as Live<RaftSnapshot>[];
   const oldest = older.findLast((one) => isSpare(one) && ownsArchive(one, store as Live<RaftSnapshotStore>));
@@ -204,8 +204,8 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
     const { changesBytes } = store.status?.archives ?? {};
     findings.push({
       result: 'Problem',
-      message: `it had no room for the last snapshot${changesBytes ? `. Archived changes take ${inUnits(changesBytes)}` : ''}`,
-      ...adviseOnRoom(store, own),
+      message: `it had no room for the last snapshot${changesBytes ? `. Archived changes take ${formatSize(changesBytes)}` : ''}`,
+      ...adviseOnFullStore(store, own),
     });
   }
   for (const policy of around.policies) {

@@ -25,7 +25,7 @@ export function chooseLayout(
   { output, wide }: PluginFlags,
   history: Revisions,
   longestKey: number,
-  room: number,
+  columns: number,
   findObject: (key: Buffer) => ChangedObject | undefined = () => undefined,
   /** Set for `--diff`. */
   selected?: Selected,
@@ -38,7 +38,7 @@ export function chooseLayout(
       return isOneName(selected, object) ? undefined : object && !wide ? formatObject(object) : keyText(key);
     });
   const table = new ChangeTable(longestKey, history.newest, wide === true);
-  const layout = table.width <= room ? table : narrowLayout(history, wide === true);
+  const layout = table.width <= columns ? table : narrowLayout(history, wide === true);
   if (wide) return layout;
   // People know an object of Kubernetes by its kind and name. `-o wide` keeps its key.
   const line = (change: ListedChange) => {

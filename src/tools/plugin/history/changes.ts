@@ -8,7 +8,7 @@ import { quoteWord } from '../../../operator/health/context-flag.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
 import { toKeyFilter } from '../../archive/history/key-filter.ts';
-import { listChanges, spanOf, type WantedChanges, type WayBack } from '../../archive/history/list-changes.ts';
+import { listChanges, spanOf, type UndoAdvice, type WantedChanges } from '../../archive/history/list-changes.ts';
 import { isMixed, planUndo, type Undoing } from '../../archive/history/object-undo.ts';
 import { HistorySelection } from '../../archive/history/selection.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
@@ -43,7 +43,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
     const selected = await new HistorySelection(selection, signal).in(history);
     const note = (text: string) => screen.tell(`Note: ${text}.`);
     const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
-    const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
+    const columns = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
     const way = await listChanges(wanted, {
       ...whole,
       history,
@@ -51,7 +51,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
       diffs,
       tellHidden: flags.output ? undefined : note,
       chooseLayout: (longestKey, findObject) =>
-        chooseLayout(flags, history, longestKey, room, findObject, diffs && selected),
+        chooseLayout(flags, history, longestKey, columns, findObject, diffs && selected),
       write: (text) => screen.write(text),
       signal,
     });
@@ -80,7 +80,7 @@ async function explainList(
   name: string,
   wanted: WantedChanges,
   whole: WholeHistory,
-  way: WayBack | undefined,
+  way: UndoAdvice | undefined,
 ) {
   const { screen, flags } = session;
   const { history } = whole;
@@ -97,7 +97,7 @@ async function explainList(
         : `There is no such change. The newest revision is ${history.newest}.`,
     );
   if (way?.revision !== undefined) explainUndated(session, whole, way.revision + 1);
-  if (way?.doubt) screen.tell(way.doubt);
+  if (way?.caveat) screen.tell(way.caveat);
   return { from, to };
 }
 
@@ -164,7 +164,7 @@ function adviseWayBack(
   { screen, namespace, flags }: Session,
   name: string,
   cluster: AnyCluster | undefined,
-  way: WayBack,
+  way: UndoAdvice,
 ): void {
   const { revision, what, keys, object, words } = way;
   const named = { namespace, name };

@@ -12,7 +12,7 @@ import { type DeletedObject, listDeletedObjects } from '../../archive/history/de
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { UsageError } from '../flags/flag.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';
-import { tabled } from '../screen.ts';
+import { formatTable } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
 import { explainUndated } from './member-history.ts';
 import { formatUndelete } from './object-words.ts';
@@ -66,7 +66,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     row.name,
     row.state,
   ]);
-  const [head = '', ...lines] = tabled(
+  const [head = '', ...lines] = formatTable(
     [['DELETED AFTER', 'REVISION', 'KIND', 'NAMESPACE', 'NAME', 'STATE'], ...cells],
     Number.POSITIVE_INFINITY,
   );

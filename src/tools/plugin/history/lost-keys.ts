@@ -1,5 +1,5 @@
 /** Finds the keys that are gone after some deletions, and the revision from which a put-back brings most of them back. It needs no times. */
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 
 /** The deletions that count: those of keys with this prefix, in these revisions. */
@@ -57,7 +57,7 @@ async function listLostKeys(history: ChangeHistory, { prefix, from, to }: Deleti
     const key = buffer.toString('latin1', keyAt, keyEnd);
     if (key.startsWith(beginning)) values.set(key, undefined);
   });
-  await inTurns(findDeleted, signal);
+  await runYielding(findDeleted, signal);
   const followValues = history.changes((buffer, record, revision, isDeletion) => {
     const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
     if (!values.has(key)) return;
@@ -69,7 +69,7 @@ async function listLostKeys(history: ChangeHistory, { prefix, from, to }: Deleti
       values.set(key, { key, created: record.createRevision, first, last: Number.POSITIVE_INFINITY });
     }
   });
-  await inTurns(followValues, signal);
+  await runYielding(followValues, signal);
   return [...values.values()].filter((value): value is LostKey => Number.isFinite(value?.last));
 }
 
@@ -102,7 +102,7 @@ async function selectPresent(history: ChangeHistory, keys: ReadonlySet<string>, 
     if (isDeletion || hasLease(record)) present.delete(key);
     else if (keys.has(key)) present.add(key);
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   return present;
 }
 
@@ -112,6 +112,6 @@ export async function countSurvivors(history: ChangeHistory, revision: number, s
   const changes = history.changes((_, record, changedAt, isDeletion) => {
     if (changedAt <= history.oldest && !isDeletion && record.createRevision <= revision && !hasLease(record)) count++;
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   return count;
 }

@@ -1,5 +1,5 @@
 /** Chooses the `--prefix` or `--key` of one or more put-backs, so that they cover some keys and each stays within the limit. */
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { selectionLimits } from '../../put-back/keys/key-state.ts';
 import type { KeySelection } from '../../put-back/selection.ts';
@@ -93,6 +93,6 @@ async function measure(history: ChangeHistory, at: number, selections: readonly 
     most.keys = Math.max(most.keys, now.keys);
     most.nameBytes = Math.max(most.nameBytes, now.nameBytes);
   });
-  if (sizes.some(({ beginning }) => beginning)) await inTurns(changes, signal);
+  if (sizes.some(({ beginning }) => beginning)) await runYielding(changes, signal);
   return sizes.map(({ most }) => most);
 }

@@ -1,7 +1,7 @@
 /** `usage`: what fills a cluster's database, from a snapshot that a member sends, or from a store. It prints no values. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { inUnits } from '../../../operator/resources/words/units.ts';
+import { formatSize } from '../../../operator/resources/words/units.ts';
 import { measureUsage, type Usage } from '../../archive/usage/measure-usage.ts';
 import { measureBytes } from '../../archive/usage/shares.ts';
 import { formatUsage, toUsageData } from '../../archive/usage/usage-layouts.ts';
@@ -36,7 +36,7 @@ function adviseFreeing(session: Session, { metadata, status }: AnyCluster, { tot
     );
   else if (sizeBytes > 2 * stored + MIN_GAIN_BYTES)
     screen.tell(
-      `The largest member has ${inUnits(sizeBytes)}, much of it unused. To defragment, and keep all old revisions:`,
+      `The largest member has ${formatSize(sizeBytes)}, much of it unused. To defragment, and keep all old revisions:`,
       pluginCommand('compact', ref),
     );
 }

@@ -150,8 +150,8 @@ async function openThroughJob(session: Session, { cluster, store }: Reading): Pr
 async function readKeys(session: Session, { spec }: RaftSnapshotStore): Promise<Keys | undefined> {
   const secretName = spec.encryption?.secretName;
   if (secretName === undefined) return undefined;
-  const held = await readData(session, secretName);
-  return keysOfSecret(secretName, async () => held);
+  const entries = await readData(session, secretName);
+  return keysOfSecret(secretName, async () => entries);
 }
 
 /** Never this machine's own identity: the server is one that the author of the store has chosen. */

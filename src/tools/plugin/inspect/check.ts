@@ -14,7 +14,7 @@ import { type CaSecrets, readCaSecrets } from '../check/read-ca.ts';
 import { listRebuildStores } from '../check/rebuild.ts';
 import { type CheckReport, checkCluster, checkLines, formatReport } from '../check/report.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
-import { explained, tabled } from '../screen.ts';
+import { explained, formatTable } from '../screen.ts';
 import type { Session } from '../session.ts';
 import { describeEmptyList, listSelected } from './lists.ts';
 import { askForOperators, HIDDEN_LEASE } from './operator-presence.ts';
@@ -73,9 +73,9 @@ export async function gatherReports(
     const around = { ...own, stores: keepNear(all.stores), unattendedSince: presences[at]!.unattendedSince };
     const fleets = keepNear(all.policies).filter(({ spec }) => 'clusterSelector' in spec);
     const details = clusterDetails(cluster, { ...around, policies: [...own.policies, ...fleets] }, now);
-    const asked = reads.stores && isOwn(cluster) ? listRebuildStores(cluster, around) : [];
+    const searched = reads.stores && isOwn(cluster) ? listRebuildStores(cluster, around) : [];
     return checkCluster({
-      ...(await readBackups(session, details.name, asked)),
+      ...(await readBackups(session, details.name, searched)),
       cluster,
       around,
       details,
@@ -107,7 +107,7 @@ function formatRows(session: Session, reports: readonly CheckReport[]): string[]
   const listWith = ({ lines }: CheckReport, result: CheckFinding['result']) =>
     checkLines.flatMap(({ id, label }) => (lines[id]?.result === result ? label : [])).join('; ') || 'none';
   const rows = reports.map((one) => [formatName(one), ...RESULT_COLUMNS.map(([, result]) => listWith(one, result))]);
-  const table = tabled([['NAME', ...RESULT_COLUMNS.map(([head]) => head)], ...rows], Number.POSITIVE_INFINITY);
+  const table = formatTable([['NAME', ...RESULT_COLUMNS.map(([head]) => head)], ...rows], Number.POSITIVE_INFINITY);
   if (!screen.isTerminal || table.every(({ length }) => length <= screen.columns)) return table;
   return reports.flatMap((one, at) => {
     const cells = RESULT_COLUMNS.map(([head, result]) => [head, listWith(one, result)]);

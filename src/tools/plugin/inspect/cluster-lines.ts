@@ -31,9 +31,9 @@ import {
 } from '../../../operator/health/shown.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/health/time-words.ts';
 import type { Place } from '../../../operator/health/weights.ts';
-import { counted, inUnits } from '../../../operator/resources/words/units.ts';
+import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
-import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
+import { explained, formatTable, plain, type Screen, type Tone, wrapped } from '../screen.ts';
 import { sayOnce } from './say-once.ts';
 
 const MAX_CLIENTS = 5;
@@ -74,7 +74,7 @@ function openLayout(cluster: Shown, screen: Surface) {
   const toType = (line: string | undefined) =>
     line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
   const stepLines = ({ words = '', command }: Partial<Step>) => [...wholeText(words), ...toType(command)];
-  const table = (rows: readonly (readonly string[])[]) => tabled(rows, columns, '  ');
+  const table = (rows: readonly (readonly string[])[]) => formatTable(rows, columns, '  ');
   const remarks = (place: Place) =>
     findingsAt(cluster, place).flatMap(({ title, message }) => text(title ? `${title}: ${message}` : message));
   const notices = (place: Place) =>
@@ -190,7 +190,7 @@ function headLines(cluster: Shown, now: number, screen: Surface): string[] {
     ...(cluster.keys === undefined ? [] : [counted(cluster.keys, 'key')]),
     ...(sizeBytes === undefined
       ? []
-      : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),
+      : [`${formatSize(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${formatSize(quotaBytes)}`}`]),
     ...describeTimeLeft(cluster.fullTime, now),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
@@ -324,7 +324,7 @@ const keptLines = (cluster: Shown, now: number, { part, table }: Layout): string
       table(
         rows.map(({ what, sizeBytes: size, until }) => [
           what,
-          size === undefined ? '' : inUnits(size),
+          size === undefined ? '' : formatSize(size),
           until === undefined ? 'until you confirm' : `ends ${fromNow(until, now)}`,
         ]),
       ),

@@ -3,7 +3,7 @@ import type { ListSelection } from '../../../kube/contract.ts';
 import { ApiError } from '../../../kube/errors.ts';
 import type { Named } from '../../../operator/health/shown.ts';
 import { UsageError } from '../flags/flag.ts';
-import { explained, plain, tabled, wrapped } from '../screen.ts';
+import { explained, formatTable, plain, wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';
 
 /** Lists by `--all-namespaces` and `--selector`. */
@@ -42,15 +42,15 @@ export function formatList<Row extends Named>(
   const columns = [name, ...all.filter(({ isWide }) => flags.wide || !isWide)];
   const heads = columns.map(({ head }) => head);
   const cells = rows.map((row) => columns.map(({ cell }) => `${cell(row) ?? ''}`));
-  const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
-  const lines = tabled([heads, ...cells], flags.wide ? Number.POSITIVE_INFINITY : room);
-  if (lines.every((line) => line.length <= room)) return lines;
+  const width = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
+  const lines = formatTable([heads, ...cells], flags.wide ? Number.POSITIVE_INFINITY : width);
+  if (lines.every((line) => line.length <= width)) return lines;
   return cells.flatMap(([first = '', ...rest], at) => [
     ...(at === 0 ? [] : ['']),
     screen.toned('bold', plain(first)),
     ...explained(
       rest.flatMap((cell, column) => (cell === '' ? [] : [[heads[column + 1]!, cell]])),
-      room,
+      width,
       '  ',
     ),
   ]);

@@ -32,18 +32,18 @@ interface Presence {
 /** The function that it returns reads each Lease once. */
 export function askForOperators(session: Session): (cluster: AnyCluster) => Promise<Presence> {
   const { client, signal } = session;
-  const asked = new Map<string, Promise<Lease | undefined>>();
+  const requests = new Map<string, Promise<Lease | undefined>>();
   const refused = new Set<string>();
-  const readHeld = async (ref: ObjectRef) => {
-    if (!asked.has(keyOf(ref))) {
+  const readLease = async (ref: ObjectRef) => {
+    if (!requests.has(keyOf(ref))) {
       const noteRefusal = (error: unknown) => {
         if (!isForbidden(error)) throw error;
         refused.add(keyOf(ref));
         return undefined;
       };
-      asked.set(keyOf(ref), client.find(leases, ref, { signal }).catch(noteRefusal));
+      requests.set(keyOf(ref), client.find(leases, ref, { signal }).catch(noteRefusal));
     }
-    const lease = await asked.get(keyOf(ref));
+    const lease = await requests.get(keyOf(ref));
     const holder = lease?.spec?.holderIdentity;
     if (!lease || !holder || Number.isNaN(renewedAt(lease))) return undefined;
     const ageMs = session.now - renewedAt(lease);
@@ -51,11 +51,11 @@ export function askForOperators(session: Session): (cluster: AnyCluster) => Prom
     return { holder, time: renewedAt(lease), works: ageMs < AWAY_MS, hasExpired };
   };
   return async ({ metadata: { namespace }, status }) => {
-    const everywhere = await readHeld(EVERYWHERE_LEASE);
+    const everywhere = await readLease(EVERYWHERE_LEASE);
     // The usual case costs one request, however many namespaces there are.
     if (everywhere?.works && everywhere.holder === status?.operator) return {};
     const ownRef = { namespace, name: NAMESPACE_LEASE };
-    const own = await readHeld(ownRef);
+    const own = await readLease(ownRef);
     // The operator for all namespaces keeps off one whose own Lease has not expired.
     const held = (own && !own.hasExpired ? [own] : [own, everywhere]).filter((one) => one !== undefined);
     const isKnown = held.some(({ holder }) => holder === (status?.operator ?? holder));

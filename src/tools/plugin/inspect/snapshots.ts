@@ -12,7 +12,7 @@ import { snapshotRows } from '../../../operator/health/rows.ts';
 import { describeAbsence, describeKept, type SnapshotRow } from '../../../operator/health/shown.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
-import { counted, inUnits } from '../../../operator/resources/words/units.ts';
+import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { findArchivedChanges } from '../changes-policy.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
@@ -96,7 +96,7 @@ function chooseColumns(now: number, namesCluster: boolean): ListColumn<Row>[] {
     { head: 'WHEN', cell: ({ time }) => fromNow(time, now) },
     { head: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: !namesCluster },
     { head: 'REVISION', cell: ({ revision }) => revision },
-    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)) },
+    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : formatSize(sizeBytes)) },
     { head: 'STORE', cell: ({ store }) => store },
     { head: 'KEYS', cell: ({ keys }) => keys },
     { head: 'TIME', cell: ({ time }) => time, isWide: true },

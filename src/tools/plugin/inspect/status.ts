@@ -20,7 +20,7 @@ import { describeUnattended } from '../../../operator/health/findings/spec-findi
 import { type ClusterDetails, type ClusterRow, describeState } from '../../../operator/health/shown.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
-import { inUnits } from '../../../operator/resources/words/units.ts';
+import { formatSize } from '../../../operator/resources/words/units.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../../operator/screens/cluster-details.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { readKeyCount } from '../member-metrics.ts';
@@ -152,7 +152,11 @@ function formatRows(session: Session, rows: readonly Row[]): string[] {
       isWide: true,
     },
     { head: 'LEADER', cell: ({ leader }) => leader, isWide: true },
-    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)), isWide: true },
+    {
+      head: 'SIZE',
+      cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : formatSize(sizeBytes)),
+      isWide: true,
+    },
     { head: 'REVISION', cell: ({ revision }) => revision, isWide: true },
     { head: 'WHY', cell: ({ summary }) => summary },
   ]);

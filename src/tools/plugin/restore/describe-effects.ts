@@ -17,7 +17,7 @@ export function describeEffects(
   cluster: AnyCluster,
   { source, revision, laterWrites }: DescribedSource,
   isOwnHistory: boolean,
-  isAsked: boolean | undefined,
+  wantsBackupUsers: boolean | undefined,
 ): Fact[] {
   const present = cluster.status?.revision;
   // A restore raises the revision by a billion, so a difference across one counts no writes.
@@ -34,7 +34,7 @@ export function describeEffects(
     ['Clients', 'wait for some seconds'],
     ...describeAffected(cluster),
     ['Leases', own && describeLeases(own)],
-    ['Users', own && describeUsers(own, source.undoOf, isAsked)],
+    ['Users', own && describeUsers(own, source.undoOf, wantsBackupUsers)],
     ['Undo', 'possible for 24 hours'],
   ];
 }
@@ -48,8 +48,12 @@ function describeLeases(cluster: RaftCluster): string {
   return `those ${SHORT_LEASES} end, and so does each that loses or gains a key. Their keys go, so locks and elections start again`;
 }
 
-function describeUsers(cluster: RaftCluster, undoOf: string | undefined, isAsked: boolean | undefined): string {
-  const cause = findUsersCause(cluster, { isAsked, undoOf });
+function describeUsers(
+  cluster: RaftCluster,
+  undoOf: string | undefined,
+  wantsBackupUsers: boolean | undefined,
+): string {
+  const cause = findUsersCause(cluster, { wantsBackupUsers, undoOf });
   const unless = cause || undoOf ? '' : ', unless the backup is of an earlier cluster, or only it has them on';
   return `${describeUsersRule(cause)}${unless}`;
 }

@@ -2,7 +2,7 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { findRevision } from '../../../archives/moments/find-moment.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import { firstSeen, resolveTime } from '../../../base/revision-times.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
@@ -67,7 +67,7 @@ async function lookUpDeletion(
     const counting = history.changes((_buffer, _record, changedAt, isDeletion) => {
       if (changedAt > revision) later[isDeletion ? 'deletions' : 'puts']++;
     });
-    await inTurns(counting, signal);
+    await runYielding(counting, signal);
     return {
       source: { moment: { clusterName: cluster.metadata.name, revision } },
       revision,

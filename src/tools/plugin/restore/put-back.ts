@@ -117,10 +117,11 @@ export async function finishPutBack(session: Session, planned: Live<RaftRestore>
   const mayAffect = () => mayAffectCaches(run, nameAffected(cluster, run));
   const older = run.status?.putBack?.olderSnapshot;
   // `--yes` is no consent to other data than the user has asked for. With `--resume`, the user names this very plan.
-  let doubt = older && session.flags.resume === undefined ? 'These are older data than you have asked for.' : undefined;
-  for (; outcomeOf(run) === 'Running'; doubt = 'The plan has changed since you agreed.') {
+  let caveat =
+    older && session.flags.resume === undefined ? 'These are older data than you have asked for.' : undefined;
+  for (; outcomeOf(run) === 'Running'; caveat = 'The plan has changed since you agreed.') {
     before = await tellPlan(session, run, offer.data, mayAffect() ? describeAffected(cluster, run) : [], before);
-    run = await passOnConsent(session, run, doubt);
+    run = await passOnConsent(session, run, caveat);
     if (session.flags['no-wait']) return reportAccepted(session, run);
     run = await followPutBack(session, run);
   }
@@ -151,18 +152,18 @@ export async function resumePutBack(session: Session, cluster: string, words: re
 async function passOnConsent(
   session: Session,
   run: Live<RaftRestore>,
-  doubt: string | undefined,
+  caveat: string | undefined,
 ): Promise<Live<RaftRestore>> {
   const { screen, client, flags } = session;
   const ref = session.ref(run.metadata.name);
-  if (doubt !== undefined) screen.tell(doubt);
-  if (doubt !== undefined && !screen.canAsk)
+  if (caveat !== undefined) screen.tell(caveat);
+  if (caveat !== undefined && !screen.canAsk)
     throw new Failure(
       `RaftRestore ${ref.name} waits, and --yes does not answer this question. To accept the plan:`,
       `${formatResume(run)} --yes`,
     );
   try {
-    if (doubt !== undefined || !flags.yes) await askToGoOn(session);
+    if (caveat !== undefined || !flags.yes) await askToGoOn(session);
   } catch (error) {
     // An undo needs the record of what was written.
     if (run.status?.putBack?.mayHaveWritten)

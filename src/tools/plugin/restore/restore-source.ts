@@ -13,7 +13,7 @@ import { snapshotRows } from '../../../operator/health/rows.ts';
 import type { ChangesRow } from '../../../operator/health/shown.ts';
 import { isAbsent, isDamaged, isOutvoted } from '../../../operator/resources/backups/restorable.ts';
 import { notFound } from '../../../operator/resources/words/not-found.ts';
-import { heldWords } from '../../../operator/resources/words/units.ts';
+import { describeContents } from '../../../operator/resources/words/units.ts';
 import { findArchivedChanges } from '../changes-policy.ts';
 import { describeTime } from '../consent.ts';
 import type { PastMoment } from '../flags/moment-words.ts';
@@ -171,11 +171,11 @@ async function snapshotNamed(session: Session, name: string, clusterName: string
   if (isDamaged(snapshot)) session.screen.tell(`RaftSnapshot ${name} ${DAMAGED_WORDS}, so it may have wrong values.`);
   const { spec, status = {} } = snapshot;
   const isOwn = spec.clusterName === clusterName;
-  const held = heldWords(status);
+  const contents = describeContents(status);
   const later = describeLaterMoments(session, snapshot, await findArchivedChanges(session, spec.clusterName));
   return {
     source: { snapshotName: name },
-    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}${later}`,
+    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${contents && ` (${contents})`}${later}`,
     time:
       outcome === 'Succeeded'
         ? describeTime(session, takenAt(snapshot) || Date.parse(time))

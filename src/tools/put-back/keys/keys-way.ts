@@ -16,7 +16,7 @@ import { invalidSelection, type KeySelection } from '../selection.ts';
 import { type Changes, findChanges, findUndoChanges, type PlannedChange } from './key-changes.ts';
 import { type KeyState, stateOfCluster, stateOfHistory, toRanges } from './key-state.ts';
 import { expectNoKubernetes } from './running-kubernetes.ts';
-import { expectRoomFor, fitsOneTransaction, writeChanges } from './write-changes.ts';
+import { expectSpaceFor, fitsOneTransaction, writeChanges } from './write-changes.ts';
 
 export interface Undo {
   /** The base of the put-back that is undone. */
@@ -86,8 +86,8 @@ export class KeysWay implements PutBackWay<KeysPlan, KeysWritten> {
     };
   }
 
-  expectRoom({ changes }: KeysPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
-    return expectRoomFor(changes, live);
+  expectSpace({ changes }: KeysPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
+    return expectSpaceFor(changes, live);
   }
 
   async write(

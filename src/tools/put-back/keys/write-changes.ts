@@ -11,7 +11,7 @@ const batch = { keys: 100, bytes: 1024 * 1024 };
 /** More would let the writes of clients wait behind ours. */
 const underWay = 3;
 /** The cluster's room is read again after this many bytes. */
-const roomEveryBytes = 4 * batch.bytes;
+const QUOTA_CHECK_BYTES = 4 * batch.bytes;
 
 /** A request has each key three times: in its condition, its write and its read. */
 const measureRequest = ({ key, to }: PlannedChange): number => 3 * key.length + (to?.bytes ?? 0);
@@ -24,13 +24,13 @@ const total = (changes: readonly PlannedChange[], measure: (change: PlannedChang
 export const fitsOneTransaction = (changes: readonly PlannedChange[]): boolean =>
   changes.length <= 1 || (changes.length <= batch.keys && total(changes, measureRequest) <= batch.bytes);
 
-export const expectRoomFor = (changes: readonly PlannedChange[], live: LiveKeys): Promise<UnknownQuota | undefined> =>
-  expectRoom(total(changes, measureStored), live);
+export const expectSpaceFor = (changes: readonly PlannedChange[], live: LiveKeys): Promise<UnknownQuota | undefined> =>
+  expectSpace(total(changes, measureStored), live);
 
 /** A write beyond the quota raises an alarm, and then the members refuse the writes of all clients. */
-async function expectRoom(bytes: number, live: LiveKeys): Promise<UnknownQuota | undefined> {
+async function expectSpace(bytes: number, live: LiveKeys): Promise<UnknownQuota | undefined> {
   if (bytes === 0) return undefined;
-  const { freeBytes, usedBytes } = await live.room();
+  const { freeBytes, usedBytes } = await live.readQuotaUsage();
   if (freeBytes === undefined) return { neededBytes: Math.ceil(bytes), usedBytes };
   if (freeBytes >= bytes) return undefined;
   throw new PutBackError(
@@ -76,7 +76,7 @@ export async function writeChanges(
   }
 
   // When one sender fails, it closes the generator, and so the others end after their transaction.
-  const batches = withRoom(toBatches(withValues(changes, source)), total(changes, measureStored), live);
+  const batches = withQuotaChecks(toBatches(withValues(changes, source)), total(changes, measureStored), live);
   const sendAll = async () => {
     for await (const part of batches) await send(part);
   };
@@ -127,7 +127,7 @@ async function* toBatches(all: AsyncIterable<Pending>): AsyncGenerator<readonly 
 }
 
 /** Clients fill the cluster too. Asks for twice the next stretch, since members count a write a little later than they answer it. */
-async function* withRoom(
+async function* withQuotaChecks(
   batches: AsyncIterable<readonly Pending[]>,
   allBytes: number,
   live: LiveKeys,
@@ -136,8 +136,8 @@ async function* withRoom(
   let askAt = 0;
   for await (const part of batches) {
     if (sent >= askAt) {
-      await expectRoom(Math.min(allBytes - sent, 2 * roomEveryBytes), live);
-      askAt = sent + roomEveryBytes;
+      await expectSpace(Math.min(allBytes - sent, 2 * QUOTA_CHECK_BYTES), live);
+      askAt = sent + QUOTA_CHECK_BYTES;
     }
     for (const { planned } of part) sent += measureStored(planned);
     yield part;

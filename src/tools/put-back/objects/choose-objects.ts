@@ -26,7 +26,7 @@ export interface ChosenObjects extends Pick<Plan, 'period' | 'deletedBefore'> {
   readonly selected: Selected;
   /** Objects that the user may expect, and that are not selected. */
   readonly passedOver: readonly (readonly [ObjectFacts, LeftOutReason])[];
-  readonly findDoubts: (one: ObjectFacts) => Warning['reason'][];
+  readonly listWarnings: (one: ObjectFacts) => Warning['reason'][];
   /** The revision that an object is taken from. */
   readonly findMoment: (one: ObjectFacts) => number;
 }
@@ -77,7 +77,7 @@ export async function chooseAtMoment(choosing: Choosing): Promise<ChosenObjects>
     past,
     selected: select(),
     passedOver: missed.filter(({ key }) => !objects.has(key)).map((one) => [one, 'DeletedBefore']),
-    findDoubts: () => [],
+    listWarnings: () => [],
     findMoment: () => revision,
     ...(missed.length > 0 && {
       deletedBefore: 1 + missed.reduce((least, { key }) => Math.min(least, moments.get(key)!), revision),
@@ -133,7 +133,7 @@ export async function chooseDeleted(choosing: Choosing, end: DeletionsEnd): Prom
       .filter((one) => !selected.wanted.has(one) && !selected.needed.has(one) && (isGone(one) || named.has(one)))
       .map((one) => [one, one.isTerminating ? 'WasTerminating' : isGone(one) ? 'DeletedLater' : 'Exists']),
     findMoment: ({ key }) => moments.get(key) ?? readUntil,
-    findDoubts: (one) => [
+    listWarnings: (one) => [
       ...(deletedAgain.has(one.key) ? (['DeletedTwice'] as const) : []),
       ...(unseen.has(one) && !moments.has(one.key) ? (['DeletionNotInSource'] as const) : []),
       ...((moments.get(one.key) ?? -1) >= certain ? (['PerhapsDeletedLater'] as const) : []),

@@ -202,9 +202,9 @@ function expectKnowable(object: ObjectFacts, { forms, hasRestarted }: Present): 
   const { resource, kind, encryption } = object;
   if (object.content === 'encrypted' && [claimResource, namespaceResource].includes(resource))
     throw objectsEncrypted(resource);
-  const isInDoubt = encryption !== plain || (resource === secretResource && hasRestarted);
+  const isUncertain = encryption !== plain || (resource === secretResource && hasRestarted);
   const live = forms.get(resource);
-  if (!isInDoubt || (live && !isUnclear(object, live))) return;
+  if (!isUncertain || (live && !isUnclear(object, live))) return;
   const cause = live ? `the only ${kind} in the cluster may have another key` : `no ${kind} is left in the cluster`;
   const example = resource === secretResource ? ' (kubectl create secret generic probe --namespace default)' : '';
   const form = encryption === plain ? 'that are not encrypted' : `that are encrypted with ${encryption}`;

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
-import { expectRoomFor } from '../keys/write-changes.ts';
+import { expectSpaceFor } from '../keys/write-changes.ts';
 import type { Checked, Named, PutBackWay, SourceAtMoment } from '../put-back-way.ts';
 import { findDeletionsEnd, invalidSelection, type ObjectSelection } from '../selection.ts';
 import { LiveObjects } from './live-objects.ts';
@@ -37,9 +37,9 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     return planObjects(this.#selection, past, live, base, this.#signal);
   }
 
-  expectRoom({ objects }: ObjectsPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
+  expectSpace({ objects }: ObjectsPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
     const changes = objects.map((one) => ({ key: one.key, from: undefined, to: { digest: '', ...one } }));
-    return expectRoomFor(changes, live);
+    return expectSpaceFor(changes, live);
   }
 
   write(plan: ObjectsPlan, live: LiveKeys, onProgress: WritePace['onProgress']): Promise<ObjectsWritten> {

@@ -46,7 +46,7 @@ export async function planObjects(
   const check = (past: PastObjects) => expectSameKubernetes(past, cluster);
   const choosing = { selection, source, history: source.history, kubernetes, cluster, base, isWanted, check, signal };
   const end = findDeletionsEnd(selection);
-  const { past, selected, passedOver, findDoubts, findMoment, ...revisions } = await (end
+  const { past, selected, passedOver, listWarnings, findMoment, ...revisions } = await (end
     ? chooseDeleted(choosing, end)
     : chooseAtMoment(choosing));
   const { wanted, needed } = selected;
@@ -92,7 +92,7 @@ export async function planObjects(
       leftOut: [...reasons].map(([one, reason]) => ({ ...toNamed(one), reason })).concat(elsewhere),
       warnings: [
         ...findWarnings({ past, present, comesBack }),
-        ...objects.flatMap((one) => findDoubts(one).map((reason): Warning => ({ ...toNamed(one), reason }))),
+        ...objects.flatMap((one) => listWarnings(one).map((reason): Warning => ({ ...toNamed(one), reason }))),
       ],
     },
   };

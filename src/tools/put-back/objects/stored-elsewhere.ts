@@ -9,7 +9,7 @@ import {
   parseObjectKey,
 } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { readPermitted } from '../keys/read-permitted.ts';
 import type { LeftOut } from '../put-back-way.ts';
@@ -37,7 +37,7 @@ export async function findStoredElsewhere(
     if (isInside || stored.kind === 'encrypted')
       found.set(key, { kind: isInside ? stored.object.kind : resource, namespace, name, reason: 'StoredElsewhere' });
   });
-  await inTurns(changes, signal);
+  await runYielding(changes, signal);
   const others = findEtcdPrefixes(landmarks).filter((other) => other !== prefix);
   for (const key of found.keys()) if (others.some((other) => isBelowPrefix(other, key))) found.delete(key);
   await runSideBySide([...found.keys()], async (key) => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { AnswerMemory, type AnswerRoom } from '../../../../src/member/serve/answers/answer-memory.ts';
+import { AnswerMemory, type AnswerReservation } from '../../../../src/member/serve/answers/answer-memory.ts';
 
 const MIB = 1 << 20;
 beforeEach(() => void jest.useFakeTimers());
@@ -15,7 +15,7 @@ function newMember(garbage = 0) {
   });
   return async (mebibytes: number, connection = {}) => {
     const caller = { token: '', commonName: '', requiresLeader: false, onGone() {}, connection, isGone: false };
-    const call: { caller: typeof caller; room?: AnswerRoom; error?: Error } = { caller };
+    const call: { caller: typeof caller; room?: AnswerReservation; error?: Error } = { caller };
     memory.reserve(mebibytes * MIB, caller).then(
       (room) => Object.assign(call, { room }),
       (error) => Object.assign(call, { error }),

@@ -1,7 +1,7 @@
 /** Which archives of a policy are proven next. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
-import type { PolicyProofs } from '../../../../src/api/verification.ts';
+import type { PolicyVerification } from '../../../../src/api/verification.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { chooseArchive } from '../../../../src/operator/backups/policy/choose-archive.ts';
 import { condition, now, policyOf, snapshotOf } from '../../resources/objects.ts';
@@ -28,7 +28,7 @@ function taken(minute: number, verdict?: Verdict, spec: object = {}, status: obj
 function choose(policy: Live<RaftSnapshotPolicy>, runs: readonly ReturnType<typeof taken>[], at: Date) {
   const { first = [], status } = chooseArchive({ policy, runs }, at);
   const [chosen] = first.flatMap((action) => (action.kind === 'prove' ? [action.run.metadata.name] : []));
-  return { chosen, said: status?.['verification'] as PolicyProofs | undefined };
+  return { chosen, said: status?.['verification'] as PolicyVerification | undefined };
 }
 
 const next = (verification: object, ...snapshots: ReturnType<typeof taken>[]) =>

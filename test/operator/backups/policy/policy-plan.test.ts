@@ -9,10 +9,10 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import type { PolicyObserved } from '../../../../src/operator/backups/policy/policy-types.ts';
 import {
-  lacksRoom,
+  lastSnapshotFoundStoreFull,
+  needsSpaceInStore,
   snapshotObstacle,
   snapshotRuns,
-  wantsRoom,
 } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { clusterOf, condition, formedStatus, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
 
@@ -93,7 +93,7 @@ describe('when snapshots are due', () => {
     const observed = look({ startingDeadlineSeconds: 60 });
     expect(created(observed, at('02:15:00'))).toEqual([]);
     expect(events(observed, at('02:15:00'))).toContain('MissedSchedule');
-    expect(events({ ...observed, toldLate: at('02:10:00').getTime() }, at('02:15:00'))).toEqual([]);
+    expect(events({ ...observed, reportedLate: at('02:10:00').getTime() }, at('02:15:00'))).toEqual([]);
   });
 
   test('a snapshot with a date in the future, from a wrong clock, does not prevent further ones', () => {
@@ -363,7 +363,7 @@ describe('retention', () => {
     const failed = [snapshotOf('f', {}, { completionTime: '2026-11-21T05:00:00Z', conditions: [noRoom] })];
     const wants = (spec: object, of: Live<RaftCluster> | undefined, store = full, runs = snapshots) => {
       const policy = policyOf({ deletionPolicy: 'Delete', ...spec });
-      return wantsRoom(policy, store, runs, snapshotObstacle(policy, of, store));
+      return needsSpaceInStore(policy, store, runs, snapshotObstacle(policy, of, store));
     };
     expect(wants({}, cluster)).toBe(true);
     expect(wants({}, cluster, storeOf())).toBe(false);
@@ -384,17 +384,19 @@ describe('retention', () => {
       const conditions = [condition('Complete', 'False', 'Failed', message)];
       return snapshotOf(name, {}, { completionTime: `2026-11-21T${time}:00:00Z`, conditions, failureCode });
     };
-    expect(lacksRoom([...snapshots, failed('f', '05', 'in any words', 'STORE_FULL')])).toBe(true);
-    expect(lacksRoom([failed('f', '05', 'in any words', 'STORE_ACCESS_DENIED')])).toBe(false);
+    expect(lastSnapshotFoundStoreFull([...snapshots, failed('f', '05', 'in any words', 'STORE_FULL')])).toBe(true);
+    expect(lastSnapshotFoundStoreFull([failed('f', '05', 'in any words', 'STORE_ACCESS_DENIED')])).toBe(false);
     // As version 0.1.0 wrote it.
     const again = '. To try again, create another RaftSnapshot';
     const full = failed('f', '05', `the snapshot failed: no space left on device (STORE_FULL)${again}`);
-    expect(lacksRoom([...snapshots, full])).toBe(true);
-    expect(lacksRoom([...snapshots, full, good('p-06', '2026-11-21T06:00:00Z')])).toBe(false);
+    expect(lastSnapshotFoundStoreFull([...snapshots, full])).toBe(true);
+    expect(lastSnapshotFoundStoreFull([...snapshots, full, good('p-06', '2026-11-21T06:00:00Z')])).toBe(false);
     expect(
-      lacksRoom([failed('f', '05', `the snapshot failed: "(STORE_FULL)" is no key (STORE_KEY_INVALID)${again}`)]),
+      lastSnapshotFoundStoreFull([
+        failed('f', '05', `the snapshot failed: "(STORE_FULL)" is no key (STORE_KEY_INVALID)${again}`),
+      ]),
     ).toBe(false);
-    expect(lacksRoom([])).toBe(false);
+    expect(lastSnapshotFoundStoreFull([])).toBe(false);
   });
 
   test('keeps a rejected one, since it names archives that no other object names', () => {

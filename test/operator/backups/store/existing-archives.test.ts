@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
 import type { ArchiveFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts';
-import { heldAs } from '../../../../src/archives/stores/survey-archives.ts';
+import { parseStoredArchive } from '../../../../src/archives/stores/survey-archives.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { buildSnapshotRecord } from '../../../../src/operator/backups/store/existing-archives.ts';
 import { ownsArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
@@ -15,7 +15,7 @@ import { storeOf } from '../../resources/objects.ts';
 const store = storeOf();
 const due = new Date('2026-11-20T02:00:00Z');
 const known = (snapshot: string, facts?: ArchiveFacts) => ({
-  held: heldAs({
+  held: parseStoredArchive({
     key: `default/c/${snapshot}-0badcafe.snap`,
     sizeBytes: 9,
     modifiedAt: new Date('2026-11-20T02:01:00Z'),

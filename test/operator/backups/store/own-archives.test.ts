@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
-import { HeldByStores } from '../../../../src/operator/backups/store/own-archives.ts';
+import { StoreTotals } from '../../../../src/operator/backups/store/own-archives.ts';
 import { keyOfArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
@@ -44,7 +44,7 @@ type Records = readonly Live<RaftSnapshot>[];
 /** Counts a store that holds two archives while the records are `then`. Returns the contents after each further step of the records. */
 function after(then: Records, ...steps: readonly Records[]) {
   let records = then;
-  const held = new HeldByStores(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
+  const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
   const store = storeOf();
   const key = keyOf(store);
   const counted = { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) };
@@ -93,7 +93,7 @@ describe('two archives were counted, and since then', () => {
 
 test('an operator that starts continues from the status that the last one wrote', () => {
   let records: Records = [a, b];
-  const held = new HeldByStores(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
+  const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
   const archives = { count: 7, bytes: 70, newestTime: at(2).toISOString() };
   const store = { ...storeOf(), status: { archives } };
   expect(held.now(keyOf(store), store)).toEqual({ count: 7, bytes: 70, newest: at(2) });

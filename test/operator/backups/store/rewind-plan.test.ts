@@ -6,7 +6,7 @@ import type { ArchiveFacts } from '../../../../src/archives/stores/archive-facts
 import type { Presence } from '../../../../src/archives/stores/archive-presence.ts';
 import { packContents, unpacked } from '../../../../src/archives/stores/packed-archives.ts';
 import type { RecordNote } from '../../../../src/archives/stores/record-note.ts';
-import { heldAs, type KnownArchive } from '../../../../src/archives/stores/survey-archives.ts';
+import { type KnownArchive, parseStoredArchive } from '../../../../src/archives/stores/survey-archives.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { buildSnapshotRecord } from '../../../../src/operator/backups/store/existing-archives.ts';
 import { enterRecords, hasGoneBack, withEntries } from '../../../../src/operator/backups/store/record-ledger.ts';
@@ -28,7 +28,7 @@ function archive(
   more: Partial<ArchiveFacts> = {},
 ): KnownArchive {
   const held = {
-    ...heldAs({ key: `default/c/${name}-0000000${hour}.snap`, sizeBytes: 9 })!,
+    ...parseStoredArchive({ key: `default/c/${name}-0000000${hour}.snap`, sizeBytes: 9 })!,
     takenAt: new Date(at(hour)),
   };
   const record = { store: store.metadata.uid, time: at(hour), policy: 'p', deletes: true, ...note };

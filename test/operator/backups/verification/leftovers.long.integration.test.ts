@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods, secrets, statefulSets } from '../../../../src/kube/kinds.ts';
-import { BROUGHT_BACK, CLUSTER, clusterMarks, PROOF } from '../../../../src/operator/resources/labels.ts';
+import { BROUGHT_BACK, CLUSTER, clusterMarks, VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { until } from '../../../setup/until.ts';
 import { allKinds, bringBack, type Saved, saveObjects } from '../../resources/bring-back.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
@@ -44,7 +44,7 @@ test('they are deleted if one of them proves what they are, and the next test ad
     await untilGone(ground);
 
     const without = (...left: string[]) => saved.filter(([type]) => !left.includes(type.kind));
-    const labels = { ...clusterMarks('proof-first'), [PROOF]: 'first' };
+    const labels = { ...clusterMarks('proof-first'), [VERIFIED_SNAPSHOT]: 'first' };
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     const disk = {
       apiVersion: 'v1',

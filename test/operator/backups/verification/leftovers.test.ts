@@ -7,11 +7,11 @@ import {
   listToDelete,
   type Namesakes,
 } from '../../../../src/operator/backups/verification/leftovers.ts';
-import { BROUGHT_BACK, clusterMarks, PROOF } from '../../../../src/operator/resources/labels.ts';
+import { BROUGHT_BACK, clusterMarks, VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, meta, ownerOf } from '../../resources/objects.ts';
 
 const name = 'proof-n';
-const marked = { [PROOF]: 'n' };
+const marked = { [VERIFIED_SNAPSHOT]: 'n' };
 const owned = { ownerReferences: [ownerOf('RaftRestore', name)] };
 
 const objectOf = (called: string, labels = {}, more = {}) =>
@@ -38,7 +38,7 @@ test.each<[string, Partial<Namesakes>, string]>([
   ['a user’s disk', disk(), ''],
   ['a user’s disk and the StatefulSet of a test', { ...disk(), ...setWithClaim(marked) }, ''],
   ['a user’s StatefulSet', setWithClaim(), ''],
-  ['a disk with the label of another test', disk({ [PROOF]: 'other' }), ''],
+  ['a disk with the label of another test', disk({ [VERIFIED_SNAPSHOT]: 'other' }), ''],
 ])('beside %s', (_, parts, deleted) => {
   const objects = [...others, ...(parts.statefulSet ? [parts.statefulSet] : []), ...(parts.disks ?? [])];
   const found = { name, disks: [], ...parts, all: objects.map((object) => ({ type: {} as ResourceType, object })) };

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, test } from '@jest/globals';
 import { pods } from '../../../../src/kube/kinds.ts';
-import { NO_CLAIM, PROOF } from '../../../../src/operator/resources/labels.ts';
+import { NO_CLAIM, VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../../resources/plane.ts';
 
 let server: Plane;
@@ -32,7 +32,7 @@ test.each(['Embedded', 'Etcd'])('%s: a member that loses its data with its pod d
     const { client, namespace } = ground;
     const target = { newCluster: { name: 'd', spec: await takeSnapshot(ground, type) } };
     // Unlike the operator's own, this restore stays when it is complete.
-    const marks = { labels: { [PROOF]: 'n' }, annotations: { [NO_CLAIM]: 'true' } };
+    const marks = { labels: { [VERIFIED_SNAPSHOT]: 'n' }, annotations: { [NO_CLAIM]: 'true' } };
     await ground.create(kinds.restore, 'r', { source: { snapshotName: 'n' }, target }, marks);
     await ground.condition(kinds.restore, 'r', 'Complete', { status: 'True' });
     await client.delete(pods, { namespace, name: 'd-0' });

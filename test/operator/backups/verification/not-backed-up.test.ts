@@ -3,12 +3,12 @@ import { expect, test } from '@jest/globals';
 import type { KubeObject } from '../../../../src/kube/objects.ts';
 import { ownedBy } from '../../../../src/kube/objects.ts';
 import { clusterObjects } from '../../../../src/operator/clusters/managed/objects/cluster-objects.ts';
-import { PROOF } from '../../../../src/operator/resources/labels.ts';
+import { VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { ownSecret } from '../../../../src/operator/tls/issue-certificates.ts';
 import { clusterOf, settings } from '../../resources/objects.ts';
 
 test.each([
-  ['all objects of a restore test stay out', { [PROOF]: 'nightly' }, 'true'],
+  ['all objects of a restore test stay out', { [VERIFIED_SNAPSHOT]: 'nightly' }, 'true'],
   ['no object of a user’s cluster stays out, whatever its name', {}, undefined],
 ])('%s', (_, labels, excluded) => {
   const cluster = clusterOf('proof-nightly', {}, undefined, { labels });

@@ -5,12 +5,12 @@ import { findCondition, isTrue } from '../../../../src/api/conditions.ts';
 import { raftRestore, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
-import type { ProofMode } from '../../../../src/api/verification.ts';
+import type { VerificationMode } from '../../../../src/api/verification.ts';
 import type { Job, Pod } from '../../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../../src/kube/objects.ts';
-import { planProof } from '../../../../src/operator/backups/verification/verification-plan.ts';
-import type { ProofAction } from '../../../../src/operator/backups/verification/verification-types.ts';
-import { PROOF, VERIFY } from '../../../../src/operator/resources/labels.ts';
+import { planVerification } from '../../../../src/operator/backups/verification/verification-plan.ts';
+import type { VerificationAction } from '../../../../src/operator/backups/verification/verification-types.ts';
+import { VERIFIED_SNAPSHOT, VERIFY } from '../../../../src/operator/resources/labels.ts';
 import {
   archiveResult,
   checksumHex,
@@ -83,10 +83,10 @@ function runRestore(world: World, manifest: Manifest, at: Date): void {
     metadata: meta(manifest.metadata.name, { ...manifest.metadata, creationTimestamp: stamp(at) }),
     status: { ...ended, completionTime: stamp(at) },
   }) as Live<RaftRestore>;
-  world.target = clusterOf(manifest.metadata.name, {}, undefined, { labels: { [PROOF]: 'n' } });
+  world.target = clusterOf(manifest.metadata.name, {}, undefined, { labels: { [VERIFIED_SNAPSHOT]: 'n' } });
 }
 
-function apply(world: World, action: ProofAction, at: Date): void {
+function apply(world: World, action: VerificationAction, at: Date): void {
   switch (action.kind) {
     case 'status':
       world.snapshot = { ...world.snapshot, status: action.status };
@@ -118,7 +118,7 @@ function run(world: World, stops: number): number {
   let at = now;
   for (let round = 0; round < 60; round++) {
     const observed = { ...world, cluster: clusterOf(), store: storeOf(), full: false, settings };
-    const { actions, requeueAfterMs = 1_000 } = planProof(observed, at);
+    const { actions, requeueAfterMs = 1_000 } = planVerification(observed, at);
     if (!world.restore) delete world.target;
     const writes = actions.filter(({ kind }) => kind !== 'event');
     if (writes.length === 0 && world.snapshot.status?.verification?.running === undefined) return count;
@@ -132,12 +132,12 @@ function run(world: World, stops: number): number {
   throw new Error(`it never ends: ${JSON.stringify(world.snapshot.status)}`);
 }
 
-function worldOf(mode: ProofMode, outcomes: readonly Outcome[]): World {
+function worldOf(mode: VerificationMode, outcomes: readonly Outcome[]): World {
   const metadata = { annotations: { [VERIFY]: mode } };
   return { snapshot: snapshotOf('n', {}, archived, metadata), jobs: [], pods: [], outcomes: [...outcomes], ran: [] };
 }
 
-const proofs: readonly (readonly [ProofMode, readonly Outcome[], string])[] = [
+const proofs: readonly (readonly [VerificationMode, readonly Outcome[], string])[] = [
   ['Checksum', ['good'], 'ChecksumRight'],
   ['Checksum', ['damaged'], 'ArchiveDamaged'],
   ['Checksum', ['unreachable', 'good'], 'ChecksumRight'],

@@ -3,12 +3,12 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { planProof } from '../../../../src/operator/backups/verification/verification-plan.ts';
+import { planVerification } from '../../../../src/operator/backups/verification/verification-plan.ts';
 import { markWanted, provenGood } from '../../../../src/operator/backups/verification/verification-status.ts';
-import type { ProofObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
+import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
 import { changesHealth } from '../../../../src/operator/health/health.ts';
 import { judgeArchive } from '../../../../src/operator/resources/backups/restorable.ts';
-import { PROOF, VERIFY } from '../../../../src/operator/resources/labels.ts';
+import { VERIFIED_SNAPSHOT, VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { findContradiction, readScreens } from '../../health/screens.ts';
 import { backup, marked } from '../../resources/backups.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../../resources/objects.ts';
 
 type Snapshot = Live<RaftSnapshot>;
-type Seen = Partial<ProofObserved>;
+type Seen = Partial<VerificationObserved>;
 /** What the operator sees, some minutes after the verification became due. */
 type Look = readonly [minutes: number, seen?: Seen];
 
@@ -44,7 +44,7 @@ function follow(first: Snapshot, ...looks: readonly Look[]): Snapshot {
   const usual = { cluster: clusterOf(), store: storeOf(), policy, jobs: [], pods: [], full: false, settings };
   let snapshot = first;
   for (const [minutes, seen] of looks) {
-    const { actions } = planProof({ ...usual, snapshot, ...seen }, at(minutes));
+    const { actions } = planVerification({ ...usual, snapshot, ...seen }, at(minutes));
     snapshot = { ...snapshot, status: actions.findLast((one) => one.kind === 'status')?.status ?? snapshot.status };
   }
   return snapshot;
@@ -61,7 +61,7 @@ function restore(reason: string, message: string): Seen {
 }
 
 const testCluster = (status: object): Seen => ({
-  target: clusterOf('proof-n', {}, status, { labels: { [PROOF]: 'n' } }),
+  target: clusterOf('proof-n', {}, status, { labels: { [VERIFIED_SNAPSHOT]: 'n' } }),
 });
 const member = (obstacle: string, message: string): Seen => ({
   ...restore('Restoring', message),

@@ -2,9 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import type { ProofObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
+import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
 import { VERIFY } from '../../../../src/operator/resources/labels.ts';
-import { proofName } from '../../../../src/operator/resources/names.ts';
+import { verificationName } from '../../../../src/operator/resources/names.ts';
 import {
   archiveResult,
   checksumHex,
@@ -22,13 +22,13 @@ import { archived, planned } from './planned.ts';
 const good: RaftSnapshotStatus = { ...archived, completionTime: '2026-11-22T01:00:00Z' };
 const running = { mode: 'Checksum', since: '2026-11-22T02:10:00Z', tried: '2026-11-22T02:10:00Z' } as const;
 
-function plan(status: RaftSnapshotStatus, seen: Partial<ProofObserved> = {}, annotations: object = {}) {
+function plan(status: RaftSnapshotStatus, seen: Partial<VerificationObserved> = {}, annotations: object = {}) {
   const found = planned(status, seen, { annotations });
   const events = found.actions.flatMap((action) => (action.kind === 'event' ? [action.event.reason] : []));
   return { ...found, events };
 }
 
-const job = (status: Parameters<typeof jobOf>[2]) => jobOf(proofName('n'), ownerOf('RaftSnapshot', 'n'), status);
+const job = (status: Parameters<typeof jobOf>[2]) => jobOf(verificationName('n'), ownerOf('RaftSnapshot', 'n'), status);
 const ended = (status: Parameters<typeof jobOf>[2], message: object, exitCode = 0) => {
   const one = job(status);
   return { jobs: [one], pods: [endedPod(one, JSON.stringify(message), exitCode)] };
@@ -50,7 +50,7 @@ describe('mode Restore for Vault, Nomad and Consul', () => {
       metadata: {},
       spec: { external: { engine: status.engine, verification } },
       status: { version },
-    } as ProofObserved['cluster'];
+    } as VerificationObserved['cluster'];
     const made = plan(status, { cluster }).actions.find((action) => action.kind === 'createJob')!.job;
     return (made['spec'] as { template: { spec: Record<string, Record<string, unknown>[]> } }).template.spec;
   };
@@ -161,7 +161,7 @@ describe('the Job that reads the archive', () => {
     ]);
   });
 
-  test.each<[string, Partial<ProofObserved>, string]>([
+  test.each<[string, Partial<VerificationObserved>, string]>([
     ['the store is not ready', { store: storeOf('s', false) }, 'StoreNotReady'],
     ['the limit of proofs is reached', { full: true }, 'Waiting'],
   ])('waits while %s', (_, seen, reason) => {

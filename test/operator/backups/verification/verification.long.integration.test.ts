@@ -6,7 +6,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { persistentVolumeClaims, persistentVolumes, secrets, storageClasses } from '../../../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../../../src/kube/objects.ts';
-import { POLICY, PROOF, VERIFY } from '../../../../src/operator/resources/labels.ts';
+import { POLICY, VERIFIED_SNAPSHOT, VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { until } from '../../../setup/until.ts';
 import { clientOf, put } from '../../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small } from '../../resources/plane.ts';
@@ -129,7 +129,7 @@ test('a policy proves its archive by a temporary cluster, once there is room for
     await later(2);
 
     const target = await ground.until(kinds.cluster, 'proof-n', (one) => one !== undefined);
-    expect(target).toMatchObject({ metadata: { labels: { [PROOF]: 'n' } }, spec: { replicas: 1 } });
+    expect(target).toMatchObject({ metadata: { labels: { [VERIFIED_SNAPSHOT]: 'n' } }, spec: { replicas: 1 } });
     const good = await ground.condition(kinds.snapshot, 'n', 'Verified', { status: 'True' });
     expect(findCondition(good.status?.conditions, 'Verified')).toMatchObject({ reason: 'Restored' });
     const { time } = good.status!.verification!;

@@ -5,15 +5,15 @@ import { raftRestore, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
 import { rangeOf } from '../../../../src/engines/count-keys.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import type { ProofObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
-import { PROOF } from '../../../../src/operator/resources/labels.ts';
+import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
+import { VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
 import { checksumHex, clusterOf, condition, meta, ownerOf, policyOf } from '../../resources/objects.ts';
 import { archived, facts, planned } from './planned.ts';
 
 const running = { mode: 'Restore', since: '2026-11-22T02:00:00Z', tried: '2026-11-22T02:00:00Z' } as const;
 
-function plan(seen: Partial<ProofObserved> = {}, order: object = running) {
+function plan(seen: Partial<VerificationObserved> = {}, order: object = running) {
   const { actions, ...rest } = planned({ ...archived, verification: { running: { ...running, ...order } } }, seen);
   const made = actions.flatMap((action) => (action.kind === 'createRestore' ? [action.restore] : []))[0]!;
   return { ...rest, made };
@@ -55,7 +55,11 @@ describe('the cluster for the proof', () => {
     const { kinds, made } = plan({ cluster: clusterOf('c', spec, { version: '3.6.11' }) });
     expect(kinds).toEqual(['status', 'createRestore']);
     expect(made).toMatchObject({
-      metadata: { name: 'proof-n', labels: { [PROOF]: 'n' }, ownerReferences: [{ kind: 'RaftSnapshot', name: 'n' }] },
+      metadata: {
+        name: 'proof-n',
+        labels: { [VERIFIED_SNAPSHOT]: 'n' },
+        ownerReferences: [{ kind: 'RaftSnapshot', name: 'n' }],
+      },
       spec: { source: { archive: { storeName: 's', key: facts.key, checksum: checksumHex } } },
     });
     const { name, spec: made1 } = (made['spec'] as RaftRestore['spec']).target.newCluster!;
@@ -83,7 +87,7 @@ describe('the cluster for the proof', () => {
     });
   });
 
-  const specOf = (cluster: ProofObserved['cluster'], status: object = {}) => {
+  const specOf = (cluster: VerificationObserved['cluster'], status: object = {}) => {
     const { actions } = planned({ ...archived, ...status, verification: { running } }, { cluster });
     const made = actions.flatMap((action) => (action.kind === 'createRestore' ? [action.restore] : []))[0]!;
     return (made['spec'] as RaftRestore['spec']).target.newCluster!.spec;
@@ -100,7 +104,7 @@ describe('the cluster for the proof', () => {
 
   test('has room for the largest possible data of an external cluster', () => {
     const spec = { external: { engine: 'Etcd', endpoints: ['http://theirs:2379'] } };
-    const theirs = (status: object) => ({ ...clusterOf(), spec, status }) as unknown as ProofObserved['cluster'];
+    const theirs = (status: object) => ({ ...clusterOf(), spec, status }) as unknown as VerificationObserved['cluster'];
     const made = (status: object) => specOf(theirs(status), { engine: 'Etcd', engineVersion: '3.5.37' });
     expect(made({ version: '3.5.37', sizeBytes: 6 * 2 ** 30 })).toMatchObject({
       engine: { type: 'Etcd', quotaBytes: 18 * 2 ** 30 },
@@ -110,7 +114,7 @@ describe('the cluster for the proof', () => {
   });
 
   test('is created when the one of an earlier try is gone', () => {
-    const target = clusterOf('proof-n', {}, undefined, { labels: { [PROOF]: 'n' } });
+    const target = clusterOf('proof-n', {}, undefined, { labels: { [VERIFIED_SNAPSHOT]: 'n' } });
     expect(plan({ target }).kinds).toEqual(['status']);
   });
 });

@@ -4,8 +4,8 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Running } from '../../../../src/operator/backups/verification/verification-status.ts';
-import type { ProofObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
-import { proofName } from '../../../../src/operator/resources/names.ts';
+import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
+import { verificationName } from '../../../../src/operator/resources/names.ts';
 import {
   archiveResult,
   completeJob,
@@ -21,7 +21,7 @@ import { archived, planned } from './planned.ts';
 
 const policy = policyOf({ changes: {} });
 
-function plan(running: Partial<Running>, seen: Partial<ProofObserved> = {}, more: RaftSnapshotStatus = {}) {
+function plan(running: Partial<Running>, seen: Partial<VerificationObserved> = {}, more: RaftSnapshotStatus = {}) {
   const verification = { running: { mode: 'Checksum', since: '2026-11-22T02:10:00Z', ...running } } as const;
   const found = planned(
     { ...archived, completionTime: '2026-11-22T01:00:00Z', verification, ...more },
@@ -37,7 +37,7 @@ function plan(running: Partial<Running>, seen: Partial<ProofObserved> = {}, more
 }
 
 function ended(outcome: object, status = completeJob, exitCode = 0) {
-  const job = jobOf(proofName('n'), ownerOf('RaftSnapshot', 'n'), status);
+  const job = jobOf(verificationName('n'), ownerOf('RaftSnapshot', 'n'), status);
   return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome), exitCode)] };
 }
 

@@ -6,7 +6,7 @@ import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
 import { observeMembers } from '../../../../src/operator/clusters/managed/members/cluster-members.ts';
-import { proofOfQuorum } from '../../../../src/operator/clusters/managed/members/quorum.ts';
+import { judgeQuorum } from '../../../../src/operator/clusters/managed/members/quorum.ts';
 import { leadership } from '../../../../src/operator/clusters/managed/shared-status.ts';
 import { seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { Pods } from '../../../engines/etcd/pods.ts';
@@ -52,7 +52,7 @@ test('does not make a cluster available whose voters are gone', async () => {
       formed: true,
       crash: etcdProfile.crash,
     });
-    expect(proofOfQuorum(ours)).toBe('lost');
+    expect(judgeQuorum(ours)).toBe('lost');
     expect(leadership(ours).leader).toBeUndefined();
   } finally {
     await pods.close();

@@ -1,6 +1,6 @@
 /** The tables that `kubectl get` prints for our kinds, by the columns of their CRDs. */
 import { kinds } from '../../../../src/api/kinds.ts';
-import { tabled } from '../../../../src/tools/plugin/screen.ts';
+import { formatTable } from '../../../../src/tools/plugin/screen.ts';
 import { listKinds, type Sight } from './sight.ts';
 
 type Fields = Record<string, unknown>;
@@ -34,6 +34,6 @@ export function formatTables(sight: Sight): string[] {
       }),
     ]);
     const head = ['NAME', ...shown.map(({ name }) => name.toUpperCase())];
-    return rows.length === 0 ? [] : [`$ kubectl get ${plural}`, ...tabled([head, ...rows], Infinity)];
+    return rows.length === 0 ? [] : [`$ kubectl get ${plural}`, ...formatTable([head, ...rows], Infinity)];
   });
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Job, Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { ARCHIVE_SERVER, CLAIM_NODE } from '../../../../src/operator/resources/labels.ts';
-import { briefly, listClaims } from '../../../../src/operator/resources/pods/pods.ts';
+import { listClaims, trimPod } from '../../../../src/operator/resources/pods/pods.ts';
 import { placeJob } from '../../../../src/operator/resources/scheduling/claim-node.ts';
 import { fakeDependencies } from '../fake-dependencies.ts';
 import { meta } from '../objects.ts';
@@ -32,7 +32,7 @@ async function place({ own = [], others = [], accessModes = ['ReadWriteOnce'], p
     views: {
       pods: {
         byIndex: (_: string, key: string) =>
-          own.map(briefly).filter(({ spec }) => listClaims(spec).some((claim) => key === `default/${claim}`)),
+          own.map(trimPod).filter(({ spec }) => listClaims(spec).some((claim) => key === `default/${claim}`)),
       },
     },
   });

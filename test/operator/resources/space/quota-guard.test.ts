@@ -5,7 +5,7 @@ import { fillNearQuota, type RaftCompactionPolicy } from '../../../../src/api/co
 import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
-import { PROOF } from '../../../../src/operator/resources/labels.ts';
+import { VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { findQuotaGuard } from '../../../../src/operator/resources/space/quota-guard.ts';
 import { clusterOf, meta, now } from '../objects.ts';
 
@@ -40,7 +40,12 @@ test.each<[string, AnyCluster, RaftCompactionPolicy[], string | undefined]>([
   ['an external cluster', external, [], undefined],
   ['an external cluster with a policy', external, [policy('a')], undefined],
   ['an external cluster that asks for it', external, [policy('a', asking)], 'a 80 60'],
-  ['the cluster of a restore test', { ...own, metadata: meta('c', { labels: { [PROOF]: 's' } }) }, [], undefined],
+  [
+    'the cluster of a restore test',
+    { ...own, metadata: meta('c', { labels: { [VERIFIED_SNAPSHOT]: 's' } }) },
+    [],
+    undefined,
+  ],
   ['a spec with unknown fields', { ...own, metadata: meta('c', { unknownFields: 'spec.x' }) }, [], undefined],
 ])('%s', (_, cluster, policies, expected) => {
   const guard = findQuotaGuard(cluster, policies);

@@ -81,7 +81,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
       alarmVerdict: parseAlarmVerdict(members[ordinal]?.obstacle),
       ...members[ordinal],
     })),
-    askedMs: seconds * 1000,
+    pollingMs: seconds * 1000,
     takesWrites,
   };
   const target = clusterOf('c', spec, { ...formedStatus, lineage, operation, sizeBytes, clients });

@@ -131,7 +131,7 @@ class World {
     if (mayLetIn && agree) for (const one of this.members) one.isShut = false;
     this.#isNew = false;
     if (isNew) this.#begun = this.seconds;
-    const askedMs = (this.seconds - this.#begun) * 1000;
+    const pollingMs = (this.seconds - this.#begun) * 1000;
     const members = this.members.map((member): ReplacedMember => {
       const { name, lineage, isShut, folders } = member;
       const { revision } = folders.get(lineage)!;
@@ -149,7 +149,12 @@ class World {
     return {
       restore: this.restore,
       target: clusterOf('c', {}, this.status) as Live<RaftCluster>,
-      replaced: { members: holds && replacement ? members : [], shutCall: {}, askedMs, takesWrites: mayLetIn && agree },
+      replaced: {
+        members: holds && replacement ? members : [],
+        shutCall: {},
+        pollingMs,
+        takesWrites: mayLetIn && agree,
+      },
       jobs: [],
       pods: [],
       disks: [],

@@ -12,7 +12,7 @@ import { methods } from '../../../../src/etcd/methods.ts';
 import { compare, phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
 import type { MemberFingerprint } from '../../../../src/operator/restores/new-cluster/new-cluster-types.ts';
 import { inheritedAlarms } from '../../../../src/operator/restores/new-cluster/new-members.ts';
-import { misfit } from '../../../../src/operator/restores/source/archive-fits.ts';
+import { findIncompatibility } from '../../../../src/operator/restores/source/archive-fits.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { until } from '../../../setup/until.ts';
@@ -100,9 +100,9 @@ test('a database of etcd above the quota accepts no write, however much of it is
   const { spec } = restoreOf({ snapshotName: 'n' }, undefined, { engine: { type: 'Etcd', quotaBytes } } as never).spec
     .target.newCluster!;
   const stateBytes = statSync(snapshot).size;
-  expect(misfit({ name: 'c', spec, phrases: phrasesOfNew }, { stateBytes, dbSizeInUse: await inUse() })).toContain(
-    `${stateBytes} bytes`,
-  );
+  expect(
+    findIncompatibility({ name: 'c', spec, phrases: phrasesOfNew }, { stateBytes, dbSizeInUse: await inUse() }),
+  ).toContain(`${stateBytes} bytes`);
 });
 
 test('an archive whose users do not include the operator can be compared as soon as the operator is added', async () => {

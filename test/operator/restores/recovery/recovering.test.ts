@@ -225,7 +225,7 @@ class World {
       hash: known && contentOf({ ...known, log: known.log.slice(0, this.#applied(known)) }),
       replaced: {
         members: questions ? members : [],
-        askedMs: (this.seconds - this.#begun) * 1000,
+        pollingMs: (this.seconds - this.#begun) * 1000,
         takesWrites: questions?.move === 'Opening' && members.some(({ status }) => status?.isShut),
       },
     };

@@ -99,7 +99,7 @@ describe('members that refuse to leave the data of a failed restore', () => {
     const seen = {
       pods: [keeps(0), waiting(1), keeps(2)],
       cluster: clusterOf('c', {}, { ...lost, lineage: 4, operation }),
-      replaced: { members: [], askedMs: 0, takesWrites: false },
+      replaced: { members: [], pollingMs: 0, takesWrites: false },
     };
     const { status } = look(seen, { acknowledge: look(seen).status!.acknowledge });
     expect(status!.replacement).toMatchObject({ before: { lineage: 2 }, lineage: { members: ['c-0', 'c-2'] } });
@@ -359,7 +359,7 @@ test.each([
   const alone = { memberId: '1a', isShut: true, voters: 1, listed: 1, hasLeader: true };
   const status = { ...alone, revision: lineage.revision + more };
   const members = [{ name: 'c-1', lineage: 2, status, data: { content: 'new' } }];
-  expect(look({ recovery, cluster, replaced: { members, askedMs: 0, takesWrites: false } }).reason).toBe(reason);
+  expect(look({ recovery, cluster, replaced: { members, pollingMs: 0, takesWrites: false } }).reason).toBe(reason);
 });
 
 test('a disk without room for the new data is named, with what to do', () => {
@@ -381,7 +381,7 @@ test('a disk without room for the new data is named, with what to do', () => {
     recovery: recoveryOf({}, { ...recovery.status, replacement: { ...replacement, since: ago(600), attempts: 1 } }),
     pods,
     cluster: clusterOf('c', {}, { ...lost, operation }),
-    replaced: { members: [], askedMs: 600_000, takesWrites: false },
+    replaced: { members: [], pollingMs: 600_000, takesWrites: false },
   });
   expect(status?.replacement?.failure).toMatch(/make it larger \(kubectl edit pvc data-c-1\).* the same size$/);
 });
@@ -404,7 +404,7 @@ describe('a recovery that cannot go on', () => {
       {},
       { ...lost, sizeBytes, lineage: step.lineage?.number, operation: { ...held, holder: 'RaftRecovery/y' } },
     );
-    return look({ recovery, cluster, replaced: { members, askedMs: minutes * 60_000, takesWrites: false } });
+    return look({ recovery, cluster, replaced: { members, pollingMs: minutes * 60_000, takesWrites: false } });
   };
 
   test('starts the untouched folders if no member has data for ten minutes, and then releases the lock', () => {
@@ -543,7 +543,12 @@ describe('a member that does not answer', () => {
       {},
       { ...lost, quorumLoss: others, operation: { ...held, holder: 'RaftRecovery/y' } },
     );
-    const seen = { ...silent, cluster, pods: [waiting(1)], replaced: { members: [], askedMs: 0, takesWrites: false } };
+    const seen = {
+      ...silent,
+      cluster,
+      pods: [waiting(1)],
+      replaced: { members: [], pollingMs: 0, takesWrites: false },
+    };
     expect(look(seen, { acknowledge: look(seen).status!.acknowledge }).reason).toBe('Choosing');
   });
 });

@@ -4,8 +4,8 @@ import { defaultQuotaBytes } from '../../../../src/member/flags/node-options.ts'
 import { phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
 import {
   type ArchiveHoldings,
-  listDoubts,
-  misfit,
+  findIncompatibility,
+  listRestoreWarnings,
   restoredSpec,
 } from '../../../../src/operator/restores/source/archive-fits.ts';
 import { restoreOf } from '../../resources/objects.ts';
@@ -57,7 +57,7 @@ describe('a spec that cannot work is refused before anything is created, with bo
       ['3.7.5', '3.6.18'],
     ],
   ])('%s', (_, spec, held, said) => {
-    const reason = misfit(into(spec), held);
+    const reason = findIncompatibility(into(spec), held);
     for (const words of said) expect(reason).toContain(words);
   });
 });
@@ -78,17 +78,17 @@ describe('a spec that may work is accepted', () => {
     ['users that are turned off', etcd(), { users: { enabled: false, root: [] } }],
     ['users without the operator', etcd({}, { tls: managed }), { users: { enabled: true, root: ['root'] } }],
   ])('%s', (_, spec, held) => {
-    expect(misfit(into(spec), held)).toBeUndefined();
+    expect(findIncompatibility(into(spec), held)).toBeUndefined();
   });
 
   test('warns of a disk without room for snapshots and log, and of an operator that is no user', () => {
-    const said = (spec: NewClusterSpec, held: ArchiveHoldings) => listDoubts(into(spec), held);
+    const said = (spec: NewClusterSpec, held: ArchiveHoldings) => listRestoreWarnings(into(spec), held);
     expect(said(embedded({}, { storage: { size: '64Mi' } }), { stateBytes: 40 * MiB })).toEqual([
       expect.stringContaining('the data take 40.0 MiB and members should have 768Mi'),
     ]);
     const tight = etcd({}, { storage: { size: '220Mi' } });
     expect(said(tight, { stateBytes: 40 * MiB })).toEqual([expect.stringContaining('should have 768Mi')]);
-    expect(listDoubts(into(tight), { stateBytes: 40 * MiB }, true)).toEqual([]);
+    expect(listRestoreWarnings(into(tight), { stateBytes: 40 * MiB }, true)).toEqual([]);
     const unknown = { enabled: true, root: ['root'] };
     expect(said(etcd({}, { tls: managed }), { users: unknown })).toEqual([]);
     const [line] = said(etcd({}, { tls: { ...managed, mode: 'CertManager' } }), { users: unknown });
@@ -110,17 +110,17 @@ test.each<[number, NewClusterSpec, ArchiveHoldings]>([
   [1, embedded(), { stateBytes: 1.9 * GiB }],
   [0, embedded(), {}],
 ])('warns of data that nearly fill the quota, with the field to change: %d', (count, spec, held) => {
-  const said = listDoubts(into(spec), held);
+  const said = listRestoreWarnings(into(spec), held);
   expect(said).toHaveLength(count);
   // Clients do not write to the cluster of a proof.
-  expect(listDoubts(into(spec), held, true)).toEqual([]);
+  expect(listRestoreWarnings(into(spec), held, true)).toEqual([]);
   for (const words of said) expect(words).toMatch(/set spec\.engine\.quotaBytes of RaftCluster "c2" to \d+ or more$/);
 });
 
 test('a cluster without a version in its spec runs one that can read the archive', () => {
   const versionOf = (spec: NewClusterSpec, archived?: string) => restoredSpec(spec, archived).engine.version;
   expect(versionOf(etcd(), '3.7.1')).toMatch(/^3\.7\./);
-  expect(misfit(into(etcd()), { engineVersion: '3.7.1' })).toBeUndefined();
+  expect(findIncompatibility(into(etcd()), { engineVersion: '3.7.1' })).toBeUndefined();
   expect(versionOf(etcd({ version: '3.6.18' }), '3.5.37')).toBe('3.6.18');
   expect(versionOf(etcd({ image: 'etcd:v3.6.18' }), '3.5.37')).toBeUndefined();
   expect(versionOf(etcd())).toBeUndefined();
@@ -129,19 +129,19 @@ test('a cluster without a version in its spec runs one that can read the archive
 
 test('warns that authentication is off if changes are added to the archive, unless the spec decides that', () => {
   const held = { users: { enabled: false, root: [] }, changes: { folder: 'f/', count: 1 } };
-  expect(listDoubts(into(embedded()), held)).toEqual([
+  expect(listRestoreWarnings(into(embedded()), held)).toEqual([
     expect.stringMatching(/^authentication is off.* spec\.engine\.embedded\.users\.enabled of RaftCluster "c2"/),
   ]);
-  expect(listDoubts(into(embedded()), { changes: held.changes })).toHaveLength(1);
+  expect(listRestoreWarnings(into(embedded()), { changes: held.changes })).toHaveLength(1);
   for (const enabled of [true, false])
-    expect(listDoubts(into(etcd({ etcd: { users: { enabled } } })), held)).toEqual([]);
-  expect(listDoubts(into(etcd()), { users: held.users })).toEqual([]);
-  expect(listDoubts({ ...into(etcd()), takesPart: true }, held)).toEqual([]);
-  expect(listDoubts(into(etcd()), held, true)).toEqual([]);
+    expect(listRestoreWarnings(into(etcd({ etcd: { users: { enabled } } })), held)).toEqual([]);
+  expect(listRestoreWarnings(into(etcd()), { users: held.users })).toEqual([]);
+  expect(listRestoreWarnings({ ...into(etcd()), takesPart: true }, held)).toEqual([]);
+  expect(listRestoreWarnings(into(etcd()), held, true)).toEqual([]);
 });
 
 test('with archived changes, the quota of etcd has to hold the compacted moment, and not its snapshot', () => {
   const held = { stateBytes: 30_000_000, dbSizeInUse: 5_000_000, changes: {} };
-  expect(misfit(into(etcd({ quotaBytes: 16 * MiB })), held)).toBeUndefined();
-  expect(misfit(into(etcd({ quotaBytes: 2 * MiB })), held)).toContain('5000000 bytes');
+  expect(findIncompatibility(into(etcd({ quotaBytes: 16 * MiB })), held)).toBeUndefined();
+  expect(findIncompatibility(into(etcd({ quotaBytes: 2 * MiB })), held)).toContain('5000000 bytes');
 });

@@ -9,7 +9,7 @@ import { toWritten } from '../../../../src/archives/contract/job-result.ts';
 import { lineageFrom } from '../../../../src/base/lineage.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
-import { listHeldFolders } from '../../../../src/operator/resources/stores/held-changes.ts';
+import { listFoldersInUse } from '../../../../src/operator/resources/stores/changes-in-use.ts';
 import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
 import { findChangesPolicy } from '../../../../src/operator/restores/restore-controller.ts';
 import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
@@ -246,9 +246,9 @@ test.each([
 test('a restore holds its folder of changes until it ends', () => {
   const running = restoreOf(last, verified);
   const done = restoreOf(last, { ...verified, completionTime: timestamp(now) });
-  expect(listHeldFolders([running, running, restoreOf(last)], 'default.changes/c/')).toEqual([folder]);
-  expect(listHeldFolders([running], 'default.changes/d/')).toEqual([]);
-  expect(listHeldFolders([done], 'default.changes/c/')).toEqual([]);
+  expect(listFoldersInUse([running, running, restoreOf(last)], 'default.changes/c/')).toEqual([folder]);
+  expect(listFoldersInUse([running], 'default.changes/d/')).toEqual([]);
+  expect(listFoldersInUse([done], 'default.changes/c/')).toEqual([]);
 });
 
 test('the Job that looks for the last moment is told which revision was archived', () => {

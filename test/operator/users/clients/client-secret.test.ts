@@ -10,7 +10,7 @@ import { encode } from '../../../../src/operator/tls/authority.ts';
 import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { clientController } from '../../../../src/operator/users/clients/client-controller.ts';
 import { DeclaredUsers } from '../../../../src/operator/users/clients/declared-users.ts';
-import type { Asked } from '../../../../src/operator/users/users-actions.ts';
+import type { UsersTarget } from '../../../../src/operator/users/users-actions.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, condition, meta, view } from '../../resources/objects.ts';
 
@@ -55,7 +55,7 @@ async function reconcile(
   });
   const declared = new DeclaredUsers(deps, () => {});
   const members = { names: async () => [], declare: async () => {} };
-  await declared.follow({ cluster: of, users: members } as unknown as Asked, () => {});
+  await declared.follow({ cluster: of, users: members } as unknown as UsersTarget, () => {});
   await clientController(deps, declared).reconcile('default/api', contextOf(deps));
   return result;
 }

@@ -16,7 +16,7 @@ import {
 import { clientController } from '../../../../src/operator/users/clients/client-controller.ts';
 import { certify, clientSecret } from '../../../../src/operator/users/clients/client-secret.ts';
 import { DeclaredUsers } from '../../../../src/operator/users/clients/declared-users.ts';
-import type { Asked } from '../../../../src/operator/users/users-actions.ts';
+import type { UsersTarget } from '../../../../src/operator/users/users-actions.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, condition, meta, now, view } from '../../resources/objects.ts';
 
@@ -179,7 +179,7 @@ test('rights end before users are added, a refused user holds up no other, and a
       present.add(name);
     },
   };
-  const asked = { cluster: clusterWith(), users: members } as unknown as Asked;
+  const asked = { cluster: clusterWith(), users: members } as unknown as UsersTarget;
   const follow = () => declared.follow(asked, () => {}).then(() => calls.splice(0).join(' '));
   expect(await follow()).toBe('list -gone +old +bad +new');
   refuses = false;
@@ -191,7 +191,7 @@ test('B1: the users of a watched namespace stay while it cannot be read', async 
     ['shop', 'other'].map((namespace) => userNameOf(clientOf('api', {}, { namespace }), undefined)),
   );
   const members = { names: async () => [...present], remove: async (_: unknown, name: string) => present.delete(name) };
-  const asked = { cluster: clusterWith(), users: members } as unknown as Asked;
+  const asked = { cluster: clusterWith(), users: members } as unknown as UsersTarget;
   let isReadable = false;
   const declared = new DeclaredUsers({ ...fakeDependencies(), isReadable: () => isReadable }, () => {});
   await declared.follow(asked, () => {});
@@ -237,7 +237,7 @@ test.each<[string, object, object, object, boolean]>([
     names: async () => [...present],
     remove: async (_: unknown, name: string) => present.delete(name),
   };
-  await declared.follow({ cluster, users: members } as unknown as Asked, () => {});
+  await declared.follow({ cluster, users: members } as unknown as UsersTarget, () => {});
   await clientController(deps, declared).reconcile('shop/api', contextOf(deps));
   expect([[...present], deleted]).toEqual([stays ? [own] : [], []]);
 });
@@ -251,7 +251,7 @@ test('a client with unknown fields loses the rights that the owner ends, also th
     accessOf: async () => access,
     declare: async (_: unknown, user: DeclaredUser) => (access = user.access),
   };
-  await declared.follow({ cluster: clusterWith(), users: members } as unknown as Asked, () => {});
+  await declared.follow({ cluster: clusterWith(), users: members } as unknown as UsersTarget, () => {});
   expect(access).toEqual([...asks('/shop/a/').access, ...asks('/all/old/', 'Read').access]);
 });
 

@@ -10,7 +10,7 @@ import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { openChanges } from '../../../../src/archives/changes/read-range.ts';
 import type { ArchiveResult, JobFailure, PutBackResult } from '../../../../src/archives/contract/job-result.ts';
-import { ROOM_BYTES } from '../../../../src/archives/state/rebuild/roomy-state.ts';
+import { HEADER_BYTES } from '../../../../src/archives/state/rebuild/padded-state.ts';
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
 import { restoreStore } from '../../../../src/member/mvcc/restore.ts';
@@ -186,7 +186,7 @@ describe('fetch', () => {
     expect(outcome).not.toHaveProperty('hash');
     // A restore compares this with quota and disk before it creates anything.
     expect((await followed.job('moment', prefix, '--revision=6')).outcome).toMatchObject({
-      dbSizeInUse: stateBytes - ROOM_BYTES,
+      dbSizeInUse: stateBytes - HEADER_BYTES,
     });
     const { store, sections } = await restoreStore([readFileSync(output)]);
     expect([store.revision, store.keys]).toEqual([6, 3]);

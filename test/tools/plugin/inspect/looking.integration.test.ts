@@ -15,7 +15,7 @@ import {
   secrets,
   services,
 } from '../../../../src/kube/kinds.ts';
-import { CLUSTER, followerLabels, PROOF } from '../../../../src/operator/resources/labels.ts';
+import { CLUSTER, followerLabels, VERIFIED_SNAPSHOT } from '../../../../src/operator/resources/labels.ts';
 import { complete } from '../../../../src/tools/plugin/completion.ts';
 import { momentIn } from '../../../../src/tools/plugin/flags/moment-words.ts';
 import { checkClusters } from '../../../../src/tools/plugin/inspect/check.ts';
@@ -83,7 +83,7 @@ beforeAll(async () => {
     here.allow(narrow, { resources: ['raftclusters'], verbs: ['list', 'get'] }),
     here.put(kinds.cluster, 'orders', small, { ...serving('orders'), operator }, { labels: { team: 'shop' } }),
     here.put(kinds.cluster, 'orders-b', small, { quorumLoss: { message: 'two are gone', members: [] } }),
-    here.put(kinds.cluster, 'throw-away', small, undefined, { labels: { [PROOF]: 'one' } }),
+    here.put(kinds.cluster, 'throw-away', small, undefined, { labels: { [VERIFIED_SNAPSHOT]: 'one' } }),
     ...['near', 'unused'].map((name) => here.put(kinds.store, name, { volume: { claimName: name } })),
     here.put(kinds.snapshot, 'mine', { clusterName: 'orders', storeName: 'near' }),
     here.put(kinds.snapshot, 'foreign', { clusterName: 'orders-b', storeName: 'unused' }),

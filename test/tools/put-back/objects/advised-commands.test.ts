@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { explainPutBackReason } from '../../../../src/api/put-back-reasons.ts';
 import type { Log } from '../../../../src/base/log.ts';
-import type { WayBack } from '../../../../src/tools/archive/history/list-changes.ts';
+import type { UndoAdvice } from '../../../../src/tools/archive/history/list-changes.ts';
 import { adviseCommands } from '../../../../src/tools/archive/history/log-advice.ts';
 import { adviseObjectUndo } from '../../../../src/tools/archive/history/put-back.ts';
 import type { LogCommand } from '../../../../src/tools/archive/history-flags.ts';
@@ -20,10 +20,10 @@ function passThroughLog(objects: readonly ObjectFacts[]) {
   return parseLoggedNames(lines)['comes back']!;
 }
 
-function adviseAfter(what: WayBack['what'], facts: ObjectFacts): string {
+function adviseAfter(what: UndoAdvice['what'], facts: ObjectFacts): string {
   const command = { source: { kind: 'file', path: 'a.db' } } as LogCommand;
-  const object: WayBack['object'] = { ...facts, prefix: '/registry/', etcdPrefix: undefined };
-  return adviseCommands(command, undefined, { what, object } as WayBack, 7).join('\n');
+  const object: UndoAdvice['object'] = { ...facts, prefix: '/registry/', etcdPrefix: undefined };
+  return adviseCommands(command, undefined, { what, object } as UndoAdvice, 7).join('\n');
 }
 
 test.each([

@@ -71,7 +71,7 @@ function interceptWrites(after: (key: string) => unknown): LiveKeys {
   const { live } = kubernetes;
   return {
     revision: () => live.revision(),
-    room: () => live.room(),
+    readQuotaUsage: () => live.readQuotaUsage(),
     read: (...given) => live.read(...given),
     async change(changes) {
       const changed = await live.change(changes);

@@ -6,7 +6,7 @@ import type { Clock } from '../../../../base/clock.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
 import type { Job, StatefulSet } from '../../../../kube/kinds.ts';
 import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
-import { listAskedStores } from '../../../rebuild/asked-stores.ts';
+import { listSearchedStores } from '../../../rebuild/searched-stores.ts';
 import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
 import { automaticName } from '../../../resources/backups/first-data.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
@@ -53,7 +53,7 @@ export async function observeBackups(
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
   ]);
   return {
-    stores: listAskedStores(cluster, policies).map((one) => ({
+    stores: listSearchedStores(cluster, policies).map((one) => ({
       ...one,
       store: views.stores.get(keyBeside(cluster, one.name)),
     })),

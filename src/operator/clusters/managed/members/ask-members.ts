@@ -63,7 +63,7 @@ export async function askMembers(
 ): Promise<LiveMembers | Postponed> {
   const engine = deps.engine(cluster.spec.engine.type);
   const key = keyOf(cluster);
-  const asked = deps.views.pods
+  const answers = deps.views.pods
     .byIndex('cluster', key)
     .filter(isMember)
     .map(async (pod): Promise<Present[]> => {
@@ -78,7 +78,7 @@ export async function askMembers(
       }
     });
   const { clusterId } = cluster.status ?? {};
-  const present = (await Promise.all(asked))
+  const present = (await Promise.all(answers))
     .flat()
     .filter(({ status }) => clusterId === undefined || status.clusterId === clusterId);
   const { leader, endpoints } = inOrder(present);

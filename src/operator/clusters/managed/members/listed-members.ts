@@ -84,7 +84,7 @@ export interface MembershipView {
   /** Members that spec does not ask for, in the order in which they are removed. */
   readonly surplus: readonly ListedMember[];
   /** What each disk holds, as its mark says or will say once this plan is recorded. */
-  readonly holds: ReadonlyMap<string, HeldMember>;
+  readonly holds: ReadonlyMap<string, MemberOnDisk>;
 }
 
 /** The members of this cluster, lowest ordinal first. */
@@ -97,10 +97,10 @@ export function viewOf(input: MembershipInput, list: readonly Member[], clusterI
   const marks = marksOf(input, clusterId, listed);
   const voters = listed.filter(({ votes }) => votes);
   const good = voters.filter(serves);
-  const holds = new Map<string, HeldMember>();
+  const holds = new Map<string, MemberOnDisk>();
   const marked = input.disks.map(({ metadata }) => ({ disk: metadata.name, member: metadata.annotations?.[MEMBER] }));
   for (const { disk, member } of [...marked, ...marks]) {
-    const held = heldBy(member);
+    const held = parseMemberOnDisk(member);
     if (held) holds.set(disk, held);
   }
   const free = Array.from({ length: replicas }, (_, ordinal) => ordinal)
@@ -178,7 +178,7 @@ function markOf({ id, name, observed, disk }: ListedMember, clusterId: string): 
   const made = disk.metadata.creationTimestamp;
   if (made > pod.metadata.creationTimestamp && made > (pod.status?.startTime ?? '')) return undefined;
   // The member was removed, and this answer is older than that: a removed member never comes back.
-  const held = heldOn(disk);
+  const held = readMemberOnDisk(disk);
   if (held?.clusterId === clusterId && held.memberId === id && held.as === 'left') return undefined;
   const member = markFor({ clusterId, memberId: id, as: 'in' });
   return disk.metadata.annotations?.[MEMBER] === member ? undefined : { disk: diskOf(name), member };
@@ -189,7 +189,7 @@ export function whyKept(
   { metadata: { name, namespace = 'default' } }: Live<RaftCluster>,
   ordinal: number,
   clusterId: string,
-  holds: ReadonlyMap<string, HeldMember>,
+  holds: ReadonlyMap<string, MemberOnDisk>,
 ): Progress | undefined {
   const member = `${name}-${ordinal}`;
   const disk = diskOf(member);
@@ -214,7 +214,7 @@ function whyEnding({ metadata, spec: { nodeName: node } }: Live<Pod>): Progress 
 }
 
 /** Whether this pod has to wait for a node, or for its own end on one that may be dead. */
-export const isHeldUp = (pod: Live<Pod>): boolean => pod.metadata.deletionTimestamp !== undefined || !hasNode(pod);
+export const waitsForNode = (pod: Live<Pod>): boolean => pod.metadata.deletionTimestamp !== undefined || !hasNode(pod);
 
 export const hasNode = ({ status }: Live<Pod>): boolean =>
   !status?.conditions?.some(({ type, status: is }) => type === 'PodScheduled' && is === 'False');
@@ -250,7 +250,7 @@ export function leads({ id, observed }: ListedMember): boolean {
  * a majority removed the member, the history of the others has all that it acknowledged. Otherwise, as after etcd's `--force-new-cluster`,
  * the disk may hold the only copy, and only a person may delete it.
  */
-export interface HeldMember {
+export interface MemberOnDisk {
   readonly clusterId: string;
   readonly memberId: string;
   /** in: it is a member, as far as is known. left: a majority removed it. apart: it left the list in another way. */
@@ -258,30 +258,30 @@ export interface HeldMember {
 }
 
 /** The mark as it is stored on a claim. A disk marked `left` may be deleted, and one marked `apart` may not. */
-export function markFor({ clusterId, memberId, as }: HeldMember): string {
+export function markFor({ clusterId, memberId, as }: MemberOnDisk): string {
   return `${clusterId}${as === 'apart' ? ' apart' : ''}/${memberId}${as === 'left' ? ' left' : ''}`;
 }
 
-function heldBy(mark: string | undefined): HeldMember | undefined {
+function parseMemberOnDisk(mark: string | undefined): MemberOnDisk | undefined {
   const [, clusterId, apart, memberId, left] = /^([^/ ]*)( apart)?\/([^/ ]*)( left)?$/.exec(mark ?? '') ?? [];
   if (clusterId === undefined || memberId === undefined) return undefined;
   return { clusterId, memberId, as: apart ? 'apart' : left ? 'left' : 'in' };
 }
 
-export const heldOn = ({ metadata }: Live<PersistentVolumeClaim>): HeldMember | undefined =>
-  heldBy(metadata.annotations?.[MEMBER]);
+export const readMemberOnDisk = ({ metadata }: Live<PersistentVolumeClaim>): MemberOnDisk | undefined =>
+  parseMemberOnDisk(metadata.annotations?.[MEMBER]);
 
 /** False for the disk of a removed member, which the operator deletes itself. A pod without a node keeps no claim. */
 export function holdsDeletedClaim(pod: Live<Pod> | undefined, disks?: readonly Live<PersistentVolumeClaim>[]): boolean {
   if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
   const claim = findDeletedClaim(disks, pod.metadata.name);
   const isPlaced = pod.spec.nodeName !== undefined || pod.status?.phase === 'Running';
-  return isPlaced && claim !== undefined && heldOn(claim)?.as !== 'left';
+  return isPlaced && claim !== undefined && readMemberOnDisk(claim)?.as !== 'left';
 }
 
 interface Parting {
   readonly disk: Live<PersistentVolumeClaim>;
-  readonly held: HeldMember;
+  readonly held: MemberOnDisk;
 }
 
 /**
@@ -296,7 +296,7 @@ function markRemovedMembers(
   hadPod: (disk: string) => boolean,
 ): Parting[] {
   const own = disks.flatMap((disk): Parting[] => {
-    const held = heldOn(disk);
+    const held = readMemberOnDisk(disk);
     return held?.clusterId === clusterId && held.as === 'in' ? [{ disk, held }] : [];
   });
   const last = own.filter(({ disk }) => hadPod(disk.metadata.name));
@@ -312,10 +312,10 @@ function markRemovedMembers(
 
 /** Whether no data are lost if Kubernetes deletes a disk together with its pod. `mark`: the disk's mark, if it is newer than `metadata`. */
 export function mayGo({ metadata }: Live<PersistentVolumeClaim>, mark = metadata.annotations?.[MEMBER]): boolean {
-  return mark === undefined || heldBy(mark)?.as === 'left';
+  return mark === undefined || parseMemberOnDisk(mark)?.as === 'left';
 }
 
 export function mayHold(disk: Live<PersistentVolumeClaim>, id: string): boolean {
-  const held = heldOn(disk);
+  const held = readMemberOnDisk(disk);
   return held === undefined || (held.memberId === id && held.as === 'in');
 }

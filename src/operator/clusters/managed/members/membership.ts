@@ -18,17 +18,17 @@ import { isExtraDisk } from '../objects/disks.ts';
 import type { MemberObserved } from './cluster-members.ts';
 import {
   type DiskMark,
-  heldOn,
   holdsOwn,
-  isHeldUp,
   type ListedMember,
   leads,
   type MembershipInput,
   type MembershipView,
+  readMemberOnDisk,
   serves,
   strangersIn,
   strangerWords,
   viewOf,
+  waitsForNode,
   whyKept,
 } from './listed-members.ts';
 import { isStuck } from './quorum.ts';
@@ -45,7 +45,7 @@ export interface MembershipPlan extends ClusterWork {
   /** Members on the list that do not belong to this RaftCluster. */
   readonly strangers?: readonly Member[];
   /** Some members left without the consent of a majority, as after `--force-new-cluster`, and their disks are still there. */
-  readonly hasDiverged?: boolean;
+  readonly hasForcedOutMember?: boolean;
 }
 
 /** How soon a step that the cluster refused for now is tried again, in milliseconds. Costs no API request. */
@@ -63,8 +63,8 @@ export function planMembership(input: MembershipInput): MembershipPlan {
   const joining = view.learners.filter((member) => !member.started && !holdsOwn(view, member)).map(({ name }) => name);
   const names = view.listed.map(({ name }) => name);
   const voters = view.voters.map(({ name }) => name);
-  const hasDiverged = input.members.some(({ name }) => view.holds.get(diskOf(name))?.as === 'apart');
-  const warnings = { ...(hasDiverged && { hasDiverged }), ...(strangers.length > 0 && { strangers }) };
+  const hasForcedOutMember = input.members.some(({ name }) => view.holds.get(diskOf(name))?.as === 'apart');
+  const warnings = { ...(hasForcedOutMember && { hasForcedOutMember }), ...(strangers.length > 0 && { strangers }) };
   return { ...work, marks: view.marks, names, voters, joining, ...warnings };
 }
 
@@ -211,12 +211,12 @@ function renewals(view: MembershipView): ClusterWork[] {
 function renewal(view: MembershipView, member: ListedMember): ClusterWork | undefined {
   const { clusterId, listed, holds, input } = view;
   const { name, ordinal, observed, disk } = member;
-  const held = holds.get(diskOf(name));
-  if (!disk || held === undefined) return undefined;
+  const onDisk = holds.get(diskOf(name));
+  if (!disk || onDisk === undefined) return undefined;
   const { metadata } = disk;
-  const { memberId } = held;
+  const { memberId } = onDisk;
   // The disk is its own, even if it is marked as left: the member is still on the list.
-  if (held.clusterId === clusterId && memberId === member.id && held.as !== 'apart') return undefined;
+  if (onDisk.clusterId === clusterId && memberId === member.id && onDisk.as !== 'apart') return undefined;
   const kept = whyKept(input.cluster, ordinal, clusterId, holds);
   if (kept) return { waiting: kept };
   if (listed.some(({ id }) => id === memberId))
@@ -228,7 +228,7 @@ function renewal(view: MembershipView, member: ListedMember): ClusterWork | unde
   const pod = observed?.pod?.metadata;
   if (metadata.deletionTimestamp !== undefined && (!pod || pod.deletionTimestamp !== undefined)) return { operation };
   // Before that, the disk must say that a majority removed its member. One that is being deleted gets no more marks.
-  if (heldOn(disk)?.as !== 'left' && metadata.deletionTimestamp === undefined)
+  if (readMemberOnDisk(disk)?.as !== 'left' && metadata.deletionTimestamp === undefined)
     return { operation, recheckMs: STEP_RETRY_MS };
   return {
     operation,
@@ -386,9 +386,9 @@ function passing(view: MembershipView): ClusterWork | undefined {
   const podAt = (ordinal: number) => input.members.find((member) => member.ordinal === ordinal)?.pod;
   const next = missing.find((ordinal) => {
     const pod = podAt(ordinal);
-    return pod?.spec.nodeName !== undefined && !isHeldUp(pod);
+    return pod?.spec.nodeName !== undefined && !waitsForNode(pod);
   });
-  const hasToWait = ({ observed }: ListedMember) => observed?.pod !== undefined && isHeldUp(observed.pod);
+  const hasToWait = ({ observed }: ListedMember) => observed?.pod !== undefined && waitsForNode(observed.pod);
   if (first === undefined || next === undefined || !learners.every(hasToWait)) return undefined;
   if (second === undefined && takesTwo(view, [])) return arrival(view, next);
   // The operator itself deletes the pod of a new learner. If that cost the learner its place, two of them would take turns for ever.

@@ -17,7 +17,7 @@ import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
 import { obstacleOf, podReady } from '../../../resources/pods/pods.ts';
 import { sizeMember } from '../../../resources/pods/sizing.ts';
 import { foreignLock } from '../../../resources/replacement/lock.ts';
-import { inUnits } from '../../../resources/words/units.ts';
+import { formatSize } from '../../../resources/words/units.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { ClusterWork } from '../cluster-step.ts';
 import {
@@ -33,7 +33,7 @@ import {
   readOrders,
   requestOf,
 } from '../objects/disks.ts';
-import { hasNode, heldOn, type ListedMember, type MemberGoal, serves } from './listed-members.ts';
+import { hasNode, type ListedMember, type MemberGoal, readMemberOnDisk, serves } from './listed-members.ts';
 import { isHopeless, isStuck } from './quorum.ts';
 
 /** A pod is unschedulable for a moment while its volume is made. */
@@ -65,7 +65,7 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
   const isDue = ({ id, disk, observed: member }: ListedMember) =>
     disk !== undefined &&
     (disk.metadata.deletionTimestamp === undefined || member?.isClaimDeleted === true) &&
-    (heldOn(disk)?.memberId ?? id) === id &&
+    (readMemberOnDisk(disk)?.memberId ?? id) === id &&
     isDueToGo(cluster, born, disk, now.getTime());
   const due = listed.filter((member) => member.ordinal < replicas && isDue(member));
   const left = due.map(({ name }) => name);
@@ -77,7 +77,7 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
     return { left, extra: marked, goal: { size: replicas + 1 }, before: { waiting: findKeptData(observed) } };
   const unplaced = listed.find((member) => member.ordinal < replicas && !due.includes(member) && findsNoNode(member));
   if (marked?.votes && unplaced && !hasChanged) {
-    const makesRoom = mayMakeRoom(observed, unplaced, now);
+    const makesRoom = mayFreePlace(observed, unplaced, now);
     if (makesRoom) return { left, extra: marked, goal: { size: replicas, makesRoom } };
     if (serves(marked) && listed.every((member) => member === unplaced || serves(member)))
       return { left, extra: marked, unplaced, goal: { size: replicas + 1 } };
@@ -125,7 +125,7 @@ const patienceLeftMs = ({ observed }: ListedMember, now: Date): number =>
  * Unasked, the extra member gives up its copy only if that frees a place. The scheduler checks the rules of other pods
  * last, so a node that fails at these has room and a volume. The extra member's own volume may never be offered again.
  */
-function mayMakeRoom({ cluster, settings }: ClusterObserved, unplaced: ListedMember, now: Date): boolean {
+function mayFreePlace({ cluster, settings }: ClusterObserved, unplaced: ListedMember, now: Date): boolean {
   const { metadata, spec } = cluster;
   if (spec.replicas === 1 || patienceLeftMs(unplaced, now) > 0) return false;
   if (metadata.annotations?.[NO_EXTRA_MEMBER] === 'true') return true;
@@ -190,7 +190,7 @@ function findUnusable(
   if (!shrinks || (quantity(size) ?? needed) >= needed) return undefined;
   return {
     reason: 'DiskTooSmall',
-    message: `spec.storage.size is ${size}, but a member needs ${inUnits(needed)} for its data, snapshots and log. The members keep their disks: set a larger size, or compact the cluster`,
+    message: `spec.storage.size is ${size}, but a member needs ${formatSize(needed)} for its data, snapshots and log. The members keep their disks: set a larger size, or compact the cluster`,
   };
 }
 

@@ -84,7 +84,7 @@ export function isAlive({ pod, status }: MemberObserved): boolean {
  * could, so there is nothing to wait for.
  */
 export function quorumLost({ cluster, members, formed, now }: Fitness): boolean {
-  if (proofOfQuorum(members) !== 'lost') return false;
+  if (judgeQuorum(members) !== 'lost') return false;
   if (!formed) return true;
   const available = findCondition(cluster.status?.conditions, 'Available');
   return available?.status === 'False' && now.getTime() - Date.parse(available.lastTransitionTime) >= LOST_AFTER_MS;
@@ -97,9 +97,9 @@ export function quorumLost({ cluster, members, formed, now }: Fitness): boolean 
  * others that Kubernetes finds ready are too few. unknown: the members that Kubernetes finds ready, and that the operator cannot ask, may
  * be a quorum.
  */
-export type QuorumProof = 'serves' | 'lost' | 'unknown';
+export type QuorumEvidence = 'serves' | 'lost' | 'unknown';
 
-export function proofOfQuorum(members: readonly MemberObserved[]): QuorumProof {
+export function judgeQuorum(members: readonly MemberObserved[]): QuorumEvidence {
   if (members.some(({ status }) => knowsLeader(status))) return 'serves';
   const unseen = members.filter(({ pod, status }) => status === undefined && pod !== undefined && podReady(pod));
   return unseen.length >= quorumOf(members.length) ? 'unknown' : 'lost';
@@ -162,11 +162,11 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
   const { quorumLoss: before, conditions, operation } = cluster.status ?? {};
   const voters = members.filter(({ name }) => names?.includes(name) ?? true);
   const silent = voters.filter(({ status }) => status === undefined);
-  const proof = proofOfQuorum(members);
+  const evidence = judgeQuorum(members);
   const hasMajority = voters.length - silent.length >= quorumOf(voters.length + strangers.length);
-  if (!formed || proof === 'serves' || hasMajority) return undefined;
+  if (!formed || evidence === 'serves' || hasMajority) return undefined;
   // If no member answers while Kubernetes finds them ready, it is the operator that cannot see them.
-  if (proof === 'unknown' && silent.length === voters.length) return undefined;
+  if (evidence === 'unknown' && silent.length === voters.length) return undefined;
   // The update itself says why a member that it has replaced does not come back.
   const isUpdated = ({ name, pod }: MemberObserved) =>
     operation?.type === 'Update' && operation.member === name && !(pod && isStuck(pod, now));

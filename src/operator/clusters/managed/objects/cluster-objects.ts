@@ -32,9 +32,9 @@ import {
   operatorPeer,
   ownerlessLabels,
   ownSelector,
-  PROOF,
   RESTARTED_AT,
   TOKEN,
+  VERIFIED_SNAPSHOT,
 } from '../../../resources/labels.ts';
 import {
   clusterNames,
@@ -219,13 +219,13 @@ function networkPolicy(input: ClusterInput): ManifestOf<NetworkPolicySpec> {
 function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf<StatefulSetSpec> {
   const { metadata, spec } = input.cluster;
   const { storage } = spec;
-  const proof = metadata.labels?.[PROOF];
+  const verifiedSnapshot = metadata.labels?.[VERIFIED_SNAPSHOT];
   const forNew: Born = {
     selector: ownSelector(metadata.name),
     // The label marks the disks of a proof, which hold no user's data, even if only the disks are left.
     labels: {
       ...ownerlessLabels(metadata.name),
-      ...(proof === undefined ? {} : { [PROOF]: proof }),
+      ...(verifiedSnapshot === undefined ? {} : { [VERIFIED_SNAPSHOT]: verifiedSnapshot }),
       ...backupLabels(input.cluster),
     },
     // Stays on the disk when the cluster is deleted: a new cluster that takes the disk over knows whose data it is.
@@ -296,10 +296,10 @@ function spare(voters: number): number {
  *
  * `strangers`: voters without a pod of this cluster. The operator cannot tell whether they run, so none of them can stand in for a member.
  */
-export function mayBeEvicted(voters: number, asked: number, strangers = 0): number {
+export function mayBeEvicted(voters: number, wanted: number, strangers = 0): number {
   if (strangers > 0) return Math.max(0, spare(voters) - strangers);
-  if (asked === 0 || voters === asked) return Math.max(1, spare(voters));
-  return Math.min(spare(voters), spare(voters + Math.sign(asked - voters)));
+  if (wanted === 0 || voters === wanted) return Math.max(1, spare(voters));
+  return Math.min(spare(voters), spare(voters + Math.sign(wanted - voters)));
 }
 
 /** A pod that is not ready may always be evicted. */

@@ -143,9 +143,9 @@ function own({ cluster: { metadata }, disks, size }: Disks) {
 function behind(input: Disks) {
   const wanted = quantity(input.cluster.spec.storage.size) ?? 0;
   return own(input).filter((disk) => {
-    const asked = quantity(requestOf(disk)) ?? wanted;
+    const requested = quantity(requestOf(disk)) ?? wanted;
     // Spec once asked for more than the volume has, and has taken that back: Kubernetes lets such a claim ask for less again.
-    return asked < wanted || (asked > wanted && (quantity(capacityOf(disk)) ?? wanted) < wanted);
+    return requested < wanted || (requested > wanted && (quantity(capacityOf(disk)) ?? wanted) < wanted);
   });
 }
 

@@ -24,11 +24,11 @@ import type {
 } from '../../../../kube/shapes.ts';
 import { resetsRoot } from '../../../resources/clients/users-state.ts';
 import {
-  ASKED,
   backupLabels,
   IMAGE,
   type Labels,
   LINEAGE,
+  MEMBER_SETTINGS,
   memberSelector,
   podLabels,
   RESTART,
@@ -52,7 +52,7 @@ import {
   rootSecretName,
 } from '../../../resources/tls/certificates.ts';
 import { hashOf, same } from '../../../runtime/manifests.ts';
-import { askedHash, type Before, runsHash, type WantedTemplate } from '../updates/template-revision.ts';
+import { type Before, memberSettingsHash, runsHash, type WantedTemplate } from '../updates/template-revision.ts';
 import { variablesMount, variablesVolume } from './cached-variables.ts';
 
 /** The archive that members start from, until the cluster has formed. */
@@ -124,7 +124,7 @@ export function memberTemplate(input: TemplateInput): {
     ...(input.trust === undefined || reloadsTrust ? {} : { [TRUST]: input.trust }),
     ...(restart === undefined ? {} : { [RESTART]: restart }),
     [TEMPLATE]: runsHash(pods, parts.container),
-    [ASKED]: askedHash(cluster),
+    [MEMBER_SETTINGS]: memberSettingsHash(cluster),
     [IMAGE]: String(container.image),
     ...(restore ? { [RESTORE_TEMPLATE]: hashOf(restore) } : {}),
     ...(input.lineage ? { [LINEAGE]: String(input.lineage.number) } : {}),
@@ -302,10 +302,10 @@ const isLineageVariable = ({ name }: EnvVar) =>
   [lineageVariable, keepAsideVariable, keepAsideListVariable].includes(name) || name.startsWith('RAFTSMAN_RESTORE_');
 
 /** An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may be why. */
-function furnishedLike(member: Container, asked: Container, init: Container): Container {
+function furnishedLike(member: Container, given: Container, init: Container): Container {
   const inForce = <T>(listOf: (container: Container) => readonly T[], key: keyof T) =>
     listOf(init).flatMap((item) =>
-      listOf(asked).some((one) => same(one, item)) ? listOf(member).filter((one) => one[key] === item[key]) : [item],
+      listOf(given).some((one) => same(one, item)) ? listOf(member).filter((one) => one[key] === item[key]) : [item],
     );
   const { envFrom: _, ...own } = init;
   const { envFrom } = member;

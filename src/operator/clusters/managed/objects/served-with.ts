@@ -10,7 +10,7 @@ import { advise } from '../../../resources/conditions/advice.ts';
 import { lineageOn, SERVED_WITH } from '../../../resources/labels.ts';
 import type { Blocked } from '../cluster-step.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
-import { heldOn } from '../members/listed-members.ts';
+import { readMemberOnDisk } from '../members/listed-members.ts';
 
 type Disk = Live<PersistentVolumeClaim>;
 
@@ -65,7 +65,7 @@ export function findUnfitSpec(
 /** Without the disks that removed members have left, or members that a recovery has left out. */
 function listMembersDisks(kept: readonly Disk[]): Disk[] {
   const newest = Math.max(...kept.map(({ metadata }) => lineageOn(metadata)));
-  return kept.filter((disk) => heldOn(disk)?.as === 'in' && lineageOn(disk.metadata) === newest);
+  return kept.filter((disk) => readMemberOnDisk(disk)?.as === 'in' && lineageOn(disk.metadata) === newest);
 }
 
 function readNote({ metadata }: Disk) {

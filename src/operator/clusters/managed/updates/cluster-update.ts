@@ -65,8 +65,9 @@ export function planUpdate(input: UpdateInput): UpdatePlan {
   const old = isFrozen ? all.filter(({ pod }) => isHopeless(pod!)) : all;
   if (isFrozen && old.length === 0) {
     // Users can still delete a pod to have it run what they ask for.
-    const isAsked = version.kind === 'free' && !version.note && all.some(({ pod }) => !isUnasked(pod!, input.wanted));
-    return { outdated, keepsTemplate: !isAsked, operatorUpdate: cluster.status?.operatorUpdate };
+    const isRequested =
+      version.kind === 'free' && !version.note && all.some(({ pod }) => !isUnasked(pod!, input.wanted));
+    return { outdated, keepsTemplate: !isRequested, operatorUpdate: cluster.status?.operatorUpdate };
   }
   if (old.length === 0) {
     const plan = version.kind === 'free' ? planEnd(input) : planVersionStep(version);

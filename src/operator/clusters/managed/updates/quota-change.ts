@@ -5,7 +5,7 @@ import { profileOf } from '../../../../engines/register.ts';
 import type { StatefulSet } from '../../../../kube/kinds.ts';
 import type { Progress } from '../../../resources/conditions/progress-reasons.ts';
 import { findOwn } from '../../../resources/pods/pods.ts';
-import { inUnits } from '../../../resources/words/units.ts';
+import { formatSize } from '../../../resources/words/units.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 
 const FLAG = '--quota-backend-bytes=';
@@ -27,6 +27,6 @@ export function findQuotaTooSmall(
   if (wanted >= present || used < wanted) return undefined;
   return {
     reason: 'QuotaTooSmall',
-    message: `the data do not fit a quota of ${inUnits(wanted)}, so members would refuse writes. They keep ${inUnits(present)}, and get no other update meanwhile. Raise spec.engine.quotaBytes, or delete keys and compact the cluster`,
+    message: `the data do not fit a quota of ${formatSize(wanted)}, so members would refuse writes. They keep ${formatSize(present)}, and get no other update meanwhile. Raise spec.engine.quotaBytes, or delete keys and compact the cluster`,
   };
 }

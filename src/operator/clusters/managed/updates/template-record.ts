@@ -1,12 +1,12 @@
 /** What members run, and what users asked for, as recorded in annotations of the cluster's ConfigMap. Pure. */
 import type { ConfigMap } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
-import { ASKED, type Labels, TEMPLATE } from '../../../resources/labels.ts';
+import { type Labels, MEMBER_SETTINGS, TEMPLATE } from '../../../resources/labels.ts';
 import type { Before } from './template-revision.ts';
 
 /** Undefined for a cluster that has not been created yet. */
 export function beforeOf(config: Live<ConfigMap> | undefined): Before | undefined {
-  const { [ASKED]: asked, [TEMPLATE]: runs } = config?.metadata.annotations ?? {};
+  const { [MEMBER_SETTINGS]: asked, [TEMPLATE]: runs } = config?.metadata.annotations ?? {};
   return asked === undefined ? undefined : { asked, runs };
 }
 
@@ -16,6 +16,6 @@ export function beforeOf(config: Live<ConfigMap> | undefined): Before | undefine
  */
 export function buildVersionRecord(before: Before | undefined, wanted: Labels, isMet: boolean): Labels {
   const runs = isMet ? wanted[TEMPLATE] : before?.runs;
-  const asked = before === undefined || runs === wanted[TEMPLATE] ? wanted[ASKED] : before.asked;
-  return { ...(asked !== undefined && { [ASKED]: asked }), ...(runs !== undefined && { [TEMPLATE]: runs }) };
+  const asked = before === undefined || runs === wanted[TEMPLATE] ? wanted[MEMBER_SETTINGS] : before.asked;
+  return { ...(asked !== undefined && { [MEMBER_SETTINGS]: asked }), ...(runs !== undefined && { [TEMPLATE]: runs }) };
 }

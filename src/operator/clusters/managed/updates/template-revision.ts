@@ -10,9 +10,9 @@ import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import type { Container } from '../../../../kube/shapes.ts';
 import {
-  ASKED,
   IMAGE,
   type Labels,
+  MEMBER_SETTINGS,
   RESTART,
   RESTARTED_AT,
   RESTORE_TEMPLATE,
@@ -53,7 +53,7 @@ export function runsHash(template: PodTemplate, container: Container): string {
  * Hash of what users ask of members in spec. It names each field, so that one which a later release adds, with a default, does not count as
  * a request.
  */
-export function askedHash(cluster: RaftCluster): string {
+export function memberSettingsHash(cluster: RaftCluster): string {
   const { engine, log } = cluster.spec;
   const { version, image, flags, quotaBytes } = engine;
   const { heartbeatMilliseconds, electionMilliseconds } = engine.type === 'Etcd' ? engine.etcd : engine.embedded;
@@ -96,8 +96,8 @@ function needsLook({ status }: Live<Pod>, crash: WantedTemplate['crash']): boole
 /** Whether nothing that users or certificates ask for has changed since the pod was created. */
 export function isUnasked({ metadata }: Live<Pod>, { annotations, before }: WantedTemplate): boolean {
   const has = metadata.annotations ?? {};
-  const asked = before?.runs !== undefined && before.runs === has[TEMPLATE] ? before.asked : has[ASKED];
-  return asked === annotations[ASKED] && !isToRestart(has, annotations);
+  const asked = before?.runs !== undefined && before.runs === has[TEMPLATE] ? before.asked : has[MEMBER_SETTINGS];
+  return asked === annotations[MEMBER_SETTINGS] && !isToRestart(has, annotations);
 }
 
 function isToRestart(has: Labels, annotations: Labels): boolean {

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/managed/cluster-observe.ts';
 import type { ClusterAction } from '../../../../../src/operator/clusters/managed/cluster-plan.ts';
-import { heldOn } from '../../../../../src/operator/clusters/managed/members/listed-members.ts';
+import { readMemberOnDisk } from '../../../../../src/operator/clusters/managed/members/listed-members.ts';
 import { Pods } from '../../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../../etcd/client.ts';
 import { quickElections } from '../../../../setup/elections.ts';
@@ -50,7 +50,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
     expect(stepOf(await plan())).toBeUndefined();
     await until('the operator has recorded whose data each disk holds', async () => {
       await plan();
-      return disks.every((disk) => heldOn(disk)?.as === 'in');
+      return disks.every((disk) => readMemberOnDisk(disk)?.as === 'in');
     });
     expect(stepOf(await plan())).toBeUndefined();
 
@@ -84,7 +84,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
       const peerUrl = pods.peerUrl(step.member.replace('c-', 'e-'));
       await pods.engine.addMember([pods.endpoint('e-0')], { peerUrls: [peerUrl], learner: true });
     }
-    expect(disks.map((disk) => heldOn(disk)?.as)).toEqual(['in', 'apart', 'apart']);
+    expect(disks.map((disk) => readMemberOnDisk(disk)?.as)).toEqual(['in', 'apart', 'apart']);
     const said = (await plan()).find((action) => action.kind === 'status')?.status;
     expect(JSON.stringify(said?.conditions)).toContain('pvc/data-c-1 pod/c-1');
 

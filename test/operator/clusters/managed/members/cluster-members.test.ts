@@ -10,7 +10,7 @@ import {
   observeMembers,
   unreachableIn,
 } from '../../../../../src/operator/clusters/managed/members/cluster-members.ts';
-import { briefly } from '../../../../../src/operator/resources/pods/pods.ts';
+import { trimPod } from '../../../../../src/operator/resources/pods/pods.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, profile, viewsOf } from '../../../resources/objects.ts';
 
 interface Look extends Partial<Omit<MembersInput, 'views' | 'pods'>> {
@@ -360,7 +360,7 @@ test('a member that may not open its files is told of fsGroup and chown', () => 
 test("the end of a proxy before the member's container is not the member's", () => {
   const { status, ...rest } = ended('the proxy has crashed', { runs: true });
   const containerStatuses = [...status!.containerStatuses!, { name: 'member', state: { running: {} } }];
-  expect(look({ pod: briefly({ ...rest, status: { ...status, containerStatuses } }), view: null }).message).toBe(
+  expect(look({ pod: trimPod({ ...rest, status: { ...status, containerStatuses } }), view: null }).message).toBe(
     'it is not ready yet',
   );
 });
@@ -368,7 +368,7 @@ test("the end of a proxy before the member's container is not the member's", () 
 test('nor is the end of a proxy that runs on as an init container', () => {
   const { status, ...rest } = ended('the disk is broken');
   const lastState = { terminated: { exitCode: 137, reason: 'OOMKilled' } };
-  const pod = briefly({
+  const pod = trimPod({
     ...rest,
     spec: { initContainers: [{ name: 'proxy', restartPolicy: 'Always' }] },
     status: { ...status, initContainerStatuses: [{ name: 'proxy', state: { running: {} }, lastState }] },

@@ -7,7 +7,7 @@ import {
   planCopyStop,
 } from '../../../../../src/operator/clusters/managed/objects/namespace-copy.ts';
 import { BROUGHT_BACK } from '../../../../../src/operator/resources/labels.ts';
-import { briefly } from '../../../../../src/operator/resources/pods/pods.ts';
+import { trimPod } from '../../../../../src/operator/resources/pods/pods.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, now } from '../../../resources/objects.ts';
 import { actionsOf, look, running } from '../scene.ts';
 
@@ -73,7 +73,7 @@ describe('a cluster', () => {
 
 describe('the members of a copy', () => {
   const podOf = (set: typeof copiedSet, status: object = {}, initContainers: object[] = []) =>
-    briefly({
+    trimPod({
       ...memberPod('c', 0),
       spec: { ...set.spec.template!.spec!, initContainers },
       status: { phase: 'Pending', ...status },

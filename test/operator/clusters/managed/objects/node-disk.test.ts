@@ -5,10 +5,10 @@ import {
   type ClusterInput,
   clusterObjects,
 } from '../../../../../src/operator/clusters/managed/objects/cluster-objects.ts';
-import { NODE_DISK, PROOF } from '../../../../../src/operator/resources/labels.ts';
+import { NODE_DISK, VERIFIED_SNAPSHOT } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, settings } from '../../../resources/objects.ts';
 
-const marks = { labels: { [PROOF]: 'n' }, annotations: { [NODE_DISK]: '3Gi' } };
+const marks = { labels: { [VERIFIED_SNAPSHOT]: 'n' }, annotations: { [NODE_DISK]: '3Gi' } };
 
 function build(spec: object, metadata: object = marks, more: Partial<ClusterInput> = {}) {
   const cluster = clusterOf('proof-n', { replicas: 1, storage: { size: '13Gi' }, ...spec }, undefined, metadata);

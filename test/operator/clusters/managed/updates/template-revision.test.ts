@@ -9,11 +9,11 @@ import type { ClusterInput } from '../../../../../src/operator/clusters/managed/
 import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { planUpdate } from '../../../../../src/operator/clusters/managed/updates/cluster-update.ts';
 import {
-  askedHash,
+  memberSettingsHash,
   outdated,
   runsHash,
 } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
-import { ASKED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
+import { MEMBER_SETTINGS, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, meta, now, settings, viewsOf } from '../../../resources/objects.ts';
 
 function input(spec: object = {}, more: Partial<ClusterInput> = {}, metadata: object = {}): ClusterInput {
@@ -194,13 +194,15 @@ describe('members are replaced', () => {
     ['where they run', { ...etcd, podTemplate: { nodeSelector: { disk: 'ssd' } } }],
   ])('when users change %s, and the plan shows who asked for it', (_, spec) => {
     expect(replaces(input(etcd), input(spec))).toBe(true);
-    expect(askedHash(input(spec).cluster)).not.toBe(askedHash(input(etcd).cluster));
+    expect(memberSettingsHash(input(spec).cluster)).not.toBe(memberSettingsHash(input(etcd).cluster));
   });
 
   test('when the operator has another image for them, which no user asked for', () => {
     const next = input({}, { settings: { ...settings, image: 'raftsman:next' } });
     expect(replaces(input(), next)).toBe(true);
-    expect(memberTemplate(next).metadata.annotations[ASKED]).toBe(memberTemplate(input()).metadata.annotations[ASKED]);
+    expect(memberTemplate(next).metadata.annotations[MEMBER_SETTINGS]).toBe(
+      memberTemplate(input()).metadata.annotations[MEMBER_SETTINGS],
+    );
   });
 });
 

@@ -12,7 +12,7 @@ import type {
   UpdatePace,
   UpdatingCluster,
 } from '../../../../../src/operator/clusters/managed/updates/operator-update.ts';
-import { askedHash } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
+import { memberSettingsHash } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
 import { RESTARTED_AT } from '../../../../../src/operator/resources/labels.ts';
 import { formedStatus, memberPod, now, settings, viewsOf } from '../../../resources/objects.ts';
 import { applied, type Look, running, token } from '../scene.ts';
@@ -71,7 +71,7 @@ describe('an update of the operator', () => {
     const observed = running({ spec: etcd });
     const pods = (image: string) =>
       observed.pods.map((_, at) => ({
-        ...memberPod('c', at, { template: 'old', asked: askedHash(observed.cluster) }),
+        ...memberPod('c', at, { template: 'old', asked: memberSettingsHash(observed.cluster) }),
         spec: { containers: [{ image }] },
       }));
     const views = viewsOf('c', 0, 3, { version: '3.6.8' });
@@ -107,7 +107,9 @@ describe('an update of the operator', () => {
   test('waits for members that are not ready, so that they do not seem to fail because of it', () => {
     const views = new Map([...running().views].filter(([name]) => name !== 'c-1'));
     const pods = running().pods.map((pod) =>
-      pod.metadata.name === 'c-1' ? memberPod('c', 1, { ready: false, asked: askedHash(running().cluster) }) : pod,
+      pod.metadata.name === 'c-1'
+        ? memberPod('c', 1, { ready: false, asked: memberSettingsHash(running().cluster) })
+        : pod,
     );
     const { reason, message, operatorUpdate } = look({ pace: paceOf(), views, pods });
     expect(reason).toBe('UpdateWaits');

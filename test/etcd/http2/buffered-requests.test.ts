@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, expect, test } from '@jest/globals';
-import { HeldRequests } from '../../../src/etcd/http2/held-requests.ts';
+import { BufferedRequests } from '../../../src/etcd/http2/buffered-requests.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { stream } from '../../../src/etcd/routes.ts';
 import { Unread } from '../../../src/etcd/unread.ts';
@@ -50,7 +50,7 @@ test('the request that has waited longest is ended first, and one that is done d
   const evicted: string[] = [];
   const holder = (name: string) => ({ evict: () => void evicted.push(name) });
   const [done, old, young] = [holder('done'), holder('old'), holder('young')];
-  const held = new HeldRequests(10);
+  const held = new BufferedRequests(10);
   held.set(done, 9);
   held.set(old, 1);
   held.set(done, 0);

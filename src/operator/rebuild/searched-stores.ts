@@ -3,7 +3,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isSelected } from '../resources/backups/selected-clusters.ts';
 
-export interface AskedStore {
+export interface SearchedStore {
   readonly name: string;
   /** The field that names it, for messages. */
   readonly field: string;
@@ -14,7 +14,7 @@ export interface AskedStore {
 }
 
 /** `all`: the policies of its namespace. Suspended ones count, since their stores keep their backups. */
-export function listAskedStores(cluster: RaftCluster, all: readonly AnySnapshotPolicy[]): AskedStore[] {
+export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapshotPolicy[]): SearchedStore[] {
   const { metadata, spec } = cluster;
   const policies = all
     .filter((one) => (isFleet(one) ? isSelected(one, cluster) : one.spec.clusterName === metadata.name))
@@ -30,7 +30,7 @@ export function listAskedStores(cluster: RaftCluster, all: readonly AnySnapshotP
     field: 'spec.autoRestore.storeName',
     namedAt: Date.parse(metadata.creationTimestamp ?? ''),
   };
-  const named: AskedStore[] = [
+  const named: SearchedStore[] = [
     ...(own ? [own] : []),
     ...policies.map((one) => ({ name: one.spec.storeName, ...namedBy(one, 'spec.storeName') })),
     ...policies.flatMap((one) =>

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { engineTypes } from '../../../../src/api/engine.ts';
-import { chooseRoom } from '../../../../src/archives/state/digest/sorting-room.ts';
+import { chooseSortBuffer } from '../../../../src/archives/state/digest/sort-buffer.ts';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
 import { stateForms } from '../../../../src/archives/state/state-forms.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
@@ -39,10 +39,14 @@ test.each(engineTypes)('in a file of %s', async (engine) => {
     await (converted?.write(slice) ?? file.write(slice));
   await converted?.end();
   const history = await stateForms[engine].openHistory(file);
-  for (const sortingRoom of [0, 25 * MB, GB]) {
+  for (const sortBufferBytes of [0, 25 * MB, GB]) {
     const shares: number[] = [];
     expect(
-      await history.fingerprint(store.revision, { folder, sortingRoom, onHashed: (share) => shares.push(share) }),
+      await history.fingerprint(store.revision, {
+        folder,
+        sortBufferBytes: sortBufferBytes,
+        onHashed: (share) => shares.push(share),
+      }),
     ).toMatchObject(expected);
     expectProgress(shares);
   }
@@ -82,5 +86,5 @@ test.each<[string, object, unknown]>([
     diskBytes: 100 * GB,
     limitBytes: Number.POSITIVE_INFINITY,
   };
-  expect(chooseRoom(5 * GB, { ...usual, ...more })).toBe(room);
+  expect(chooseSortBuffer(5 * GB, { ...usual, ...more })).toBe(room);
 });

@@ -14,14 +14,14 @@ import { Polls } from '../runtime/polls.ts';
 const TIMEOUT_MS = 2_500;
 const RETRY_MS = 5_000;
 
-export interface ProofPolls {
+export interface AcceptancePolls {
   /** The members that have not accepted these credentials yet. Asks them from now on; without credentials it asks none. */
   unproven(key: Key, cluster: Live<RaftCluster>, credentials: Credentials | undefined): readonly string[];
   forget(key: Key): void;
   close(): void;
 }
 
-export function proofPolls(deps: Dependencies, controller: string): ProofPolls {
+export function acceptancePolls(deps: Dependencies, controller: string): AcceptancePolls {
   const polls = new Polls<true>({
     clock: deps.clock,
     timeoutMs: TIMEOUT_MS,

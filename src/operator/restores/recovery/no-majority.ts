@@ -9,7 +9,7 @@ import type { Left } from './what-is-left.ts';
 const MAX_LEARNERS = 2;
 
 /** In words. Undefined: they are a majority, and only have to start. */
-export function findDoubt(observed: RecoveryObserved, left: Left): string | undefined {
+export function explainNoMajority(observed: RecoveryObserved, left: Left): string | undefined {
   const { survivors, others, unheard } = left;
   if (survivors.length - unheard.length < quorumOf(survivors.length + others.length))
     return `${unheard.join(' and ')} may have no data, since no member has answered from ${unheard.length === 1 ? 'its claim' : 'their claims'} yet`;

@@ -59,14 +59,14 @@ export interface JobInputs {
   readonly keyQuestion?: KeyQuestion | undefined;
 }
 
-export class LooksByJob {
+export class StoreCheckJobs {
   readonly #deps: Dependencies;
   readonly #awaited: Awaited;
   readonly #report: Report;
   readonly #refusedPods: PodRefusals;
   readonly #looked = new Map<Key, LookedByJob>();
   /** Stores that were doubted after their last Job was created. That Job may have looked too early. */
-  readonly #doubted = new Set<Key>();
+  readonly #stale = new Set<Key>();
 
   constructor(deps: Dependencies, controller: string, awaited: Awaited, report: Report) {
     this.#deps = deps;
@@ -93,19 +93,19 @@ export class LooksByJob {
       const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
       this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
       await this.#report(store, finding, looked, context);
-      return { requeueAfterMs: this.#doubted.has(key) ? JOB_POLL_MS : afterMs };
+      return { requeueAfterMs: this.#stale.has(key) ? JOB_POLL_MS : afterMs };
     };
     const job = views.jobs.get(keyOf(ref));
     if (!job) {
       this.#refusedPods.of(key, []);
-      const waitMs = this.#doubted.has(key) ? 0 : this.#waitMs(known, volume);
+      const waitMs = this.#stale.has(key) ? 0 : this.#waitMs(known, volume);
       const awaited = known && known.finding.kind !== 'ready' && this.#awaited.isNewly(key);
       if (known && waitMs > 0 && !awaited) {
         // The report on a working store also depends on which fields of its spec this operator knows.
         if (known.finding.kind === 'ready') await this.#report(store, known.finding, known, context);
         return { requeueAfterMs: waitMs };
       }
-      this.#doubted.delete(key);
+      this.#stale.delete(key);
       try {
         const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keyQuestion);
         await createJob(this.#deps, store, wanted, context.signal);
@@ -136,8 +136,8 @@ export class LooksByJob {
   }
 
   /** Makes the next check due at once, or after the one that runs. */
-  doubt(key: Key): void {
-    this.#doubted.add(key);
+  markStale(key: Key): void {
+    this.#stale.add(key);
     const known = this.#looked.get(key);
     if (known) this.#looked.set(key, { ...known, dueAt: 0 });
   }
@@ -145,7 +145,7 @@ export class LooksByJob {
   /** Forgets the results for a store that needs no Job, or not now. */
   leave(key: Key): void {
     this.#looked.delete(key);
-    this.#doubted.delete(key);
+    this.#stale.delete(key);
   }
 
   forget(key: Key): void {

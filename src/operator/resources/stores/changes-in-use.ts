@@ -3,7 +3,7 @@
 import type { RaftRestore } from '../../../api/restore.ts';
 
 /** The folders below `prefix` that these restores have chosen, sorted. A restore that has ended holds none. */
-export function listHeldFolders(restores: readonly RaftRestore[], prefix: string): string[] {
+export function listFoldersInUse(restores: readonly RaftRestore[], prefix: string): string[] {
   const folders = restores.flatMap(({ status }) =>
     status?.completionTime === undefined ? (status?.archive?.changes?.folder ?? []) : [],
   );

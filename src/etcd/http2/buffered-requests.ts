@@ -8,10 +8,10 @@ export interface Holder {
   evict(): void;
 }
 
-export class HeldRequests {
+export class BufferedRequests {
   readonly #maxBytes: number;
   /** The oldest first. */
-  readonly #held = new Map<Holder, number>();
+  readonly #bytesByHolder = new Map<Holder, number>();
   #total = 0;
 
   constructor(maxBytes: number) {
@@ -20,14 +20,14 @@ export class HeldRequests {
 
   /** Sets how many bytes a request holds now. */
   set(holder: Holder, bytes: number): void {
-    this.#total += bytes - (this.#held.get(holder) ?? 0);
+    this.#total += bytes - (this.#bytesByHolder.get(holder) ?? 0);
     if (bytes === 0) {
-      this.#held.delete(holder);
+      this.#bytesByHolder.delete(holder);
       return;
     }
-    this.#held.set(holder, bytes);
+    this.#bytesByHolder.set(holder, bytes);
     while (this.#total > this.#maxBytes) {
-      const oldest = this.#held.keys().next().value!;
+      const oldest = this.#bytesByHolder.keys().next().value!;
       this.set(oldest, 0);
       oldest.evict();
     }

@@ -10,11 +10,11 @@ import { headerLengthAt, preambleBytes } from '../embedded/state-reader.ts';
 import { checksumBytes, endState, sizeAt } from './embedded-end.ts';
 
 /** Enough for nine members with the longest names. */
-export const ROOM_BYTES = 16 << 10;
+export const HEADER_BYTES = 16 << 10;
 
-export class RoomyState {
+export class PaddedState {
   readonly #file: FileHandle;
-  #position = ROOM_BYTES;
+  #position = HEADER_BYTES;
 
   constructor(file: FileHandle) {
     this.#file = file;
@@ -28,16 +28,16 @@ export class RoomyState {
   /** Call it after the state was verified. Resolves to the file's size. */
   async end(): Promise<number> {
     const file = this.#file;
-    const read = (at: number, length: number) => readWhole(file.fd, Buffer.alloc(length), ROOM_BYTES + at);
+    const read = (at: number, length: number) => readWhole(file.fd, Buffer.alloc(length), HEADER_BYTES + at);
     const old = read(0, preambleBytes + read(0, preambleBytes).readUInt32LE(headerLengthAt));
     const checksumAt = Number(old.readBigUInt64LE(sizeAt)) - checksumBytes;
-    const head = Buffer.concat([old, Buffer.alloc(ROOM_BYTES, ' ')]);
-    head.writeBigUInt64LE(BigInt(ROOM_BYTES + checksumAt + checksumBytes), sizeAt);
+    const head = Buffer.concat([old, Buffer.alloc(HEADER_BYTES, ' ')]);
+    head.writeBigUInt64LE(BigInt(HEADER_BYTES + checksumAt + checksumBytes), sizeAt);
     head.writeUInt32LE(head.length - preambleBytes, headerLengthAt);
     // The new checksum follows from the old one, so damage in the records still shows.
     const difference = followed(crc32c(0, old) ^ crc32c(0, head), checksumAt - old.length);
     const checksum = read(checksumAt, checksumBytes).readInt32LE() ^ difference;
     await writeAll(file, head, 0);
-    return endState(file, ROOM_BYTES + checksumAt, checksum);
+    return endState(file, HEADER_BYTES + checksumAt, checksum);
   }
 }

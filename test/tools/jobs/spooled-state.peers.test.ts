@@ -6,11 +6,11 @@ import { versions } from '../../../hack/kubernetes/parts.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
-import { readHeldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
+import { readStateFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
-import { HeldState } from '../../../src/tools/jobs/held-state.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
+import { SpooledState } from '../../../src/tools/jobs/spooled-state.ts';
 import { collect, modifiedAt, stream, verify } from '../../archives/format/samples.ts';
 import { ownStorageVersion } from '../../compat/real-etcd.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
@@ -119,7 +119,7 @@ test('if there is no room for the state, or the archive already has all facts, n
     [join(folder, 'none'), meta],
     [folder, told.meta],
   ] as const) {
-    const held = new HeldState(place);
+    const held = new SpooledState(place);
     held.onMeta(given);
     await held.onState(new Uint8Array(10));
     expect(await held.facts()).toEqual({});
@@ -138,7 +138,7 @@ test('any file gives its users and alarms, or is refused', async () => {
     fc.asyncProperty(places, fc.nat(255), async (at, value) => {
       const changed = Buffer.from(file);
       changed[at % file.length] = value;
-      const said = await readHeldFacts(async (from, length) => changed.subarray(from, from + length)).catch(
+      const said = await readStateFacts(async (from, length) => changed.subarray(from, from + length)).catch(
         (error: { code?: string }) => error.code,
       );
       expect(said === 'ENGINE_SNAPSHOT_CORRUPT' || typeof said === 'object').toBe(true);

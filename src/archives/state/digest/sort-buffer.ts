@@ -20,31 +20,31 @@ export interface Surroundings {
   readonly limitBytes: number;
 }
 
-const measureRoom = (sizeBytes: number, { freeBytes, diskBytes, limitBytes }: Surroundings): number =>
+const measureFreeBytes = (sizeBytes: number, { freeBytes, diskBytes, limitBytes }: Surroundings): number =>
   Math.min(freeBytes - FREE_SHARE * diskBytes, limitBytes - sizeBytes) / 2;
 
 /** How many bytes of records are sorted in one round. */
-export function chooseRoom(sizeBytes: number, around: Surroundings): number | 'cached' | 'lacking' {
+export function chooseSortBuffer(sizeBytes: number, around: Surroundings): number | 'cached' | 'lacking' {
   if (sizeBytes < Math.max(32 << 20, (around.memoryBytes - OWN_MEMORY_BYTES) / 2)) return 'cached';
-  const room = measureRoom(sizeBytes, around);
-  return room < sizeBytes / MAX_ROUNDS ? 'lacking' : room;
+  const usableBytes = measureFreeBytes(sizeBytes, around);
+  return usableBytes < sizeBytes / MAX_ROUNDS ? 'lacking' : usableBytes;
 }
 
 /** 0: each record is read by itself. */
-export function findSortingRoom(sizeBytes: number, folder: string): number {
+export function findSortBuffer(sizeBytes: number, folder: string): number {
   const around = lookAround(folder);
-  const room = around && chooseRoom(sizeBytes, around);
-  if (room === 'lacking')
+  const usableBytes = around && chooseSortBuffer(sizeBytes, around);
+  if (usableBytes === 'lacking')
     process.emitWarning(
       `${folder} has no room to sort the data, so each key takes a read from the disk. Give it twice the size of the data`,
     );
-  return typeof room === 'number' ? room : 0;
+  return typeof usableBytes === 'number' ? usableBytes : 0;
 }
 
 /** Whether all records of a file of this size can be sorted in one round. */
 export function canSortAtOnce(sizeBytes: number, folder: string): boolean {
   const around = lookAround(folder);
-  return sizeBytes <= Math.max(PILE_BYTES, around ? measureRoom(sizeBytes, around) : 0);
+  return sizeBytes <= Math.max(PILE_BYTES, around ? measureFreeBytes(sizeBytes, around) : 0);
 }
 
 /** Undefined if the folder's files take memory. */
