@@ -9,7 +9,9 @@ import { dirname, join } from 'node:path';
 import { lockedNodeVersion } from '../release/locked-node.ts';
 import { listMissedFixes } from './node-releases.ts';
 
-/** A mirror without advisories may call every package clean. This one is not (CVE-2021-44906). It is never installed. */
+/**
+ * A mirror without advisories may call every package clean. This one is not (CVE-2021-44906). It is never installed.
+ */
 export const CANARY = { name: 'minimist', version: '1.2.5' };
 const CANARY_FOLDER = `node_modules/${CANARY.name}`;
 const TIMEOUT_MS = 300_000;

@@ -81,8 +81,8 @@ export async function writesMeanwhile(place: Place, engine: EngineName, endpoint
     saved: () => saveByEtcdctl(place, endpoint),
   };
   /**
-   * Returns the answers per second while `work` runs. `perSecond`: how many writes all clients send together. If some had to wait, the next
-   * ones follow at once.
+   * Returns the answers per second while `work` runs. `perSecond`: how many writes all clients send together. If some
+   * had to wait, the next ones follow at once.
    */
   const rate = async (work: () => Promise<unknown>, perSecond = Number.POSITIVE_INFINITY): Promise<number> => {
     let answered = 0;

@@ -1,4 +1,7 @@
-/** Measures `raftsman archive get` of one object and `usage` beside `archive verify`, and whether their memory and that of `export` grow. */
+/**
+ * Measures `raftsman archive get` of one object and `usage` beside `archive verify`, and whether their memory and that
+ * of `export` grow.
+ */
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { mainFile } from '../../test/setup/program.ts';

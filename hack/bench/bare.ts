@@ -1,6 +1,6 @@
 /**
- * The objects that members need without an operator: a StatefulSet with the same image, volumes and probes. Flags tell its members at once
- * who they are. Everything that a RaftCluster takes beyond that is caused by the operator.
+ * The objects that members need without an operator: a StatefulSet with the same image, volumes and probes. Flags tell
+ * its members at once who they are. Everything that a RaftCluster takes beyond that is caused by the operator.
  */
 import type { StatefulSet } from '../../src/kube/kinds.ts';
 import type { Manifest } from '../../src/kube/objects.ts';

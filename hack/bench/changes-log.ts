@@ -1,4 +1,7 @@
-/** Measures how soon `raftsman archive log` has listed 100,000 changes. After a mistake, this is the first thing that people wait for. */
+/**
+ * Measures how soon `raftsman archive log` has listed 100,000 changes. After a mistake, this is the first thing that
+ * people wait for.
+ */
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { putOp } from '../../src/etcd/requests.ts';

@@ -1,4 +1,7 @@
-/** Compares the conversion of a snapshot that etcdctl has saved with a restore of the same file by etcd's own tool and `sha256sum`. */
+/**
+ * Compares the conversion of a snapshot that etcdctl has saved with a restore of the same file by etcd's own tool and
+ * `sha256sum`.
+ */
 import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdTools } from '../kubernetes/go-build.ts';

@@ -31,7 +31,10 @@ export async function makeSnapshot(
   );
 }
 
-/** Runs `work` with a member whose database has this size. The member is an etcd or an embedded one, which takes the same flags. */
+/**
+ * Runs `work` with a member whose database has this size. The member is an etcd or an embedded one, which takes the
+ * same flags.
+ */
 export async function withDatabase(
   [command, ...first]: readonly [string, ...string[]],
   bytes: number,
@@ -107,7 +110,8 @@ function* seededValues(content: Content): Generator<[key: string, value: Buffer]
     const values = { application, uid, name, at, node: `${n % 50}`, ip: `10.244.${n % 50}.${n % 251}` };
     const pod = podText.replace(/%(\w+)%/g, (_, key: keyof typeof values) => values[key]);
     if (content !== 'hardly shrinks') yield [`/registry/pods/${application}/${name}`, Buffer.from(pod)];
-    // One Secret for every fourth Pod. Its value can hardly be compressed, like that of a sealed Secret or of a Helm release.
+    // One Secret for every fourth Pod. Its value can hardly be compressed, like that of a sealed Secret or of a Helm
+    // release.
     if (content === 'hardly shrinks' || (content === 'mixed' && n % 4 === 0))
       yield [`/registry/secrets/${application}/${name}`, random(6_000)];
   }

@@ -1,4 +1,7 @@
-/** A relay that makes a port of this machine seem far away. It delays bytes and not packets, so TCP's own windows play no part. */
+/**
+ * A relay that makes a port of this machine seem far away. It delays bytes and not packets, so TCP's own windows play
+ * no part.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 

@@ -1,4 +1,7 @@
-/** Every figure that has a limit, with its kind. Promises and aims are stated here. The ratios of regressions are measured, and in ratios.yaml. */
+/**
+ * Every figure that has a limit, with its kind. Promises and aims are stated here. The ratios of regressions are
+ * measured, and in ratios.yaml.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';

@@ -1,4 +1,7 @@
-/** Measures the pod that archives changes: how long writes are at risk, what it costs the cluster, and what it takes at rest. */
+/**
+ * Measures the pod that archives changes: how long writes are at risk, what it costs the cluster, and what it takes at
+ * rest.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -127,7 +130,10 @@ export async function benchFollow(rounds: number, engines: readonly EngineName[]
   return verdicts;
 }
 
-/** The longest time, in seconds, from the acknowledgement of a write until the store lists it. The pod's own report does not count. */
+/**
+ * The longest time, in seconds, from the acknowledgement of a write until the store lists it. The pod's own report does
+ * not count.
+ */
 function measureRisk(s3: S3Server, cluster: FollowedCluster): Promise<number> {
   const { spec, environment } = describeStore(s3);
   const [store, client] = [openStore(spec, { environment }), new EtcdClient({ endpoints: cluster.endpoints })];

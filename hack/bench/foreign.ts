@@ -1,4 +1,7 @@
-/** Compares the operator's costs for a hundred external clusters with those for a hundred clusters of its own. The members are the same. */
+/**
+ * Compares the operator's costs for a hundred external clusters with those for a hundred clusters of its own. The
+ * members are the same.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -83,8 +86,8 @@ export async function benchForeign(rounds: number): Promise<readonly Verdict[]> 
 }
 
 /**
- * Creates an external RaftCluster for each of these clusters, with the address that its member reports, and with a Secret, which most of
- * them need.
+ * Creates an external RaftCluster for each of these clusters, with the address that its member reports, and with a
+ * Secret, which most of them need.
  */
 async function makeForeign(foreign: Ground, namespace: string, names: readonly string[]): Promise<void> {
   const authority = Buffer.from(newAuthority('somebody').certificate).toString('base64');
@@ -157,7 +160,10 @@ async function counted(url: string, pattern: RegExp): Promise<number> {
   return [...text.matchAll(pattern)].reduce((sum, [, value]) => sum + Number(value), 0);
 }
 
-/** Prints the medians. The costs of an operator without clusters are subtracted, except for memory, where the total counts. */
+/**
+ * Prints the medians. The costs of an operator without clusters are subtracted, except for memory, where the total
+ * counts.
+ */
 function told(taken: Readonly<Record<Kind, readonly Cost[]>>): readonly Verdict[] {
   title(`The operator in a minute of calm, with ${clusters} clusters`);
   row('', 'no clusters', 'own', 'foreign', 'ratio', 'Vault', 'to foreign');

@@ -1,4 +1,7 @@
-/** A local Kubernetes with the operator, for benchmarks. They observe it through watches, so that they cause few requests. */
+/**
+ * A local Kubernetes with the operator, for benchmarks. They observe it through watches, so that they cause few
+ * requests.
+ */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createLog } from '../../src/base/log.ts';
@@ -133,7 +136,10 @@ export class Watching {
     return [...this.#objects].filter(([key]) => key.startsWith(head)).map(([, object]) => object as Live<T>);
   }
 
-  /** Resolves when a change makes `holds` true. `told` describes the state for the error message if that takes longer than `withinMs`. */
+  /**
+   * Resolves when a change makes `holds` true. `told` describes the state for the error message if that takes longer
+   * than `withinMs`.
+   */
   until(what: string, withinMs: number, holds: () => boolean, told: () => unknown = () => ''): Promise<void> {
     if (holds()) return Promise.resolve();
     return new Promise((resolve, reject) => {

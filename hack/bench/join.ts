@@ -1,6 +1,7 @@
 /**
- * Measures how soon a learner with an empty disk serves. etcd keeps its whole log in memory for the first hundred entries only. After that,
- * a new member gets a snapshot first. If that already has its announcement, it may wait seven seconds for it.
+ * Measures how soon a learner with an empty disk serves. etcd keeps its whole log in memory for the first hundred
+ * entries only. After that, a new member gets a snapshot first. If that already has its announcement, it may wait seven
+ * seconds for it.
  */
 import { type Kind, withBoth } from './members.ts';
 import { median, type Pair, row, title } from './table.ts';

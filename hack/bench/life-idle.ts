@@ -1,4 +1,6 @@
-/** Counts the operator's requests to the API server while nothing happens. The operator's own metrics give the numbers. */
+/**
+ * Counts the operator's requests to the API server while nothing happens. The operator's own metrics give the numbers.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EVERYWHERE_LEASE } from '../../src/api/operator-leases.ts';
 import { leases, pods } from '../../src/kube/kinds.ts';
@@ -17,8 +19,8 @@ interface Count {
 }
 
 /**
- * The time when the Lease for all namespaces was last renewed, as a number of renewals. They are rare enough to be counted by the time
- * between them.
+ * The time when the Lease for all namespaces was last renewed, as a number of renewals. They are rare enough to be
+ * counted by the time between them.
  */
 async function renewedEverywhere(client: Ground['client']): Promise<number> {
   const { spec } = await client.get(leases, EVERYWHERE_LEASE);
@@ -26,8 +28,8 @@ async function renewedEverywhere(client: Ground['client']): Promise<number> {
 }
 
 /**
- * Requests in a quiet minute, without renewals of Leases and without watches. The minute begins and ends with a renewal, so that the count
- * is exact.
+ * Requests in a quiet minute, without renewals of Leases and without watches. The minute begins and ends with a
+ * renewal, so that the count is exact.
  */
 export async function idleRequests({ client }: Ground): Promise<number> {
   const watching = await Watching.start(client, systemNamespace, [leases] as ResourceType<KubeObject>[]);

@@ -1,4 +1,4 @@
-/** The measures of a cluster's life and the rows of the table with their verdicts. Pure. */
+/** The measures of a cluster's life and the rows of the table with their verdicts. */
 import type { EngineName } from './bare.ts';
 import { life, promises } from './figures.ts';
 import { judge, medianOfAll, type Verdict } from './limits.ts';
@@ -98,7 +98,10 @@ export interface CrowdRow {
   readonly alone: string;
   readonly crowded: string;
   readonly ratio: string;
-  /** The ratio for the bare StatefulSet: Kubernetes itself, above all its scheduler, has work with the pods of forty clusters. */
+  /**
+   * The ratio for the bare StatefulSet: Kubernetes itself, above all its scheduler, has work with the pods of forty
+   * clusters.
+   */
   readonly beside: string;
   readonly verdict: Verdict;
 }

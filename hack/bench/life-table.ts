@@ -12,7 +12,9 @@ import { row, title } from './table.ts';
 /** Alternates between the engines. */
 const turn = (engines: readonly EngineName[], n: number): EngineName => engines[n % engines.length]!;
 
-/** Measures the bare StatefulSet and the RaftCluster of each engine in turn. Every second round has the opposite order. */
+/**
+ * Measures the bare StatefulSet and the RaftCluster of each engine in turn. Every second round has the opposite order.
+ */
 async function round(
   life: Life,
   engines: readonly EngineName[],

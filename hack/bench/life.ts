@@ -1,6 +1,7 @@
 /**
- * Compares the life of a cluster with that of a bare StatefulSet of the same image: how soon it is ready, grows and shrinks, gets a member
- * back, accepts writes again, and reports a member that does not serve. One round measures both, in turn.
+ * Compares the life of a cluster with that of a bare StatefulSet of the same image: how soon it is ready, grows and
+ * shrinks, gets a member back, accepts writes again, and reports a member that does not serve. One round measures both,
+ * in turn.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
@@ -50,11 +51,14 @@ const watched = [
 /** These limits are generous: if something takes longer, it is broken, not slow. */
 const within = { startMs: 300_000, changeMs: 300_000, goneMs: 120_000 } as const;
 /**
- * How long the cluster is left alone before a change. etcd refuses changes of members for five seconds after a voter was added or could not
- * be reached.
+ * How long the cluster is left alone before a change. etcd refuses changes of members for five seconds after a voter
+ * was added or could not be reached.
  */
 const calmMs = 6_000;
-/** Writes must continue without a pause of `withinMs`: for `beforeMs` before each disturbance, and for `afterMs` after it. */
+/**
+ * Writes must continue without a pause of `withinMs`: for `beforeMs` before each disturbance, and for `afterMs` after
+ * it.
+ */
 const steady = { beforeMs: 500, afterMs: 1_500, withinMs: 200, maxMs: 60_000 } as const;
 
 /** The timeout of a write, and the time until the next. */
@@ -135,8 +139,8 @@ export class Life {
   }
 
   /**
-   * Takes the measures one after another. If one fails, that is printed, and those after it are left out, since they depend on it. In the
-   * table, measures without a figure count as failed.
+   * Takes the measures one after another. If one fails, that is printed, and those after it are left out, since they
+   * depend on it. In the table, measures without a figure count as failed.
    */
   async #take(figures: Figures, measures: Readonly<Record<string, () => Promise<number>>>): Promise<void> {
     for (const [key, measure] of Object.entries(measures)) {
@@ -185,8 +189,8 @@ export class Life {
   }
 
   /**
-   * Resolves when no pod can be scheduled, and the API server is quiet again. Kubernetes' own controllers send only a few requests a
-   * second. The status and endpoints of forty StatefulSets take them longer than the pods.
+   * Resolves when no pod can be scheduled, and the API server is quiet again. Kubernetes' own controllers send only a
+   * few requests a second. The status and endpoints of forty StatefulSets take them longer than the pods.
    */
   async untilStuck(names: readonly string[], size: number): Promise<void> {
     const findsNone = ({ status }: Live<Pod>): boolean =>
@@ -271,7 +275,9 @@ export class Life {
     }
   }
 
-  /** Resolves when a member has answered a put. It is asked again and again from the moment on when it has an address. */
+  /**
+   * Resolves when a member has answered a put. It is asked again and again from the moment on when it has an address.
+   */
   async written(name: string): Promise<void> {
     const has = () => this.#endpoints(name).length > 0;
     await this.#watching.until(`a member of ${name} has an address`, within.startMs, has);
@@ -326,7 +332,10 @@ export class Life {
     };
   }
 
-  /** Disturbs the leader, and returns how long no write was acknowledged, in milliseconds. All members are ready again afterwards. */
+  /**
+   * Disturbs the leader, and returns how long no write was acknowledged, in milliseconds. All members are ready again
+   * afterwards.
+   */
   async #outage(name: string, ready: () => boolean, disturb: (leader: Live<Pod>) => Promise<unknown>): Promise<number> {
     const writer = new Writer(this.#endpoints(name), this.#tls.get(name));
     try {
@@ -352,7 +361,10 @@ export class Life {
     }
   }
 
-  /** Resolves when the kubelet has started another container. Until then, the status may still say that the killed one is ready. */
+  /**
+   * Resolves when the kubelet has started another container. Until then, the status may still say that the killed one
+   * is ready.
+   */
   async #kill(pod: Live<Pod>): Promise<void> {
     const restarts = () =>
       this.#watching.get(pods, pod.metadata.name)?.status?.containerStatuses?.[0]?.restartCount ?? 0;

@@ -1,4 +1,7 @@
-/** The three kinds of limits, what each makes of a figure, and the sum of a run. `figures.ts` gives each figure its kind. Pure. */
+/**
+ * The three kinds of limits, what each makes of a figure, and the sum of a run. `figures.ts` gives each figure its
+ * kind.
+ */
 import { median } from './table.ts';
 
 /** Beyond it, users are harmed. Every round must keep it. */

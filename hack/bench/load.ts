@@ -6,7 +6,10 @@ import { inTurn, type Pair } from './table.ts';
 export interface Load {
   readonly clients: number;
   readonly total: number;
-  /** Verb and flags of `benchmark`. Default: puts with values of 256 bytes and keys of 16 bytes, as in etcd's published figures. */
+  /**
+   * Verb and flags of `benchmark`. Default: puts with values of 256 bytes and keys of 16 bytes, as in etcd's published
+   * figures.
+   */
   readonly what?: readonly string[];
   /** Default: those of the members. */
   readonly endpoints?: readonly string[];

@@ -1,4 +1,7 @@
-/** `make bench`. The image has the bundle, so that is what runs. It has to exist before `program.ts` is loaded, which chooses it. */
+/**
+ * `make bench`. The image has the bundle, so that is what runs. It has to exist before `program.ts` is loaded, which
+ * chooses it.
+ */
 import bundle from '../../test/setup/program-setup.ts';
 import removeBundle from '../../test/setup/program-teardown.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Measures the members' memory half a minute after a load, when garbage has been collected. Embedded members run from the bundle, as in the
- * image.
+ * Measures the members' memory half a minute after a load, when garbage has been collected. Embedded members run from
+ * the bundle, as in the image.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
- * Measures members on narrow links and with a slow DNS, and prints the figures as JSON. network.ts runs this program in mount, network and
- * process namespaces of its own, so the machine's network and resolver are not affected.
+ * Measures members on narrow links and with a slow DNS, and prints the figures as JSON. network.ts runs this program in
+ * mount, network and process namespaces of its own, so the machine's network and resolver are not affected.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

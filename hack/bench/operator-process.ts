@@ -7,7 +7,10 @@ import type { Plane } from '../../test/operator/resources/plane.ts';
 import { freePort } from '../../test/setup/ports.ts';
 import { kill, start } from './owned.ts';
 
-/** What an operator in a pod uses to reach the API server. With a kubeconfig, it would load a library that it does not need in a pod. */
+/**
+ * What an operator in a pod uses to reach the API server. With a kubeconfig, it would load a library that it does not
+ * need in a pod.
+ */
 export interface Account {
   readonly folder: string;
   readonly server: URL;

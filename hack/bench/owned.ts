@@ -1,6 +1,6 @@
 /**
- * Ends the processes and deletes the folders of a benchmark in any case: at its end, after an error, or after a signal. This works
- * synchronously, since an exiting process waits for nothing.
+ * Ends the processes and deletes the folders of a benchmark in any case: at its end, after an error, or after a signal.
+ * This works synchronously, since an exiting process waits for nothing.
  */
 import { type ChildProcess, execFile, type SpawnOptions, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

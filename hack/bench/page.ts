@@ -1,4 +1,7 @@
-/** Measures what people wait for when they look: the first view of the page, and the plugin's `status`. And what the page costs the operator. */
+/**
+ * Measures what people wait for when they look: the first view of the page, and the plugin's `status`. And what the
+ * page costs the operator.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

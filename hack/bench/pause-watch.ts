@@ -1,7 +1,7 @@
 /**
- * `node --import pause-watch.ts`: records when the event loop of a process stands still, without code for that in the product. Each pause
- * of more than 5 ms becomes a line in RAFTSMAN_BENCH_PAUSES/<pid>: its end in milliseconds of the wall clock, its length, and for how much
- * of it this thread was working. Other processes and threads cause the rest.
+ * `node --import pause-watch.ts`: records when the event loop of a process stands still, without code for that in the
+ * product. Each pause of more than 5 ms becomes a line in RAFTSMAN_BENCH_PAUSES/<pid>: its end in milliseconds of the
+ * wall clock, its length, and for how much of it this thread was working. Other processes and threads cause the rest.
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';

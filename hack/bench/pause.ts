@@ -1,5 +1,6 @@
 /**
- * Measures how long snapshots block a member's event loop (D17): taking one of a large state, sending it, receiving it, and installing it.
+ * Measures how long snapshots block a member's event loop (D17): taking one of a large state, sending it, receiving it,
+ * and installing it.
  */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Measures puts per second, p99 and processor time under etcd's own load generator, for three embedded members and three etcds. */
+/**
+ * Measures puts per second, p99 and processor time under etcd's own load generator, for three embedded members and
+ * three etcds.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { putCpu, puts } from './figures.ts';
 import { judge, MIN_ROUNDS, type Verdict } from './limits.ts';

@@ -1,6 +1,6 @@
 /**
- * Measures what archived changes add to a restore. A restore here is what its pods run: the Job that finds and verifies the moment, the init
- * container of a member, and the member up to its first answered write. The store is a folder.
+ * Measures what archived changes add to a restore. A restore here is what its pods run: the Job that finds and verifies
+ * the moment, the init container of a member, and the member up to its first answered write. The store is a folder.
  */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Measures the processor time that one member takes for the work of applications, over TLS with client certificates, beside one etcd. */
+/**
+ * Measures the processor time that one member takes for the work of applications, over TLS with client certificates,
+ * beside one etcd.
+ */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client.ts';

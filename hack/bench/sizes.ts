@@ -30,7 +30,8 @@ const loads = [
 const ours = [process.execPath, mainFile, 'node'];
 const kinds = (etcd: string) => ({
   ours,
-  // With this quota, the log and snapshots may need the whole disk. So only 128 MiB are left for the file of newer values.
+  // With this quota, the log and snapshots may need the whole disk. So only 128 MiB are left for the file of newer
+  // values.
   'small disk': [...ours, '--quota-backend-bytes=1000000000000'],
   etcd: [etcd, '--quota-backend-bytes=8000000000'],
 });

@@ -1,8 +1,8 @@
 /**
- * `node --import slow-disk.ts`: makes the disk slower for one process, without code for that in the product. Each write to a file that was
- * opened with O_DSYNC, each `sync` and each `datasync` first waits for RAFTSMAN_BENCH_FSYNC_MS milliseconds, or as long as the file
- * RAFTSMAN_BENCH_FSYNC_FILE says at that time. Several can wait at once, as on a disk with a queue. A thread does the waiting, since timers
- * of the event loop are exact to a millisecond only.
+ * `node --import slow-disk.ts`: makes the disk slower for one process, without code for that in the product. Each write
+ * to a file that was opened with O_DSYNC, each `sync` and each `datasync` first waits for RAFTSMAN_BENCH_FSYNC_MS
+ * milliseconds, or as long as the file RAFTSMAN_BENCH_FSYNC_FILE says at that time. Several can wait at once, as on a
+ * disk with a queue. A thread does the waiting, since timers of the event loop are exact to a millisecond only.
  */
 import fs, { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -16,7 +16,9 @@ const toldBy = process.env['RAFTSMAN_BENCH_FSYNC_FILE'];
 /** The clock that all threads of a process share. */
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 
-/** Waits for the requests in order. All waits are equally long, or the later one waits until the earlier one has ended. */
+/**
+ * Waits for the requests in order. All waits are equally long, or the later one waits until the earlier one has ended.
+ */
 function sleepForOthers(): void {
   const never = new Int32Array(new SharedArrayBuffer(4));
   parentPort!.on('message', (until: number) => {
@@ -38,7 +40,9 @@ function followFile(file: string): void {
 function slowDown(): void {
   const sleeper = new Worker(new URL(import.meta.url));
   const waiting: { readonly then: () => void; readonly until: number }[] = [];
-  /** The message from the thread takes some time. So it wakes up this much earlier, and the waits are right on average. */
+  /**
+   * The message from the thread takes some time. So it wakes up this much earlier, and the waits are right on average.
+   */
   let earlyMs = 0;
   sleeper.on('message', () => {
     const { then, until } = waiting.shift()!;

@@ -1,7 +1,7 @@
 /**
- * Builds an etcd for a slower disk: the same modules, versions and flags, with one more call wherever etcd or its store syncs a file. `go
- * build -overlay` replaces no files of the module cache. So the two modules are copied to a temporary folder and changed there, and a
- * go.mod names the copies.
+ * Builds an etcd for a slower disk: the same modules, versions and flags, with one more call wherever etcd or its store
+ * syncs a file. `go build -overlay` replaces no files of the module cache. So the two modules are copied to a temporary
+ * folder and changed there, and a go.mod names the copies.
  */
 import { createHash } from 'node:crypto';
 import {

@@ -1,6 +1,7 @@
 /**
- * Simulates the parts of an API server that the operator uses, in memory, and also Kubernetes' controllers for StatefulSets and Jobs. It
- * creates a thousand clusters in a minute or two. A real one with its controllers would use the processors that the operator needs.
+ * Simulates the parts of an API server that the operator uses, in memory, and also Kubernetes' controllers for
+ * StatefulSets and Jobs. It creates a thousand clusters in a minute or two. A real one with its controllers would use
+ * the processors that the operator needs.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -67,7 +68,10 @@ class Refusal extends Error {
   }
 }
 
-/** It names the object, as a real API server does. The operator takes no other 404 as proof that an object is absent (`isAbsent`). */
+/**
+ * It names the object, as a real API server does. The operator takes no other 404 as proof that an object is absent
+ * (`isAbsent`).
+ */
 const notFound = (plural: string, { name }: Pick<Path, 'name'>): Refusal =>
   new Refusal(404, 'NotFound', { name, kind: plural });
 

@@ -1,6 +1,6 @@
 /**
- * Simulates the kubelet and the pods of a namespace in this process: members that answer as idle ones do, and Jobs that succeed after a
- * while without doing anything. Thousands of them need little processor time, and it is not measured.
+ * Simulates the kubelet and the pods of a namespace in this process: members that answer as idle ones do, and Jobs that
+ * succeed after a while without doing anything. Thousands of them need little processor time, and it is not measured.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';

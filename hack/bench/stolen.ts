@@ -11,7 +11,9 @@ export function watchStolen(): () => number {
   };
 }
 
-/** See proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal. The time of guests is part of user and nice. */
+/**
+ * See proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal. The time of guests is part of user and nice.
+ */
 function ticks(): { readonly all: number; readonly stolen: number } {
   const [line = ''] = readFileSync('/proc/stat', 'utf8').split('\n', 1);
   const fields = line.trim().split(/\s+/).slice(1, 9).map(Number);

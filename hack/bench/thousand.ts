@@ -1,4 +1,7 @@
-/** Measures what a thousand clusters cost the operator: while it starts, at rest, and while snapshots of many clusters are taken. */
+/**
+ * Measures what a thousand clusters cost the operator: while it starts, at rest, and while snapshots of many clusters
+ * are taken.
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,7 +44,10 @@ export interface Scale {
   readonly restMs: number;
   /** The operator has settled after this many seconds in which it was not busy. */
   readonly calmSeconds: number;
-  /** A schedule names whole minutes. With `atOnce`, policies are dated back instead, so their snapshots begin while others are prepared. */
+  /**
+   * A schedule names whole minutes. With `atOnce`, policies are dated back instead, so their snapshots begin while
+   * others are prepared.
+   */
   readonly due: 'bySchedule' | 'atOnce';
   /** Whether the page and the plugin are measured. That needs Chromium. */
   readonly hasLooks: boolean;
@@ -110,8 +116,8 @@ export async function runClusters(scale: Scale): Promise<Run> {
       row(what, figure === undefined ? '' : Math.round(figure * 100) / 100);
       figures.set(limit, figure);
     };
-    // The operator runs without the module that records pauses, which wakes up 500 times a second. At rest, that would be a third of its
-    // processor time.
+    // The operator runs without the module that records pauses, which wakes up 500 times a second. At rest, that would
+    // be a third of its processor time.
     const began = performance.now();
     operator = await begin(scene, [], []);
     const settled = await settledAt(scene, operator);
@@ -182,7 +188,10 @@ async function begin({ account, folder }: Scene, flags: readonly string[] = [], 
   return Object.assign(operator, { answeredAt: Date.now() });
 }
 
-/** Waits until `count` reaches `all`. A run may be slow, but it fails if the count stops growing, or if the operator has ended. */
+/**
+ * Waits until `count` reaches `all`. A run may be slow, but it fails if the count stops growing, or if the operator has
+ * ended.
+ */
 async function untilAll(
   { scale }: Scene,
   operator: OperatorProcess,
@@ -257,7 +266,10 @@ function linesOf({ folder }: Scene, file: string): readonly string[] {
   return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
 }
 
-/** Counts only the time in which the operator's thread was working, since other processes of this machine can delay any process. */
+/**
+ * Counts only the time in which the operator's thread was working, since other processes of this machine can delay any
+ * process.
+ */
 function longestPause(scene: Scene, { pid, answeredAt }: Operator): number {
   const pauses = linesOf(scene, `${pid}`).map((line) => line.split(' ').map(Number) as [number, number, number]);
   return Math.max(0, ...pauses.flatMap(([at, , own]) => (at > answeredAt ? own : [])));
@@ -338,7 +350,10 @@ async function snapshots(scene: Scene, operator: OperatorProcess, group: Group):
   }
 }
 
-/** Makes the policies of a group's clusters older than the minute of `due`. Only the stand-in lets a client change that time. */
+/**
+ * Makes the policies of a group's clusters older than the minute of `due`. Only the stand-in lets a client change that
+ * time.
+ */
 async function dateBack({ client, scale }: Scene, group: Group, due: Date): Promise<void> {
   const parts = await until(
     'each cluster has its policy',

@@ -9,7 +9,10 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
   return (performance.now() - from) / 1000;
 }
 
-/** Resolves to the seconds until the command has ended, and its peak memory in MiB. `isQuiet`: its log shows only if it fails. */
+/**
+ * Resolves to the seconds until the command has ended, and its peak memory in MiB. `isQuiet`: its log shows only if it
+ * fails.
+ */
 export async function watched(
   command: string,
   args: readonly string[],

@@ -1,4 +1,7 @@
-/** Measures how soon a deleted namespace is back after the acknowledgement, on a Kubernetes that keeps its state in an etcd. */
+/**
+ * Measures how soon a deleted namespace is back after the acknowledgement, on a Kubernetes that keeps its state in an
+ * etcd.
+ */
 import { basename, dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isTrue } from '../../src/api/conditions.ts';

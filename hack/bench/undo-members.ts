@@ -1,4 +1,7 @@
-/** Three members with the folders, variables and order of their pods, but without Kubernetes. They can get another state of their data. */
+/**
+ * Three members with the folders, variables and order of their pods, but without Kubernetes. They can get another state
+ * of their data.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';

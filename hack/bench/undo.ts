@@ -1,6 +1,7 @@
 /**
- * Measures for how long clients cannot write while a cluster gets an earlier state of its data, and while that is undone. The peer is the
- * time in which etcd's own tool restores the same data on one machine: three machines need at least that.
+ * Measures for how long clients cannot write while a cluster gets an earlier state of its data, and while that is
+ * undone. The peer is the time in which etcd's own tool restores the same data on one machine: three machines need at
+ * least that.
  */
 
 import { rmSync } from 'node:fs';
@@ -22,7 +23,9 @@ import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
 
 const withinMs = 600_000;
-/** In megabytes. What the members need for the first size is part of the floor. What they need beyond that is our share. */
+/**
+ * In megabytes. What the members need for the first size is part of the floor. What they need beyond that is our share.
+ */
 const sizes = [1, 50, 512] as const;
 
 /** In seconds. */
@@ -117,7 +120,10 @@ async function secondsOfEtcdutl(endpoint: string): Promise<number> {
   }
 }
 
-/** The steps of a RaftRestore from the moment when it begins to keep clients out (`restores/in-place/replacing-data.ts`). */
+/**
+ * The steps of a RaftRestore from the moment when it begins to keep clients out
+ * (`restores/in-place/replacing-data.ts`).
+ */
 async function replace(
   { engine, endpoints, renew }: Members,
   writer: Writer,

@@ -1,8 +1,9 @@
 /**
- * Clients that write all the time, one for each member, at a steady pace, whether earlier writes were answered or not. The longest time in
- * which none of them got an answer is the outage of the cluster. It does not include how long a client with a single endpoint needs to find
- * another member. The clients run in a thread of their own, so that work of the benchmark does not look like an outage. A hundred writes a
- * second are enough to notice one, and leave the two cores to the members.
+ * Clients that write all the time, one for each member, at a steady pace, whether earlier writes were answered or not.
+ * The longest time in which none of them got an answer is the outage of the cluster. It does not include how long a
+ * client with a single endpoint needs to find another member. The clients run in a thread of their own, so that work of
+ * the benchmark does not look like an outage. A hundred writes a second are enough to notice one, and leave the two
+ * cores to the members.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
@@ -12,7 +13,9 @@ import type { ClientTls } from '../../src/etcd/security.ts';
 const everyMs = 10;
 /** If a member has forwarded a put to a dead leader, it never answers. */
 const attemptMs = 300;
-/** The most puts that wait for each member. Otherwise, those that pile up in an outage would delay the ones after it. */
+/**
+ * The most puts that wait for each member. Otherwise, those that pile up in an outage would delay the ones after it.
+ */
 const underWayAtMost = 20;
 const key = Buffer.from('bench/outage');
 

@@ -1,6 +1,7 @@
 /**
- * `make demo`: starts a Kubernetes, installs the operator from its chart, and runs the story. With --context, it uses an existing
- * Kubernetes, and changes only the release, its CRDs and one namespace. If no Kubernetes starts, it runs the short story.
+ * `make demo`: starts a Kubernetes, installs the operator from its chart, and runs the story. With --context, it uses
+ * an existing Kubernetes, and changes only the release, its CRDs and one namespace. If no Kubernetes starts, it runs
+ * the short story.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';

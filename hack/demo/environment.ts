@@ -7,8 +7,8 @@ import type { Kubectl } from '../../test/e2e/kubectl.ts';
 import type { Cluster } from '../kubernetes/cluster.ts';
 
 /**
- * Writes a file for the shell, and returns its path. This machine cannot resolve the cluster's DNS names. So the certificate of
- * `raftCluster` also gets the address of its Service.
+ * Writes a file for the shell, and returns its path. This machine cannot resolve the cluster's DNS names. So the
+ * certificate of `raftCluster` also gets the address of its Service.
  */
 export async function writeEnvironment(
   { kubeconfig }: Cluster,

@@ -1,6 +1,6 @@
 /**
- * The story of the demo, on any Kubernetes: a cluster, data, an on-demand and a scheduled snapshot, a disaster, and the same manifest again,
- * which brings back every key. Each step throws if something is wrong.
+ * The story of the demo, on any Kubernetes: a cluster, data, an on-demand and a scheduled snapshot, a disaster, and the
+ * same manifest again, which brings back every key. Each step throws if something is wrong.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The demo's second story, only on its own Kubernetes: a namespace is deleted, and comes back. It throws if something is wrong. */
+/**
+ * The demo's second story, only on its own Kubernetes: a namespace is deleted, and comes back. It throws if something
+ * is wrong.
+ */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Kubectl } from '../../test/e2e/kubectl.ts';
@@ -12,7 +15,10 @@ export const shopName = 'shop';
 /** The words after `kubectl raftsman`. */
 export const undeleteWords = ['undelete', CONTROL_PLANE, `namespace/${shopName}`];
 
-/** `kubectl`: in the namespace for the RaftCluster that describes this Kubernetes. Resolves to the number of objects that came back. */
+/**
+ * `kubectl`: in the namespace for the RaftCluster that describes this Kubernetes. Resolves to the number of objects
+ * that came back.
+ */
 export async function deleteAndUndelete(
   { name, kubeconfig }: Pick<Cluster, 'name' | 'kubeconfig'>,
   kubectl: Kubectl,

@@ -1,8 +1,8 @@
 /**
  * docs/troubleshoot/codes.md: every reason of a condition and every error code.
  *
- * Reasons and codes are plain strings that reach a status in many ways. So this takes every string in the source that has the
- * form of one, and asks that it is either explained, or listed as something else.
+ * Reasons and codes are plain strings that reach a status in many ways. So this takes every string in the source that
+ * has the form of one, and asks that it is either explained, or listed as something else.
  */
 import { formatCode, formatPage, formatTable } from './markdown.ts';
 

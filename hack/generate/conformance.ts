@@ -4,8 +4,8 @@
  *   node hack/generate/conformance.ts [--check]
  *   node hack/generate/conformance.ts --tests [ID …]
  *
- * `--check` writes nothing, and exits with 1 if the document is out of date. `--tests` prints the statements, or those named, each with the
- * files that implement it and the tests that prove it. These change too often for a document.
+ * `--check` writes nothing, and exits with 1 if the document is out of date. `--tests` prints the statements, or those
+ * named, each with the files that implement it and the tests that prove it. These change too often for a document.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';

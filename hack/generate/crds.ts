@@ -1,11 +1,12 @@
 /**
- * Writes `crds/*.yaml` and the chart's copy of them, and the kustomize component beside the chart, from the schemas of src/api.
+ * Writes `crds/*.yaml` and the chart's copy of them, and the kustomize component beside the chart, from the schemas of
+ * src/api.
  *
  *   node hack/generate/crds.ts [--check] [--output crds] [--chart charts/raftsman]
  *
- * The chart's files go to `files/crds/`, since they are rendered as templates: so they are upgraded with the chart. Helm's
- * `resource-policy: keep` keeps them, and all users' data, when the chart is uninstalled. `--check` writes nothing and exits
- * with 1 when a file is missing, differs, or is left over; `--chart ''` leaves the chart out.
+ * The chart's files go to `files/crds/`, since they are rendered as templates: so they are upgraded with the chart.
+ * Helm's `resource-policy: keep` keeps them, and all users' data, when the chart is uninstalled. `--check` writes
+ * nothing and exits with 1 when a file is missing, differs, or is left over; `--chart ''` leaves the chart out.
  */
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * What each error code means, for docs/troubleshoot/codes.md. The texts are Markdown, and links begin at that page. `make lint`
- * fails if the source has a code that is missing here. The codes in the catalogue of src/etcd/errors.ts are read from there.
+ * What each error code means, for docs/troubleshoot/codes.md. The texts are Markdown, and links begin at that page.
+ * `make lint` fails if the source has a code that is missing here. The codes in the catalogue of src/etcd/errors.ts are
+ * read from there.
  */
 import type { Vocabulary } from './codes-page.ts';
 

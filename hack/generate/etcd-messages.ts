@@ -1,6 +1,6 @@
 /**
- * Generates `gen/` from `proto/`: `node hack/generate/etcd-messages.ts`. The result is committed, and a test proves that
- * it is what this script makes.
+ * Generates `gen/` from `proto/`: `node hack/generate/etcd-messages.ts`. The result is committed, and a test proves
+ * that it is what this script makes.
  */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -52,8 +52,9 @@ function descriptors(): string {
 const thrown = /throw new globalThis\.Error\("Value is (?:larger|smaller) than Number\.(M\w+)"\)/g;
 
 /**
- * Returns the nearest safe number where ts-proto throws for a number beyond 2^53. Clients send the largest int64 as a limit, a revision or
- * a time to live, and etcd has an answer for each. Fails when the generated code no longer looks as expected.
+ * Returns the nearest safe number where ts-proto throws for a number beyond 2^53. Clients send the largest int64 as a
+ * limit, a revision or a time to live, and etcd has an answer for each. Fails when the generated code no longer looks
+ * as expected.
  */
 export function clampNumbers(folder: string): void {
   const limits = new Set<string>();

@@ -1,6 +1,7 @@
 /**
- * Reads the types of one package of Kubernetes' API. `generated.proto` has the numbers of the fields: some struct tags have wrong ones. Only
- * the struct tags have their names in JSON, and what is left out. gofmt makes the source regular enough for patterns.
+ * Reads the types of one package of Kubernetes' API. `generated.proto` has the numbers of the fields: some struct tags
+ * have wrong ones. Only the struct tags have their names in JSON, and what is left out. gofmt makes the source regular
+ * enough for patterns.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Writes the table by which src/archives/kubernetes decodes protobuf, and the licence of its sources. Needs Go, which downloads them.
- * `kind-table.ts` in that folder describes the table's form.
+ * Writes the table by which src/archives/kubernetes decodes protobuf, and the licence of its sources. Needs Go, which
+ * downloads them. `kind-table.ts` in that folder describes the table's form.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';

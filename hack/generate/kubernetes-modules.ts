@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Oldest first. `v0.34.13` belongs to Kubernetes 1.34.13. Each one counts: some kinds and fields existed in a single release. */
+/**
+ * Oldest first. `v0.34.13` belongs to Kubernetes 1.34.13. Each one counts: some kinds and fields existed in a single
+ * release.
+ */
 export const moduleVersions = [
   'v0.28.15',
   'v0.29.15',

@@ -1,4 +1,4 @@
-/** The kustomize component that tells which fields of our kinds name other objects. Pure. */
+/** The kustomize component that tells which fields of our kinds name other objects. */
 import { parse, stringify } from 'yaml';
 import { crdFiles } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';

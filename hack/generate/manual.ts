@@ -1,11 +1,11 @@
 /**
- * Writes the generated pages of the manual: the API reference, the chart's values, the findings, and the index of reasons and error codes.
- * Also the chart's README, and its annotations for Artifact Hub.
+ * Writes the generated pages of the manual: the API reference, the chart's values, the findings, and the index of
+ * reasons and error codes. Also the chart's README, and its annotations for Artifact Hub.
  *
  *   node hack/generate/manual.ts [--check]
  *
- * `--check` writes nothing, and exits with 1 when a page is out of date. A value, reason or code without an explanation is an
- * error either way.
+ * `--check` writes nothing, and exits with 1 when a page is out of date. A value, reason or code without an explanation
+ * is an error either way.
  */
 
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Strings in the source that have the form of a reason or an error code, and are neither. One that ends with `*` is a prefix. */
+/**
+ * Strings in the source that have the form of a reason or an error code, and are neither. One that ends with `*` is a
+ * prefix.
+ */
 
 const groups = {
   'types and values of conditions': `Available BackedUp CertificatesReady Copied Degraded Deleting Progressing Ready Reconciling Stalled

@@ -1,6 +1,6 @@
 /**
- * What each reason of a condition means, for docs/troubleshoot/codes.md, by where it appears. The texts are Markdown, and links
- * begin at that page. `make lint` fails if the operator has a reason that is missing here.
+ * What each reason of a condition means, for docs/troubleshoot/codes.md, by where it appears. The texts are Markdown,
+ * and links begin at that page. `make lint` fails if the operator has a reason that is missing here.
  */
 import type { Vocabulary } from './codes-page.ts';
 

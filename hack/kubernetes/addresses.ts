@@ -2,9 +2,10 @@ import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
 /**
- * Addresses of the clusters on this machine. Each has a /22 of 198.18.0.0/15, which RFC 2544 reserves for tests between devices, so no real
- * network uses it. Slot s has 198.18.0.0 + 4s·256: .0.0/24 for the link to the host, .1.0/24 for services, .2.0/24 for pods, .3.0/24 for
- * further nodes. Without IPv4, it has fd00:2544:s::/48, divided in the same way, and no further nodes.
+ * Addresses of the clusters on this machine. Each has a /22 of 198.18.0.0/15, which RFC 2544 reserves for tests between
+ * devices, so no real network uses it. Slot s has 198.18.0.0 + 4s·256: .0.0/24 for the link to the host, .1.0/24 for
+ * services, .2.0/24 for pods, .3.0/24 for further nodes. Without IPv4, it has fd00:2544:s::/48, divided in the same
+ * way, and no further nodes.
  */
 export interface Addresses {
   readonly whole: string;
@@ -78,7 +79,10 @@ export interface FurtherAddresses {
 /** The first node has number 1. */
 export type NodeNumber = 2 | 3 | 4;
 
-/** The first quarter of the range has the links, each a /30. Every further node has one of the other quarters for its pods. */
+/**
+ * The first quarter of the range has the links, each a /30. Every further node has one of the other quarters for its
+ * pods.
+ */
 export function furtherAddressesOf(slot: number, number: NodeNumber): FurtherAddresses {
   const at = (last: number) => `198.${18 + Math.floor(slot / 64)}.${(slot % 64) * 4 + 3}.${last}`;
   return {

@@ -1,6 +1,7 @@
 /**
- * A program on each node: the node's half of a CSI driver for the class `attached`. It binds a volume's folder into a pod. The kubelet
- * calls it only after Kubernetes has attached the volume to this node, so it only refuses to mix modes.
+ * A program on each node: the node's half of a CSI driver for the class `attached`. It binds a volume's folder into a
+ * pod. The kubelet calls it only after Kubernetes has attached the volume to this node, so it only refuses to mix
+ * modes.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';

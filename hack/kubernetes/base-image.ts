@@ -32,11 +32,15 @@ const APPLETS = [
   'wget',
 ] as const;
 
-/** The files of an image in place of the public Node image, for use without a registry: node, its libraries, and a shell. */
+/**
+ * The files of an image in place of the public Node image, for use without a registry: node, its libraries, and a
+ * shell.
+ */
 export async function baseFiles(busybox: string): Promise<ImageFile[]> {
   const node = realpathSync(process.execPath);
   const loaded = parseLdd(await run('ldd', [node]));
-  // The public image has all of the C library. Nomad loads its resolver in a restore test, and the build of 0.6.0 loads librt.
+  // The public image has all of the C library. Nomad loads its resolver in a restore test, and the build of 0.6.0 loads
+  // librt.
   const more = loaded
     .filter((path) => path.endsWith('/libc.so.6'))
     .flatMap((path) => ['libresolv.so.2', 'librt.so.1'].map((name) => join(path, '..', name)));

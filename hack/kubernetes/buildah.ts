@@ -1,4 +1,6 @@
-/** Runs a real buildah without a container engine. It builds Dockerfiles in a chroot, and keeps its layers in the cache. */
+/**
+ * Runs a real buildah without a container engine. It builds Dockerfiles in a chroot, and keeps its layers in the cache.
+ */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,8 +38,8 @@ export async function openBuildah(temporary: string, progress: Progress): Promis
     TMPDIR: temporary,
   };
   const storageFlags = ['--root', join(storage, 'storage'), '--runroot', join(storage, 'run')];
-  // For a RUN step, buildah starts itself again without its environment. So it finds its libraries through a linker cache of its own, which
-  // covers the machine's in a mount namespace.
+  // For a RUN step, buildah starts itself again without its environment. So it finds its libraries through a linker
+  // cache of its own, which covers the machine's in a mount namespace.
   const libraries = join(config, 'ld.so');
   writeFileSync(`${libraries}.conf`, `${LD_LIBRARY_PATH.replaceAll(':', '\n')}\ninclude /etc/ld.so.conf\n`);
   await run('/sbin/ldconfig', ['-X', '-C', `${libraries}.cache`, '-f', `${libraries}.conf`]);
@@ -66,7 +68,10 @@ export async function takeArchive(buildah: Buildah, archive: string): Promise<st
   return name;
 }
 
-/** Each build keeps its layers for the next one. After some dozens of builds, all are deleted, since they would fill the disk. */
+/**
+ * Each build keeps its layers for the next one. After some dozens of builds, all are deleted, since they would fill the
+ * disk.
+ */
 export async function makeRoom(buildah: Buildah): Promise<void> {
   const images = await buildah(['images', '--all', '--quiet']);
   if (images.split('\n').length > 400) await buildah(['rmi', '--all', '--force']);

@@ -9,7 +9,9 @@ export const isVersion2 = (): boolean => existsSync(join(ROOT, 'cgroup.controlle
 /** The cgroup with all pods of a cluster, in each hierarchy. */
 export const cgroupOf = (name: string): string => `raftsman-${name}`;
 
-/** Version 1 has one hierarchy for each controller, and several names may link to one. Version 2 has a single hierarchy. */
+/**
+ * Version 1 has one hierarchy for each controller, and several names may link to one. Version 2 has a single hierarchy.
+ */
 function hierarchies(): string[] {
   if (isVersion2()) return [ROOT];
   return existsSync(ROOT)
@@ -20,8 +22,8 @@ function hierarchies(): string[] {
 }
 
 /**
- * Ten times the processor share of a process. Otherwise, all pods of a cluster together would get as much as one compiler, and the operator
- * would lose its Lease.
+ * Ten times the processor share of a process. Otherwise, all pods of a cluster together would get as much as one
+ * compiler, and the operator would lose its Lease.
  */
 const SHARE = { 'cpu.shares': '10240', 'cpu.weight': '1000' } as const;
 

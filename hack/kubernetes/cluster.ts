@@ -48,8 +48,8 @@ const lockOf = (name: string): string => `cluster-${name}`;
 const depthRank = { 'control-plane': 0, node: 1 } as const satisfies Record<Depth, number>;
 
 /**
- * Starts kube-apiserver, kube-controller-manager and etcd. That takes about four seconds if the programs are in the cache. They end with
- * this process.
+ * Starts kube-apiserver, kube-controller-manager and etcd. That takes about four seconds if the programs are in the
+ * cache. They end with this process.
  */
 export const startControlPlane = (
   name: string,
@@ -64,7 +64,10 @@ export const startNode = (
   release: Release = chosenRelease(),
 ): Promise<Cluster> => startCluster(name, { depth: 'node', ephemeral: true, progress, release });
 
-/** Starts a cluster, or returns the one of this name if it is running and healthy. Remains of a dead cluster are removed first. */
+/**
+ * Starts a cluster, or returns the one of this name if it is running and healthy. Remains of a dead cluster are removed
+ * first.
+ */
 export async function startCluster(name: string, options: StartOptions): Promise<Cluster> {
   checkName(name);
   checkMachine();
@@ -88,8 +91,8 @@ export async function startCluster(name: string, options: StartOptions): Promise
 }
 
 /**
- * Starts only the first sandbox of a cluster for kubeadm, with its addresses and its link to the host, and lets `fill` start programs
- * there. It refuses a name that is in use.
+ * Starts only the first sandbox of a cluster for kubeadm, with its addresses and its link to the host, and lets `fill`
+ * start programs there. It refuses a name that is in use.
  */
 export async function startSiteSandbox<T>(
   name: string,
@@ -136,7 +139,10 @@ function markComplete(name: string): void {
   if (record) writeRecord({ ...record, complete: true });
 }
 
-/** Removes what an interrupted process has started, before it exits. It does not wait for the lock, which the process itself holds. */
+/**
+ * Removes what an interrupted process has started, before it exits. It does not wait for the lock, which the process
+ * itself holds.
+ */
 export async function abandonStart(name: string): Promise<void> {
   if (starting.has(name)) await remove(name);
 }

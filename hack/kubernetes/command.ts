@@ -79,8 +79,8 @@ export function which(command: string, path: string = process.env['PATH'] ?? '')
 }
 
 /**
- * The start time of a process, in clock ticks since the machine was started. With the process ID, it identifies the process for good, since
- * IDs are used again. Undefined if the process does not exist or is a zombie.
+ * The start time of a process, in clock ticks since the machine was started. With the process ID, it identifies the
+ * process for good, since IDs are used again. Undefined if the process does not exist or is a zombie.
  */
 export function startTimeOf(pid: number): string | undefined {
   try {

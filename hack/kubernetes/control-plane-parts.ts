@@ -37,7 +37,10 @@ interface Context {
   readonly progress: Progress;
 }
 
-/** Starts the storage, kube-apiserver and kube-controller-manager. Resolves when the API serves and namespaces can be used. */
+/**
+ * Starts the storage, kube-apiserver and kube-controller-manager. Resolves when the API serves and namespaces can be
+ * used.
+ */
 export async function startControlPlaneParts(
   context: Context,
   depth: Depth,
@@ -128,7 +131,8 @@ function startApiServer({ sandbox, folder, addresses, programs }: Context, { end
     `--service-account-key-file=${pki.serviceAccountPublicKey}`,
     `--service-account-signing-key-file=${pki.serviceAccountKey}`,
     '--authorization-mode=Node,RBAC',
-    // OpenShift has the second plugin, which requires the right to set finalizers on an object before another one can block its deletion.
+    // OpenShift has the second plugin, which requires the right to set finalizers on an object before another one can
+    // block its deletion.
     '--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement',
     '--allow-privileged=true',
     '--profiling=false',
@@ -145,12 +149,14 @@ function startControllerManager({ sandbox, folder, addresses, programs }: Contex
     `--kubeconfig=${kubeconfig}`,
     `--authentication-kubeconfig=${kubeconfig}`,
     `--authorization-kubeconfig=${kubeconfig}`,
-    // The controller manager starts together with the API server, and this lookup is the only one that it does not retry.
+    // The controller manager starts together with the API server, and this lookup is the only one that it does not
+    // retry.
     '--authentication-skip-lookup=true',
     `--root-ca-file=${pki.authority}`,
     `--service-account-private-key-file=${pki.serviceAccountKey}`,
     `--cluster-cidr=${addresses.pods}`,
-    // Without a node, pods have loopback addresses. The API server refuses those as endpoints, and these controllers would try for ever.
+    // Without a node, pods have loopback addresses. The API server refuses those as endpoints, and these controllers
+    // would try for ever.
     ...(depth === 'node' ? [] : ['--controllers=*,-endpoints-controller,-endpointslice-controller']),
     '--leader-elect=false',
     '--profiling=false',

@@ -13,7 +13,8 @@ const AUTHORITY_NAME = 'raftsman-local-kubernetes';
 
 const SUBJECTS = {
   admin: { commonName: 'admin', organizations: ['system:masters'] },
-  // With these rights, the controller manager acts for all its controllers itself. So it needs no account and token for each.
+  // With these rights, the controller manager acts for all its controllers itself. So it needs no account and token for
+  // each.
   'controller-manager': { commonName: 'system:kube-controller-manager', organizations: ['system:masters'] },
   'kubelet-client': { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'] },
   scheduler: { commonName: 'system:kube-scheduler' },
@@ -103,7 +104,9 @@ export function writeCredentials(name: string, folder: string, addresses: Addres
   }
 }
 
-/** Creates what the kubelet and kube-proxy of a further node need, in that node's folder. `first`: the cluster's folder. */
+/**
+ * Creates what the kubelet and kube-proxy of a further node need, in that node's folder. `first`: the cluster's folder.
+ */
 export function writeNodeCredentials(
   first: string,
   addresses: Addresses,

@@ -1,4 +1,6 @@
-/** A stand-in for the public Debian image of Node.js, for use without a registry: Debian's packages, and Node from npm. */
+/**
+ * A stand-in for the public Debian image of Node.js, for use without a registry: Debian's packages, and Node from npm.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Gets the packages of one Debian suite from a mirror. It needs no apt, so each distribution gets the same programs. */
+/**
+ * Gets the packages of one Debian suite from a mirror. It needs no apt, so each distribution gets the same programs.
+ */
 import { createHash } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';

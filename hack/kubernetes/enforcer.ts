@@ -1,4 +1,7 @@
-/** Enforces NetworkPolicies on a cluster's first node, with IPv4. The rules are in the node's network namespace, and end with it. */
+/**
+ * Enforces NetworkPolicies on a cluster's first node, with IPv4. The rules are in the node's network namespace, and end
+ * with it.
+ */
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../test/setup/until.ts';

@@ -1,4 +1,6 @@
-/** An error that stops the local Kubernetes. Its message has one line that says what to do, and `code` never changes. */
+/**
+ * An error that stops the local Kubernetes. Its message has one line that says what to do, and `code` never changes.
+ */
 export type FailureCode =
   | 'NOT_LINUX'
   | 'NOT_ROOT'

@@ -35,7 +35,10 @@ export const runningMachines = (cluster: string): { readonly node: string; reado
     return sandbox && isAlive(sandbox) ? [{ node, sandbox }] : [];
   });
 
-/** A further machine sees the cache and its own folder, but not the cluster's. So it gets a link to a file of the cluster. */
+/**
+ * A further machine sees the cache and its own folder, but not the cluster's. So it gets a link to a file of the
+ * cluster.
+ */
 export function makeVisible(cluster: string, node: string, file: string): string {
   if (file.startsWith(`${cacheRoot()}/`)) return file;
   const link = join(folderOf(cluster, node), basename(file));

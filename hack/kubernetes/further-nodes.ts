@@ -1,7 +1,8 @@
 /**
- * Nodes beside a cluster's first one, for tests that lose machines. Each has its own sandbox, containerd, kubelet, kube-proxy, pod range,
- * cgroup and volumes. Its only link leads to the first node, so further nodes reach each other through that one. They are removed with
- * their cluster. Those of tests also end with the process that has started them.
+ * Nodes beside a cluster's first one, for tests that lose machines. Each has its own sandbox, containerd, kubelet,
+ * kube-proxy, pod range, cgroup and volumes. Its only link leads to the first node, so further nodes reach each other
+ * through that one. They are removed with their cluster. Those of tests also end with the process that has started
+ * them.
  */
 import { chmodSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -73,7 +74,10 @@ export class FurtherNode {
   readonly #folder: string;
   readonly #traits: Traits;
 
-  /** Resolves when the node is ready. `archives`: the images that it gets, as Docker archives in the cache or in the cluster's folder. */
+  /**
+   * Resolves when the node is ready. `archives`: the images that it gets, as Docker archives in the cache or in the
+   * cluster's folder.
+   */
   static async start(cluster: string, number: NodeNumber, archives: readonly string[]): Promise<FurtherNode> {
     const node = new FurtherNode(running(cluster), number, { isOrdinary: false, ephemeral: true });
     if (existsSync(node.#folder)) throw new Failure('BAD_ARGUMENT', `cluster ${cluster} has a ${node.name} already`);
@@ -81,7 +85,9 @@ export class FurtherNode {
     return node;
   }
 
-  /** A node that takes any pod, and mounts volumes of the class `attached`. It need not exist yet: `ensureOn` starts it. */
+  /**
+   * A node that takes any pod, and mounts volumes of the class `attached`. It need not exist yet: `ensureOn` starts it.
+   */
   static ordinary(cluster: string, number: NodeNumber, ephemeral: boolean): FurtherNode {
     return new FurtherNode(running(cluster), number, { isOrdinary: true, ephemeral });
   }
@@ -183,8 +189,8 @@ export class FurtherNode {
 }
 
 /**
- * Creates an empty volume on a node, the first or a further one, for a claim of class `PLACED` that does not exist yet. The claim's pod then runs on
- * that node. Resolves to the volume's folder on the host.
+ * Creates an empty volume on a node, the first or a further one, for a claim of class `PLACED` that does not exist yet.
+ * The claim's pod then runs on that node. Resolves to the volume's folder on the host.
  */
 export async function placeVolume(
   cluster: string,

@@ -37,8 +37,8 @@ export async function installedGoComplaint(): Promise<Failure | undefined> {
 }
 
 /**
- * Builds the missing parts. Those with the same go.mod are built by one `go build`, which compiles each package only once and uses both
- * cores.
+ * Builds the missing parts. Those with the same go.mod are built by one `go build`, which compiles each package only
+ * once and uses both cores.
  */
 export async function buildParts(parts: readonly GoPartName[], progress: Progress): Promise<void> {
   if (parts.every(isBuilt)) return;
@@ -132,8 +132,8 @@ export async function compiledTool(name: ToolName, progress: Progress = toStderr
 }
 
 /**
- * The path of `kubectl`, `helm`, `etcdctl`, `etcdutl`, `etcd`, `benchmark` and others. `RAFTSMAN_KUBERNETES` chooses the release of the
- * first two, and the others are always compiled.
+ * The path of `kubectl`, `helm`, `etcdctl`, `etcdutl`, `etcd`, `benchmark` and others. `RAFTSMAN_KUBERNETES` chooses
+ * the release of the first two, and the others are always compiled.
  */
 export async function tool(name: ToolName, progress: Progress = toStderr()): Promise<string> {
   const folder = name === 'kubectl' || name === 'helm' ? await unpackRelease(chosenRelease(), progress) : undefined;

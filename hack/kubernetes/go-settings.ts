@@ -1,4 +1,7 @@
-/** The settings for compiling a part, the place of the result, and what a machine needs for it. go-build.ts does the work. */
+/**
+ * The settings for compiling a part, the place of the result, and what a machine needs for it. go-build.ts does the
+ * work.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,8 +17,8 @@ export const DISK_TO_COMPILE = 7 * 2 ** 30;
 const GO_NEEDED = [1, 26] as const;
 
 /**
- * Packages that only Kubernetes, Helm and the S3 server use. Without inlining, they compile 10 % faster, and their speed is not measured.
- * etcd and its packages keep all optimisations, since Raftsman is compared with it.
+ * Packages that only Kubernetes, Helm and the S3 server use. Without inlining, they compile 10 % faster, and their
+ * speed is not measured. etcd and its packages keep all optimisations, since Raftsman is compared with it.
  */
 const NOT_MEASURED = [
   'k8s.io/...',
@@ -49,7 +52,10 @@ const files = (folder: string): string[] =>
 
 const keys = new Map<GoPartName, string>();
 
-/** A hash of everything that a part's binary depends on: go.mod, go.sum, the flags, and its main package if that is in this repository. */
+/**
+ * A hash of everything that a part's binary depends on: go.mod, go.sum, the flags, and its main package if that is in
+ * this repository.
+ */
 function sourceKey(part: GoPartName): string {
   const known = keys.get(part);
   if (known !== undefined) return known;
@@ -83,7 +89,8 @@ const goEnvironment = (): NodeJS.ProcessEnv => ({
   GOFLAGS: '-buildvcs=false -mod=readonly',
   GOTOOLCHAIN: 'local',
   GOWORK: 'off',
-  // Garbage collection takes a tenth of a compilation. A machine that can build Kubernetes has enough memory to run it less often.
+  // Garbage collection takes a tenth of a compilation. A machine that can build Kubernetes has enough memory to run it
+  // less often.
   GOGC: process.env['GOGC'] ?? '400',
 });
 

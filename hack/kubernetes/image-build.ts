@@ -28,7 +28,10 @@ export interface ImageRequest {
   readonly small?: boolean;
 }
 
-/** Builds the unchanged Dockerfile, with `BASE` set to an image that is made from the project's own Node, and imports the result. */
+/**
+ * Builds the unchanged Dockerfile, with `BASE` set to an image that is made from the project's own Node, and imports
+ * the result.
+ */
 export async function buildImage(request: ImageRequest, progress: Progress): Promise<void> {
   const file = resolve(request.file);
   if (!existsSync(file)) throw new Failure('BAD_ARGUMENT', `--file ${request.file}: there is no such file`);

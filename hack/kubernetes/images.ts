@@ -38,7 +38,9 @@ export interface ImageConfig {
   readonly Labels?: Readonly<Record<string, string>>;
 }
 
-/** All that is in `folder`, as files of an image below `target`. Their order and modes are the same on every machine. */
+/**
+ * All that is in `folder`, as files of an image below `target`. Their order and modes are the same on every machine.
+ */
 export function listFiles(folder: string, target: string): ImageFile[] {
   const entries = readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
   return entries.flatMap((entry): ImageFile[] => {
@@ -66,7 +68,10 @@ async function add(tar: Pack, file: ImageFile): Promise<void> {
   }
 }
 
-/** Writes an image with one layer as a Docker archive, reproducibly. The file is renamed into place, so it is always whole. */
+/**
+ * Writes an image with one layer as a Docker archive, reproducibly. The file is renamed into place, so it is always
+ * whole.
+ */
 export async function writeImage(
   archive: string,
   name: string,
@@ -125,7 +130,10 @@ export const cachedImage = (archive: string, write: () => Promise<void>): Promis
     return archive;
   });
 
-/** The image of the container that holds a pod's namespaces: a static binary that sleeps. `debian`: an unpacked tree that has busybox. */
+/**
+ * The image of the container that holds a pod's namespaces: a static binary that sleeps. `debian`: an unpacked tree
+ * that has busybox.
+ */
 export function pauseArchive(debian: string): Promise<string> {
   const archive = join(cacheRoot(), 'images', 'pause-1.tar');
   const busybox = join(debian, 'bin', 'busybox');
@@ -137,7 +145,10 @@ export function pauseArchive(debian: string): Promise<string> {
   );
 }
 
-/** Imports a Docker archive into the node's containerd. `archive` is in the cache, and `debian` is a path as seen from the cluster. */
+/**
+ * Imports a Docker archive into the node's containerd. `archive` is in the cache, and `debian` is a path as seen from
+ * the cluster.
+ */
 export async function importArchive(
   sandbox: Sandbox,
   debian: string,

@@ -4,8 +4,8 @@ import { run } from './command.ts';
 import { runInside, type Sandbox } from './sandbox.ts';
 
 /**
- * Connects the cluster's network namespace to the host with a veth pair, and routes all addresses of the cluster over it. So the API
- * server, services and pods can be reached from the host. The host's own network does not change.
+ * Connects the cluster's network namespace to the host with a veth pair, and routes all addresses of the cluster over
+ * it. So the API server, services and pods can be reached from the host. The host's own network does not change.
  */
 export async function connect(sandbox: Sandbox, addresses: Addresses): Promise<void> {
   const { link, host, node, dns, whole, onLink } = addresses;

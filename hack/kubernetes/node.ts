@@ -39,8 +39,9 @@ const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 const configFile = (name: string): string => `${inside.state}/config/${name}`;
 
 /**
- * A kubelet may only read the Secrets and disks of its own pods. Under load, it knows of a pod before the API server has noted that. Then
- * it is refused, and tries again after ten seconds. Here, the standard role gives it these rights at any time.
+ * A kubelet may only read the Secrets and disks of its own pods. Under load, it knows of a pod before the API server
+ * has noted that. Then it is refused, and tries again after ten seconds. Here, the standard role gives it these rights
+ * at any time.
  */
 const nodeReads = {
   apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -133,7 +134,8 @@ export async function startNodeParts(context: NodeContext): Promise<StartedNode>
         `--authentication-kubeconfig=${pki.kubeconfig('scheduler')}`,
         `--authorization-kubeconfig=${pki.kubeconfig('scheduler')}`,
         '--leader-elect=false',
-        // The scheduler can miss that a claim was bound (kubernetes/kubernetes#73216). By default the pod then waits five minutes.
+        // The scheduler can miss that a claim was bound (kubernetes/kubernetes#73216). By default the pod then waits
+        // five minutes.
         '--pod-max-in-unschedulable-pods-duration=10s',
       ]),
       startPart(sandbox, folder, 'coredns', [programs.inside('coredns'), `-conf=${configFile('Corefile')}`]),
@@ -222,7 +224,10 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
     conf_dir = "${inside.state}/config"
 `;
 
-/** Every pod has its own link to the node, and its packets are routed. So neither a bridge nor the module br_netfilter is needed. */
+/**
+ * Every pod has its own link to the node, and its packets are routed. So neither a bridge nor the module br_netfilter
+ * is needed.
+ */
 const podNetwork = ({ address, pods }: Pick<Machine, 'address' | 'pods'>) => ({
   cniVersion: '0.4.0',
   name: 'pods',

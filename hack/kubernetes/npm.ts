@@ -27,8 +27,8 @@ async function npmFolder(progress: Progress): Promise<string> {
 }
 
 /**
- * What a container needs to run `npm ci` as this machine does, as `--volume` flags for buildah: npm itself, its cache, the registry with
- * its certificates, and the user's credentials. Nothing of it stays in the image.
+ * What a container needs to run `npm ci` as this machine does, as `--volume` flags for buildah: npm itself, its cache,
+ * the registry with its certificates, and the user's credentials. Nothing of it stays in the image.
  */
 export async function npmVolumes(config: string, progress: Progress): Promise<string[]> {
   const folder = await npmFolder(progress);

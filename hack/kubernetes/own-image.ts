@@ -1,6 +1,6 @@
 /**
- * Makes the image that the Dockerfile describes from the packages that are already installed in this checkout, so that the demo need not
- * install them again. The end-to-end tests build the Dockerfile itself.
+ * Makes the image that the Dockerfile describes from the packages that are already installed in this checkout, so that
+ * the demo need not install them again. The end-to-end tests build the Dockerfile itself.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Runs programs of this repository in a cluster. Its processes do not see /tmp, and perhaps not this checkout either. */
+/**
+ * Runs programs of this repository in a cluster. Its processes do not see /tmp, and perhaps not this checkout either.
+ */
 import { constants, copyFileSync, existsSync, mkdirSync, realpathSync, renameSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';

@@ -46,8 +46,8 @@ export const readyPackages = {
 export type ReadyProgram = (typeof readyPackages)[keyof typeof readyPackages]['programs'][number];
 
 /**
- * The versions of etcd that tests run members with. The first is the usual one. After it come an older release of the same minor version,
- * and the minor versions before and after it.
+ * The versions of etcd that tests run members with. The first is the usual one. After it come an older release of the
+ * same minor version, and the minor versions before and after it.
  */
 export const etcdVersions = [versions.etcd, '3.6.8', '3.5.37', '3.7.5'] as const;
 
@@ -77,8 +77,8 @@ export interface GoPart {
 }
 
 /**
- * The unmodified programs of an etcd. Their own go.mod uses the versions in `build` for shared dependencies if possible, so that few
- * packages are compiled twice.
+ * The unmodified programs of an etcd. Their own go.mod uses the versions in `build` for shared dependencies if
+ * possible, so that few packages are compiled twice.
  */
 function etcd<V extends Exclude<OtherEtcd, typeof oldestEtcd>>(
   version: V,
@@ -195,8 +195,8 @@ export type GoPartName = keyof typeof goParts;
 export const isGoPart = (name: string): name is GoPartName => Object.hasOwn(goParts, name);
 
 /**
- * The parts that a start needs, in the order of their use. Others (helm, etcdctl, the load generator, Google's emulator) are built on
- * demand.
+ * The parts that a start needs, in the order of their use. Others (helm, etcdctl, the load generator, Google's
+ * emulator) are built on demand.
  */
 export const partsFor = {
   'control-plane': ['etcd', 'kubernetes'],

@@ -2,14 +2,17 @@ import { mkdirSync, statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** The folder for built and unpacked tools. All clusters and checkouts share it. It can be deleted while no cluster runs. */
+/**
+ * The folder for built and unpacked tools. All clusters and checkouts share it. It can be deleted while no cluster
+ * runs.
+ */
 export function cacheRoot(env: NodeJS.ProcessEnv = process.env): string {
   return join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'raftsman');
 }
 
 /**
- * The folder for the disks, logs and certificates of all clusters. `down` removes that of a cluster completely. It is the same for all
- * users and checkouts, since clusters also share the machine's addresses, links and cgroups.
+ * The folder for the disks, logs and certificates of all clusters. `down` removes that of a cluster completely. It is
+ * the same for all users and checkouts, since clusters also share the machine's addresses, links and cgroups.
  */
 export function stateRoot(env: NodeJS.ProcessEnv = process.env): string {
   return env['RAFTSMAN_KUBERNETES_STATE'] || '/var/lib/raftsman-kubernetes';
@@ -21,8 +24,8 @@ export const clusterFolder = (name: string): string => join(stateRoot(), name);
 export const attachedFolder = (name: string): string => join(clusterFolder(name), 'attached');
 
 /**
- * Locks are never deleted, so that two processes cannot hold different files as the same lock. Locks of clusters and their addresses apply
- * to the whole machine, and the others to a cache.
+ * Locks are never deleted, so that two processes cannot hold different files as the same lock. Locks of clusters and
+ * their addresses apply to the whole machine, and the others to a cache.
  */
 export function lockFile(name: string): string {
   const ofMachine = name === 'addresses' || name.startsWith('cluster-');
@@ -32,8 +35,9 @@ export function lockFile(name: string): string {
 }
 
 /**
- * The paths of the cache and of the cluster's own folder, as seen from its processes. In their mount namespace, these paths are fixed and
- * short: a socket's path may have 107 bytes only, and /tmp, /run and /var/lib can be covered wherever the user's home is.
+ * The paths of the cache and of the cluster's own folder, as seen from its processes. In their mount namespace, these
+ * paths are fixed and short: a socket's path may have 107 bytes only, and /tmp, /run and /var/lib can be covered
+ * wherever the user's home is.
  */
 export const inside = {
   cache: '/run/raftsman/cache',

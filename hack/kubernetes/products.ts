@@ -1,4 +1,7 @@
-/** The real Vault, Nomad, Consul and Krew, which conda-forge has ready built, and images of the servers like the public ones. */
+/**
+ * The real Vault, Nomad, Consul and Krew, which conda-forge has ready built, and images of the servers like the public
+ * ones.
+ */
 import { join } from 'node:path';
 import type { Product } from '../../src/api/external.ts';
 import { baseFiles } from './base-image.ts';

@@ -1,4 +1,7 @@
-/** Prints one line for each step, with the time since the start and the time of the step, because users wait for minutes. */
+/**
+ * Prints one line for each step, with the time since the start and the time of the step, because users wait for
+ * minutes.
+ */
 export interface Progress {
   /** Runs `work`, and then prints one line. `begin`: also prints a line before it, for long steps. */
   step<T>(title: string, work: () => Promise<T>, options?: { begin?: boolean }): Promise<T>;

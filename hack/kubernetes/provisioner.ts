@@ -1,6 +1,7 @@
 /**
- * A program in the cluster that creates a `local` volume, a folder of the node, for each claim of its class. Unlike hostPath volumes, these
- * support fsGroup, so that pods without root can write to them. It is also the controller of the CSI driver for the class `attached`.
+ * A program in the cluster that creates a `local` volume, a folder of the node, for each claim of its class. Unlike
+ * hostPath volumes, these support fsGroup, so that pods without root can write to them. It is also the controller of
+ * the CSI driver for the class `attached`.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -155,7 +156,10 @@ async function remove({ metadata, spec }: Live<Volume>): Promise<void> {
   await client.delete(volumeType, { name: metadata.name });
 }
 
-/** Kubernetes has already decided that the node may have the volume. Every node sees the folder, so there is nothing else to do. */
+/**
+ * Kubernetes has already decided that the node may have the volume. Every node sees the folder, so there is nothing
+ * else to do.
+ */
 async function attach({ metadata }: Live<Attachment>): Promise<void> {
   await client.patch(
     attachmentType,

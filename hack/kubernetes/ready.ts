@@ -1,4 +1,7 @@
-/** Gets ready-built programs: conda-forge has a Kubernetes that can be installed in seconds. Compiling the newest one takes minutes. */
+/**
+ * Gets ready-built programs: conda-forge has a Kubernetes that can be installed in seconds. Compiling the newest one
+ * takes minutes.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -99,7 +102,9 @@ export async function unpackReady(progress: Progress, find = which): Promise<str
   });
 }
 
-/** The folder with the programs of these packages, such as `vault=2.0.1`. By default, each has the name of its package. */
+/**
+ * The folder with the programs of these packages, such as `vault=2.0.1`. By default, each has the name of its package.
+ */
 export function unpackPackages(
   wanted: readonly string[],
   progress: Progress,

@@ -1,4 +1,7 @@
-/** A registry of images with a password, as companies have one. Pods on the node pull from it, and the host pushes to it. */
+/**
+ * A registry of images with a password, as companies have one. Pods on the node pull from it, and the host pushes to
+ * it.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';

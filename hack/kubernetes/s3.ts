@@ -79,7 +79,10 @@ export function prepareObjectStore(folder: string): void {
   mkdirSync(join(folder, 's3', 'metadata'), { recursive: true });
 }
 
-/** The address of the Service. It has the same place in every cluster's range, so that the host knows it without the cluster's DNS. */
+/**
+ * The address of the Service. It has the same place in every cluster's range, so that the host knows it without the
+ * cluster's DNS.
+ */
 export const s3Address = (addresses: Addresses): string => addresses.firstService.replace(/1$/, '7');
 
 export const objectStore = (addresses: Addresses, { image, args, user, health }: S3Server): Manifest[] => {

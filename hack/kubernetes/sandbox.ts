@@ -8,9 +8,9 @@ import { Failure } from './failure.ts';
 import { inside } from './places.ts';
 
 /**
- * Each cluster runs in mount, network, IPC, UTS and process namespaces of its own. Their first process only keeps them alive. When it ends, the
- * kernel ends all processes of the cluster, and removes its mounts, its network and the link to the host. So a dead cluster leaves only its
- * folder and empty cgroups.
+ * Each cluster runs in mount, network, IPC, UTS and process namespaces of its own. Their first process only keeps them
+ * alive. When it ends, the kernel ends all processes of the cluster, and removes its mounts, its network and the link
+ * to the host. So a dead cluster leaves only its folder and empty cgroups.
  */
 export interface Sandbox {
   /** The ID of the first process on the host. */
@@ -29,8 +29,8 @@ export interface Part {
 export const isAlive = (sandbox: Sandbox): boolean => startTimeOf(sandbox.pid) === sandbox.startTime;
 
 /**
- * Settings under /proc/sys that the kubelet insists on, with the expected values. It gets files of its own in place of the machine's
- * settings.
+ * Settings under /proc/sys that the kubelet insists on, with the expected values. It gets files of its own in place of
+ * the machine's settings.
  */
 const KERNEL_SETTINGS = {
   'vm/overcommit_memory': 1,
@@ -73,8 +73,8 @@ cat /etc/hostname > /proc/sys/kernel/hostname`;
 export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
- * The script of the first process. It ignores SIGCHLD, so that the kernel removes orphans that have ended. At its end, it becomes a sleep,
- * or a reader of stdin, with whose end the cluster ends.
+ * The script of the first process. It ignores SIGCHLD, so that the kernel removes orphans that have ended. At its end,
+ * it becomes a sleep, or a reader of stdin, with whose end the cluster ends.
  */
 const initScript = (mounts: string, ownerHolds: boolean): string => `
 set -e${mounts}

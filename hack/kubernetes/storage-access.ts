@@ -1,6 +1,6 @@
 /**
- * Lets pods and the host reach the storage of a local Kubernetes, as kubeadm does: at the node's address, with a client certificate.
- * Without a certificate, every user of this machine could become the cluster's administrator.
+ * Lets pods and the host reach the storage of a local Kubernetes, as kubeadm does: at the node's address, with a client
+ * certificate. Without a certificate, every user of this machine could become the cluster's administrator.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';

@@ -37,7 +37,10 @@ export const attachedDriver: Manifest = {
   spec: { attachRequired: true, fsGroupPolicy: 'File' },
 };
 
-/** The default StorageClass of three nodes. Like a cloud's disk, a volume is created for its first pod, and follows pods to other nodes. */
+/**
+ * The default StorageClass of three nodes. Like a cloud's disk, a volume is created for its first pod, and follows pods
+ * to other nodes.
+ */
 export const attachedClass: Manifest = {
   ...storageClass,
   metadata: { name: 'attached', annotations: { [IS_DEFAULT]: 'true' } },

@@ -1,4 +1,7 @@
-/** Turns a local Kubernetes into one like a cloud's: three nodes without taints, and volumes that attach to one node at a time. */
+/**
+ * Turns a local Kubernetes into one like a cloud's: three nodes without taints, and volumes that attach to one node at
+ * a time.
+ */
 import { until } from '../../test/setup/until.ts';
 import type { Api } from './api.ts';
 import { NODE_NAME } from './credentials.ts';
@@ -20,8 +23,8 @@ async function hasDriver(api: Api, node: string): Promise<boolean> {
 }
 
 /**
- * Adds `node-2` and `node-3`, and makes `attached` the default StorageClass. The new nodes get only the images that are loaded afterwards.
- * With `ephemeral`, they end with this process. A second call starts only what does not run.
+ * Adds `node-2` and `node-3`, and makes `attached` the default StorageClass. The new nodes get only the images that are
+ * loaded afterwards. With `ephemeral`, they end with this process. A second call starts only what does not run.
  */
 export async function growToThreeNodes(cluster: string, ephemeral: boolean, progress: Progress): Promise<void> {
   const record = running(cluster);

@@ -1,4 +1,6 @@
-/** `make release-key`: writes cosign.key and cosign.pub with the cosign of `make release`, so that users need no other. */
+/**
+ * `make release-key`: writes cosign.key and cosign.pub with the cosign of `make release`, so that users need no other.
+ */
 import { existsSync } from 'node:fs';
 import { toStderr } from '../kubernetes/progress.ts';
 import { fetchTools } from './tools.ts';

@@ -1,4 +1,6 @@
-/** `make standalone`: packs Raftsman and its plugin with a Node.js, for machines that have neither that nor our image. */
+/**
+ * `make standalone`: packs Raftsman and its plugin with a Node.js, for machines that have neither that nor our image.
+ */
 import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,7 +75,10 @@ export async function packStandalone(
   return archive;
 }
 
-/** Packs this work tree, with libatomic from Debian's mirror. A release takes that from its image. Resolves to the archives' paths. */
+/**
+ * Packs this work tree, with libatomic from Debian's mirror. A release takes that from its image. Resolves to the
+ * archives' paths.
+ */
 export async function buildStandalone(wanted: readonly Platform[], folder: string): Promise<string[]> {
   const work = mkdtempSync(join(tmpdir(), 'raftsman-standalone-'));
   try {

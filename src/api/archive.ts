@@ -3,8 +3,8 @@ import * as Type from 'typebox';
 import { rules, spelled } from './schema.ts';
 
 /**
- * The key of an archive in its store. Other programs may have chosen it, so it may be any key that S3 allows. `field`: where
- * users set it, if they do.
+ * The key of an archive in its store. Other programs may have chosen it, so it may be any key that S3 allows. `field`:
+ * where users set it, if they do.
  */
 export const archiveKey = (description: string, field?: string) =>
   Type.String({
@@ -19,7 +19,10 @@ export const archiveKey = (description: string, field?: string) =>
         })),
   });
 
-/** The SHA-256 in hex, as sha256sum prints it. Jobs and HashiCorp's tools write the same as `sha-256=` and base64 (NS-05). */
+/**
+ * The SHA-256 in hex, as sha256sum prints it. Jobs and HashiCorp's tools write the same as `sha-256=` and base64
+ * (NS-05).
+ */
 export const checksum = (description: string) =>
   Type.String({
     description,

@@ -1,4 +1,6 @@
-/** `spec.changes` and `status.changes` of a RaftSnapshotPolicy: the changes between snapshots, archived as they happen. */
+/**
+ * `spec.changes` and `status.changes` of a RaftSnapshotPolicy: the changes between snapshots, archived as they happen.
+ */
 import * as Type from 'typebox';
 import { count, integer, listOf, text, time } from './schema.ts';
 
@@ -37,7 +39,10 @@ export function fillChangesDefaults(spec: ChangesSpec): Required<ChangesSpec> {
 /** The type of the policy's condition. A policy without `spec.changes` does not have it. */
 export const CHANGES_ARCHIVED = 'ChangesArchived';
 
-/** How often a working operator writes the figures of `status.changes`: while they change, and while the cluster is at rest. */
+/**
+ * How often a working operator writes the figures of `status.changes`: while they change, and while the cluster is at
+ * rest.
+ */
 export const STATUS_EVERY_SECONDS = { busy: 60, atRest: 600 } as const;
 
 /** The length of `status.changes.lastGaps`. */

@@ -4,7 +4,10 @@ import { Errors } from 'typebox/schema';
 import { isObject } from './is-object.ts';
 import { type Rule, TAKES } from './schema.ts';
 
-/** Keywords that restrict the form of a text. Files and Jobs may name what no resource could, such as a bucket with capitals. */
+/**
+ * Keywords that restrict the form of a text. Files and Jobs may name what no resource could, such as a bucket with
+ * capitals.
+ */
 const formsOfText = ['pattern', 'minLength', 'maxLength'];
 
 interface Fields extends TSchema {
@@ -20,7 +23,10 @@ interface Ruled {
   readonly 'x-kubernetes-validations'?: readonly Rule[];
 }
 
-/** The CEL expressions that the rules of stores use, each with a function that does the same: the rules hold in a file too. */
+/**
+ * The CEL expressions that the rules of stores use, each with a function that does the same: the rules hold in a file
+ * too.
+ */
 const forms: readonly (readonly [RegExp, (value: unknown, said: string) => boolean])[] = [
   [/^self\.matches\(r'(.*)'\)$/, (value, pattern) => new RegExp(pattern).test(String(value))],
   [/^!self\.matches\(r'(.*)'\)$/, (value, pattern) => !new RegExp(pattern).test(String(value))],
@@ -43,9 +49,9 @@ function brokenRule(schema: Ruled, value: unknown): string | undefined {
 }
 
 /**
- * The first fault of `value`, in a sentence that begins with the name of its field; undefined if there is none. A field with
- * a default may be missing. The form of a text is only checked with `strict`, which is for what goes into resources: the API
- * server has to accept that. Without it, a text only must not be empty.
+ * The first fault of `value`, in a sentence that begins with the name of its field; undefined if there is none. A field
+ * with a default may be missing. The form of a text is only checked with `strict`, which is for what goes into
+ * resources: the API server has to accept that. Without it, a text only must not be empty.
  */
 export function faultIn(schema: TSchema, value: unknown, name: string, strict = false): string | undefined {
   const { properties, required = [], description, items, additionalProperties: others } = schema as Fields;
@@ -82,9 +88,9 @@ export function faultIn(schema: TSchema, value: unknown, name: string, strict = 
   }
 }
 
-function firstOf<T>(list: readonly T[], faultOf: (one: T, at: number) => string | undefined): string | undefined {
-  for (const [at, one] of list.entries()) {
-    const fault = faultOf(one, at);
+function firstOf<T>(list: readonly T[], faultOf: (item: T, at: number) => string | undefined): string | undefined {
+  for (const [at, entry] of list.entries()) {
+    const fault = faultOf(entry, at);
     if (fault !== undefined) return fault;
   }
   return undefined;

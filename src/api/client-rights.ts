@@ -1,4 +1,4 @@
-/** The rights of a RaftClient: those that it asks for, as far as its cluster allows them. Pure. */
+/** The rights of a RaftClient: those that it asks for, as far as its cluster allows them. */
 import type { RaftClient } from './client.ts';
 import type { RaftCluster } from './cluster.ts';
 
@@ -18,7 +18,10 @@ function overlapOf(a: Right, b: Right): Right[] {
   return [{ prefix: longer.prefix, permission: a.permission === 'Read' ? 'Read' : b.permission }];
 }
 
-/** The intersection, with each prefix once. It equals `asked` if nothing is refused, so that the role in the members stays as it is. */
+/**
+ * The intersection, with each prefix once. It equals `asked` if nothing is refused, so that the role in the members
+ * stays as it is.
+ */
 export function commonRights(wanted: readonly Right[], allowed: readonly Right[]): Right[] {
   const parts = wanted.flatMap((right) =>
     allowed.some((most) => covers(most, right)) ? [right] : allowed.flatMap((most) => overlapOf(right, most)),

@@ -39,8 +39,8 @@ import { allowedClients } from './client.ts';
 export type { EngineType } from './engine.ts';
 
 /**
- * Longest name of a cluster. It is the StatefulSet's name, the start of its Services' names and the value of a label, so
- * it is a DNS label that starts with a letter, with room for `-client` and the pods' ordinals and revision hashes.
+ * Longest name of a cluster. It is the StatefulSet's name, the start of its Services' names and the value of a label,
+ * so it is a DNS label that starts with a letter, with room for `-client` and the pods' ordinals and revision hashes.
  */
 export const maxClusterName = 40;
 export const clusterNamePattern = '^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$';
@@ -281,8 +281,8 @@ const oneHas = (field: string) => `has(self.spec.${field}) != has(oldSelf.spec.$
 const archive = 'self.spec.bootstrap.restore';
 
 /**
- * Fields that cannot change once the cluster holds data. Until then, users may correct a typo. These rules are at the root of
- * the object because they read its status: the API server checks them with the status from before the change.
+ * Fields that cannot change once the cluster holds data. Until then, users may correct a typo. These rules are at the
+ * root of the object because they read its status: the API server checks them with the status from before the change.
  */
 export const clusterChanges: readonly Rule[] = [
   {
@@ -317,8 +317,8 @@ export type RaftClusterSpec = NewClusterSpec & Pick<Written, 'bootstrap' | 'auto
 export type RaftCluster = Resource<'RaftCluster', RaftClusterSpec, RaftClusterStatus>;
 
 /**
- * A RaftCluster whose members this operator does not run. It lacks the fields by which members are created and changed, so the type checker
- * keeps it from code that does that.
+ * A RaftCluster whose members this operator does not run. It lacks the fields by which members are created and changed,
+ * so the type checker keeps it from code that does that.
  */
 export type ExternalCluster = Resource<
   'RaftCluster',

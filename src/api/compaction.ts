@@ -1,5 +1,6 @@
 /**
- * RaftCompaction: one run that deletes old revisions and frees their space. RaftCompactionPolicy: the schedule of such runs.
+ * RaftCompaction: one run that deletes old revisions and frees their space. RaftCompactionPolicy: the schedule of such
+ * runs.
  */
 import * as Type from 'typebox';
 import { conditions } from './conditions.ts';

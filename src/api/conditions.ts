@@ -116,21 +116,26 @@ export function isTrue(conditions: readonly Condition[] | undefined, type: strin
 }
 
 /**
- * Why an object is not as its spec says, by the rules of kstatus. Argo CD, Flux and other tools use them for kinds that they
- * do not know.
+ * Why an object is not as its spec says, by the rules of kstatus. Argo CD, Flux and other tools use them for kinds that
+ * they do not know.
  *
- * - `Reconciling`: the operator works on the object, or waits for something that can come by itself. These tools wait too.
+ * - `Reconciling`: the operator works on the object, or waits for something that can come by itself. These tools wait
+ *   too.
  * - `Stalled`: the object stays so until a user changes something, such as a spec that is refused. These tools call it
  *   failed.
  *
- * An object that is as its spec says has neither. `Ready` must not be False on such an object, or these tools wait for ever.
- * So an object that rests because its spec says so (hibernated, suspended) is `Ready`, with a reason that says it.
+ * An object that is as its spec says has neither. `Ready` must not be False on such an object, or these tools wait for
+ * ever. So an object that rests because its spec says so (hibernated, suspended) is `Ready`, with a reason that says
+ * it.
  */
 export interface Unfinished extends Explanation {
   readonly type: 'Reconciling' | 'Stalled';
 }
 
-/** Sets `unfinished` as the only condition of its kind, or removes both. If nothing changes, it returns the very same list. */
+/**
+ * Sets `unfinished` as the only condition of its kind, or removes both. If nothing changes, it returns the very same
+ * list.
+ */
 export function setUnfinished(
   conditions: readonly Condition[] | undefined,
   unfinished: Unfinished | undefined,
@@ -144,9 +149,9 @@ export function setUnfinished(
 }
 
 /**
- * The conditions of an object that runs once: `Complete`; as with Jobs, `Failed` too if the run has failed; and `Reconciling`
- * or `Stalled` until it is complete. These two repeat the cause from `Complete`, since Argo CD and Flux show no other
- * condition.
+ * The conditions of an object that runs once: `Complete`; as with Jobs, `Failed` too if the run has failed; and
+ * `Reconciling` or `Stalled` until it is complete. These two repeat the cause from `Complete`, since Argo CD and Flux
+ * show no other condition.
  */
 export function setRun(
   conditions: readonly Condition[] | undefined,

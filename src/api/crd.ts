@@ -1,4 +1,4 @@
-/** Turns a kind's schema into its CustomResourceDefinition, and that into the YAML that is checked in. Pure and deterministic. */
+/** Turns a kind's schema into its CustomResourceDefinition, and that into the YAML that is checked in. */
 import { stringify } from 'yaml';
 import { isObject } from './is-object.ts';
 import type { AnyKind } from './kinds.ts';
@@ -7,7 +7,9 @@ import { CHEAP_RULE, fillDefaults, TAKES } from './schema.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Replaces a pattern by a rule with a readable message. The status keeps its patterns, because users do not write it. */
+/**
+ * Replaces a pattern by a rule with a readable message. The status keeps its patterns, because users do not write it.
+ */
 function inWords(schema: Json, path: string): Json {
   const { [TAKES]: takes, [CHEAP_RULE]: cheap, ...plain } = schema;
   if (takes === undefined || !path.startsWith('spec')) return plain;
@@ -24,14 +26,18 @@ function described({ description, default: byDefault }: Json): string {
   return isSaid ? String(description) : `${description} Default: ${byDefault}.`;
 }
 
-/** What a list or a map holds. `kubectl explain` would print the description of a plain value below that of its field. */
+/**
+ * What a list or a map holds. `kubectl explain` would print the description of a plain value below that of its field.
+ */
 function inner(schema: unknown, path: string): unknown {
   const copy = structural(schema, path) as Record<string, unknown>;
   if (copy['type'] !== 'object') delete copy['description'];
   return copy;
 }
 
-/** A copy as a structural schema. A field with a default is not required, and the description comes first for readers. */
+/**
+ * A copy as a structural schema. A field with a default is not required, and the description comes first for readers.
+ */
 function structural(schema: unknown, path: string): unknown {
   if (!isObject(schema)) return schema;
   const { description, type, properties, required, items, additionalProperties, ...rest } = inWords(schema, path);
@@ -68,8 +74,8 @@ export interface CustomResourceDefinition {
 }
 
 /**
- * Annotation of a CRD: the number of its fields and enum values. A later version has more of them, never fewer, so the chart
- * can recognize a newer CRD and leave it in place.
+ * Annotation of a CRD: the number of its fields and enum values. A later version has more of them, never fewer, so the
+ * chart can recognize a newer CRD and leave it in place.
  */
 const EXTENT = 'raftsman.dev/extent';
 
@@ -77,7 +83,7 @@ function extentOf(schema: unknown): number {
   if (!isObject(schema)) return 0;
   const { properties = {}, items, additionalProperties, enum: words = [] } = schema;
   const inside = [...Object.values(properties as Json), items, additionalProperties];
-  return inside.reduce<number>((sum, one) => sum + extentOf(one), 1 + (words as readonly unknown[]).length);
+  return inside.reduce<number>((sum, part) => sum + extentOf(part), 1 + (words as readonly unknown[]).length);
 }
 
 export function customResourceDefinition(

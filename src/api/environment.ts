@@ -1,4 +1,7 @@
-/** Variables and volumes for the containers of a pod. The shapes are Kubernetes' own, as far as Pod Security `restricted` allows them. */
+/**
+ * Variables and volumes for the containers of a pod. The shapes are Kubernetes' own, as far as Pod Security
+ * `restricted` allows them.
+ */
 import * as Type from 'typebox';
 import {
   beginsWithNumber,
@@ -122,8 +125,8 @@ const itemsOf = (key: Type.TString) =>
 
 const items = itemsOf(dataKey('The key.'));
 /**
- * These items have no rule. They are in lists within lists within lists, so there may be very many, and the API server would
- * refuse the cost of a rule on each. It checks them in the pods.
+ * These items have no rule. They are in lists within lists within lists, so there may be very many, and the API server
+ * would refuse the cost of a rule on each. It checks them in the pods.
  */
 const projectedItems = itemsOf(text('The key.', 253));
 

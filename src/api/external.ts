@@ -9,20 +9,25 @@ export const CLUSTER_CREDENTIALS = 'raftsman.dev/cluster-credentials';
 export const products = ['Vault', 'Nomad', 'Consul'] as const;
 export type Product = (typeof products)[number];
 
-export const isProduct = (engine: string | undefined): engine is Product => products.some((one) => one === engine);
+export const isProduct = (engine: string | undefined): engine is Product =>
+  products.some((product) => product === engine);
 
 const OPENBAO = '+openbao';
 
-/** A version in `status.version` of a RaftCluster. OpenBao is marked with build metadata, as Vault Enterprise marks itself with `+ent`. */
+/**
+ * A version in `status.version` of a RaftCluster. OpenBao is marked with build metadata, as Vault Enterprise marks
+ * itself with `+ent`.
+ */
 export const markOpenBao = (version: string): string => `${version}${OPENBAO}`;
 
 /** The version as the product itself states it, and as the tags of its images have it. */
 export const unmarkVersion = (version: string): string => version.replaceAll(OPENBAO, '');
 
 /**
- * Whether the servers of a RaftCluster are OpenBao, by its status: `version` is `2.6.2+openbao`, also while no server answers.
- * With the status of one of its RaftSnapshots: whether OpenBao wrote that archive. Its `engineVersion` has no mark, since it is
- * stored as the tag of an image. OpenBao began with 2.0, so an archive of 1.x is from the Vault that the cluster was before.
+ * Whether the servers of a RaftCluster are OpenBao, by its status: `version` is `2.6.2+openbao`, also while no server
+ * answers. With the status of one of its RaftSnapshots: whether OpenBao wrote that archive. Its `engineVersion` has no
+ * mark, since it is stored as the tag of an image. OpenBao began with 2.0, so an archive of 1.x is from the Vault that
+ * the cluster was before.
  */
 export function isOpenBao(
   cluster: { readonly version?: string | undefined } | undefined,

@@ -1,6 +1,6 @@
 /**
  * Settings that have no effect beside the others of their object. The CRDs have always accepted them, so they are
- * reported and not refused. Pure.
+ * reported and not refused.
  */
 import { type AnyCluster, clusterSpec, isExternal, productOf } from './cluster.ts';
 import type { RaftCompactionPolicy } from './compaction.ts';
@@ -22,7 +22,7 @@ const read = (object: unknown, path: string): unknown => path.split('.').reduce(
 function listUnusual(path: string, value: unknown, ...usual: readonly unknown[]): string[] {
   if (isObject(value))
     return Object.entries(value).flatMap(([name, inner]) =>
-      listUnusual(`${path}.${name}`, inner, ...usual.map((one) => Object(one)[name])),
+      listUnusual(`${path}.${name}`, inner, ...usual.map((usualValue) => Object(usualValue)[name])),
     );
   return value === undefined || usual.includes(value) ? [] : [path];
 }

@@ -8,7 +8,9 @@ export const HOLD_DAYS = 30;
 export const MIN_DROPPED_KEYS = 10;
 export const DEFAULT_HOLD_PERCENT = 50;
 export const MAX_HOLDS = 3;
-/** A cluster that serves never has exactly the number of keys that it had. This share of the lost ones counts as all. */
+/**
+ * A cluster that serves never has exactly the number of keys that it had. This share of the lost ones counts as all.
+ */
 export const BACK_PERCENT = 90;
 
 export const holdBelowPercent = Type.Optional(

@@ -248,7 +248,8 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
     column(
       'Taken',
       'date',
-      // The first value counts. A copy has the time of its data in the annotation, and the time of copying in its status.
+      // The first value counts. A copy has the time of its data in the annotation, and the time of copying in its
+      // status.
       ".*['annotations.raftsman\\.dev/taken-at','completionTime']",
       'The time since the snapshot ended. For a copy: since its original ended.',
     ),

@@ -28,8 +28,8 @@ export interface ObjectMeta {
   readonly finalizers?: readonly string[];
   readonly ownerReferences?: readonly OwnerReference[];
   /**
-   * Why this operator does not know the whole spec (unknown-fields.ts). Nothing is deleted because of such a spec. Filled in when it
-   * is read, and never sent.
+   * Why this operator does not know the whole spec (unknown-fields.ts). Nothing is deleted because of such a spec.
+   * Filled in when it is read, and never sent.
    */
   readonly unknownFields?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * Why a key or an object is not put back, and what a preview warns of. A Job reports the word, and the operator, the web UI and the command lines
- * show its sentence. A sentence holds for one object and for many, and names none.
+ * Why a key or an object is not put back, and what a preview warns of. A Job reports the word, and the operator, the
+ * web UI and the command lines show its sentence. A sentence holds for one object and for many, and names none.
  */
 
 export const kmsAdvice =

@@ -1,4 +1,6 @@
-/** The fields of a RaftRestore that puts some keys, or objects of Kubernetes, back into a cluster that goes on serving. */
+/**
+ * The fields of a RaftRestore that puts some keys, or objects of Kubernetes, back into a cluster that goes on serving.
+ */
 import * as Type from 'typebox';
 import { maxClusterName } from './cluster.ts';
 import { choice, count, flag, listOf, nameOf, rules, spelled, text, time } from './schema.ts';

@@ -185,7 +185,10 @@ type Only<Given> = Given & {
   readonly [Other in Exclude<'cluster' | 'keys' | 'objects', keyof Given>]?: never;
 } & { readonly newCluster?: NewCluster };
 
-/** A stored RaftRestore may have `newCluster`, with the same name, beside another target. So it is accepted there, and ignored. */
+/**
+ * A stored RaftRestore may have `newCluster`, with the same name, beside another target. So it is accepted there, and
+ * ignored.
+ */
 const target = Type.Unsafe<
   | Only<{ readonly newCluster: NewCluster }>
   | Only<{ readonly cluster: Type.Static<typeof existingCluster> }>
@@ -214,7 +217,7 @@ const target = Type.Unsafe<
         {
           rule: [
             ...['cluster', 'keys', 'objects'].map(
-              (one) => `has(oldSelf.${one}) ? has(self.${one}) && self.${one} == oldSelf.${one} :`,
+              (target) => `has(oldSelf.${target}) ? has(self.${target}) && self.${target} == oldSelf.${target} :`,
             ),
             'self == oldSelf',
           ].join(' '),
@@ -258,7 +261,9 @@ export const restoreSpec = Type.Object(
 
 const revision = (description: string) => Type.Optional(count(description));
 
-/** What the controller of the cluster gives to the members (src/base/lineage.ts). RaftRecoveries want such data, too. */
+/**
+ * What the controller of the cluster gives to the members (src/base/lineage.ts). RaftRecoveries want such data, too.
+ */
 export const lineage = Type.Object(
   {
     number: integer('The number of the lineage.', { minimum: 2, maximum: 1_000_000 }),
@@ -527,7 +532,10 @@ export type RaftRestore = Resource<'RaftRestore', RaftRestoreSpec, RaftRestoreSt
 export const storeNameIn = ({ archive, newest, moment: found }: RaftRestoreSpec['source']): string | undefined =>
   archive?.storeName ?? newest?.storeName ?? found?.storeName;
 
-/** The namespace that a restore clones from. Undefined if it is its own. Otherwise no cluster beside the restore is its source, whatever its name. */
+/**
+ * The namespace that a restore clones from. Undefined if it is its own. Otherwise no cluster beside the restore is its
+ * source, whatever its name.
+ */
 export function otherNamespaceOf({ metadata, spec: { source } }: RaftRestore): string | undefined {
   const named = (source.moment ?? source.newest)?.namespace;
   return named === (metadata.namespace ?? 'default') ? undefined : named;
@@ -537,7 +545,10 @@ export function otherNamespaceOf({ metadata, spec: { source } }: RaftRestore): s
 export const qualifiedName = (source: Pick<MomentSpec, 'namespace' | 'clusterName'>): string =>
   source.namespace === undefined ? source.clusterName : `${source.namespace}/${source.clusterName}`;
 
-/** The store that a restore reads, with or without changes. Undefined if it is not known yet, or the data come from the members. */
+/**
+ * The store that a restore reads, with or without changes. Undefined if it is not known yet, or the data come from the
+ * members.
+ */
 export const storeNameOf = (archive: RaftRestoreStatus['archive']): string | undefined =>
   archive?.changes?.storeName ?? archive?.storeName;
 

@@ -4,18 +4,21 @@ import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
 import { choice, count, flag, integer, listOf, rules, spelled, text, time } from './schema.ts';
 
-/** Longest name of a policy. Its runs are named after it and the scheduled minute, and have to fit into `maxRunName`. */
+/**
+ * Longest name of a policy. Its runs are named after it and the scheduled minute, and have to fit into `maxRunName`.
+ */
 export const maxPolicyName = 43;
 
 /**
- * Five fields or a descriptor, checked loosely: the API server refuses a text that cannot be a schedule, with a message. The
- * controller checks whether each number is in range (`Ready=False`, reason `InvalidSchedule`).
+ * Five fields or a descriptor, checked loosely: the API server refuses a text that cannot be a schedule, with a
+ * message. The controller checks whether each number is in range (`Ready=False`, reason `InvalidSchedule`).
  */
 const field = '[0-9A-Za-z*?][0-9A-Za-z*?,/-]*';
 const schedulePattern = `^\\\\s*(${field}(\\\\s+${field}){4}|@(yearly|annually|monthly|weekly|daily|midnight|hourly))\\\\s*$`;
 
 /**
- * `what`: the beginning of the description, such as `When snapshots are taken`. `at`: where the fields are, such as `spec`.
+ * `what`: the beginning of the description, such as `When snapshots are taken`. `at`: where the fields are, such as
+ * `spec`.
  * `zoneAt`: where the time zone is.
  */
 export const cronFields = (what: string, at: string, zoneAt = at) => ({

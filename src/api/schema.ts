@@ -2,8 +2,8 @@
  * The pieces that every schema is built from. A schema is a TypeBox schema that holds, beside the type, what a
  * CustomResourceDefinition says of a field: its description, bounds, default and CEL rules.
  *
- * A field with a default is *required* in the TypeScript type, since the API server has filled it in before any program reads
- * it. It is *optional* in the CRD, so that users can leave it out.
+ * A field with a default is *required* in the TypeScript type, since the API server has filled it in before any program
+ * reads it. It is *optional* in the CRD, so that users can leave it out.
  */
 import * as Type from 'typebox';
 import { isObject } from './is-object.ts';
@@ -27,8 +27,8 @@ export const immutable = (path: string, advice: string): Rule => ({
 });
 
 /**
- * A pattern, with a sentence that says what it accepts. Without that, the API server would show users the expression. The
- * field needs a `maxLength`.
+ * A pattern, with a sentence that says what it accepts. Without that, the API server would show users the expression.
+ * The field needs a `maxLength`.
  */
 export const spelled = (pattern: string, takes: string) => ({ pattern, [TAKES]: takes });
 export const TAKES = 'x-takes';
@@ -158,9 +158,9 @@ type OneOf<Members extends Record<string, Type.TSchema>> = {
 }[keyof Members];
 
 /**
- * A union: exactly one of the members must be set. `path`: the name of the object that holds them, for messages. A CEL rule
- * checks this, and not `maxProperties`: with that, the API server would skip the rules, and say "must have at most 1 item"
- * without naming a field.
+ * A union: exactly one of the members must be set. `path`: the name of the object that holds them, for messages. A CEL
+ * rule checks this, and not `maxProperties`: with that, the API server would skip the rules, and say "must have at most
+ * 1 item" without naming a field.
  */
 export const exactlyOne = <Members extends Record<string, Type.TSchema>>(
   path: string,
@@ -185,8 +185,8 @@ export const exactlyOne = <Members extends Record<string, Type.TSchema>>(
 };
 
 /**
- * The schema without its transition rules, for a spec inside another object, as in a RaftRestore. The outer object has a rule
- * of its own if it is immutable.
+ * The schema without its transition rules, for a spec inside another object, as in a RaftRestore. The outer object has
+ * a rule of its own if it is immutable.
  */
 export function withoutTransitions<Schema extends Type.TSchema>(schema: Schema): Schema {
   const strip = (value: unknown): unknown => {
@@ -204,13 +204,15 @@ export function withoutTransitions<Schema extends Type.TSchema>(schema: Schema):
   return strip(schema) as Schema;
 }
 
-/** An object before its defaults are filled in. Only the schema knows which fields have one, so any may be missing here. */
+/**
+ * An object before its defaults are filled in. Only the schema knows which fields have one, so any may be missing here.
+ */
 export type AsWritten<Value> = { readonly [Field in keyof Value]?: AsWritten<Value[Field]> };
 
 /**
- * `value` with every missing field that has a default filled in, as the API server does it. A default applies where the field
- * is missing or null (no field is nullable), inside objects that exist, and inside defaults themselves. Values without a
- * schema stay. Pure: it modifies nothing, and shares what needs no change.
+ * `value` with every missing field that has a default filled in, as the API server does it. A default applies where the
+ * field is missing or null (no field is nullable), inside objects that exist, and inside defaults themselves. Values
+ * without a schema stay. It modifies nothing, and shares what needs no change.
  */
 export function fillDefaults(schema: unknown, value: unknown): unknown {
   if (!isObject(schema)) return value;

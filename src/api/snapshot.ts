@@ -12,8 +12,8 @@ import { snapshotVerification } from './verification.ts';
 export const maxRunName = 52;
 
 /**
- * The type of a snapshot's condition: what its store last said of the archive. A snapshot has it only while the archive is missing or cold,
- * or while the store refuses to tell.
+ * The type of a snapshot's condition: what its store last said of the archive. A snapshot has it only while the archive
+ * is missing or cold, or while the store refuses to tell.
  */
 export const STORED = 'Stored';
 /** The type of a condition that a snapshot has only while no encryption key opens its archive. Its store has it too. */

@@ -291,8 +291,8 @@ export type RaftSnapshotStore = Resource<'RaftSnapshotStore', RaftSnapshotStoreS
 export type PlaceKind = keyof typeof places;
 
 /**
- * Calls the case for the kind of place that a store names. Each kind has a case: when a kind is added, the type checker names
- * all code that must know it.
+ * Calls the case for the kind of place that a store names. Each kind has a case: when a kind is added, the type checker
+ * names all code that must know it.
  */
 export function byPlace<Spec extends { readonly [Kind in PlaceKind]?: unknown }, T>(
   spec: Spec,
@@ -303,7 +303,7 @@ export function byPlace<Spec extends { readonly [Kind in PlaceKind]?: unknown },
 }
 
 export function placeOf(spec: { readonly [Kind in PlaceKind]?: unknown }): PlaceKind {
-  const kind = (Object.keys(places) as PlaceKind[]).find((one) => spec[one] !== undefined);
+  const kind = (Object.keys(places) as PlaceKind[]).find((place) => spec[place] !== undefined);
   if (kind === undefined) throw new Error(`a store has one of ${Object.keys(places).join(', ')}`);
   return kind;
 }

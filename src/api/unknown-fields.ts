@@ -1,7 +1,7 @@
 /**
- * Finds the fields of an object's spec that this operator does not know. Either a newer version has them; or users have set
- * them, and Kubernetes has dropped them while CRDs of an older version were in force. It drops fields that the CRD lacks
- * without a word, but managedFields still name them. Pure.
+ * Finds the fields of an object's spec that this operator does not know. Either a newer version has them; or users have
+ * set them, and Kubernetes has dropped them while CRDs of an older version were in force. It drops fields that the CRD
+ * lacks without a word, but managedFields still name them.
  */
 
 import { isObject } from './is-object.ts';
@@ -43,13 +43,16 @@ export function describeUnknownFields(
 export const describeUnknownAt = ({ metadata }: Written, path: string): string | undefined =>
   metadata.unknownFields?.includes(path) ? metadata.unknownFields : undefined;
 
-/** The spec without the fields that this operator does not know. It is for the pods of Jobs, which would refuse those fields. */
+/**
+ * The spec without the fields that this operator does not know. It is for the pods of Jobs, which would refuse those
+ * fields.
+ */
 export function known<Spec>({ spec: schema }: AnyKind, spec: Spec): Spec {
   return knownOf(schema as Fields, spec) as Spec;
 }
 
 function knownOf(schema: Fields, value: unknown): unknown {
-  if (Array.isArray(value)) return schema.items ? value.map((one) => knownOf(schema.items!, one)) : value;
+  if (Array.isArray(value)) return schema.items ? value.map((item) => knownOf(schema.items!, item)) : value;
   if (!isObject(value)) return value;
   const left = Object.entries(value).flatMap(([name, inner]) => {
     const field = fieldOf(schema, name);
@@ -58,14 +61,14 @@ function knownOf(schema: Fields, value: unknown): unknown {
   return Object.fromEntries(left);
 }
 
-function listed(paths: readonly string[], one: string, several: string): string {
+function listed(paths: readonly string[], singular: string, several: string): string {
   const all = [...new Set(paths)];
-  return `${all.join(', ')} ${all.length === 1 ? one : several}`;
+  return `${all.join(', ')} ${all.length === 1 ? singular : several}`;
 }
 
 /** Fields, and values of an enum, that the schema does not have. */
 function unknownIn(schema: Fields, value: unknown, path: string): readonly string[] {
-  if (Array.isArray(value)) return schema.items ? value.flatMap((one) => unknownIn(schema.items!, one, path)) : [];
+  if (Array.isArray(value)) return schema.items ? value.flatMap((item) => unknownIn(schema.items!, item, path)) : [];
   if (!isObject(value)) return schema.enum && !schema.enum.includes(value) ? [`${path}: ${value}`] : [];
   return Object.entries(value).flatMap(([name, inner]) => {
     const field = fieldOf(schema, name);

@@ -1,4 +1,6 @@
-/** Verification of archives: `spec.verification` of a policy, and the results in the status of policies and snapshots. */
+/**
+ * Verification of archives: `spec.verification` of a policy, and the results in the status of policies and snapshots.
+ */
 import * as Type from 'typebox';
 import { type Condition, findCondition } from './conditions.ts';
 import { resources } from './pod.ts';
@@ -102,7 +104,7 @@ export const CHANGES_VERIFIED = 'ChangesVerified';
 export function findFailedVerification(conditions: readonly Condition[] | undefined): Condition | undefined {
   return ['Verified', CHANGES_VERIFIED]
     .map((type) => findCondition(conditions, type))
-    .find((one) => one?.status === 'False');
+    .find((condition) => condition?.status === 'False');
 }
 
 export const MAX_CAUSE = 2048;

@@ -1,4 +1,7 @@
-/** What embedded members report about the certificates of their clients. It has no counts or times, so a client's retry does not change it. */
+/**
+ * What embedded members report about the certificates of their clients. It has no counts or times, so a client's retry
+ * does not change it.
+ */
 
 export interface CertificateReport {
   /** Clients that are refused again and again. */
@@ -20,6 +23,6 @@ export function mergeReports(reports: readonly CertificateReport[]): Certificate
     reports.flatMap(({ refused }) => refused).map(({ address, reason }) => [cut(address), cut(reason)]),
   );
   const refused = firstOf(reasons.keys()).map((address) => ({ address, reason: reasons.get(address)! }));
-  const expiringUsers = firstOf(reports.flatMap((one) => one.expiringUsers).map(cut));
+  const expiringUsers = firstOf(reports.flatMap((report) => report.expiringUsers).map(cut));
   return refused.length + expiringUsers.length === 0 ? undefined : { refused, expiringUsers };
 }

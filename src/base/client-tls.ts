@@ -1,4 +1,7 @@
-/** The one TLS set-up for connections to etcd, to stores, and to Vault, Nomad and Consul. The same certificates mean the same to each. */
+/**
+ * The one TLS set-up for connections to etcd, to stores, and to Vault, Nomad and Consul. The same certificates mean the
+ * same to each.
+ */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';

@@ -44,8 +44,8 @@ export class ClockDifference {
   }
 
   /**
-   * The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. It moves far only once most answers
-   * say so, since one of several servers may have a wrong clock. `sentAt`: on the monotonic clock.
+   * The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. It moves far only
+   * once most answers say so, since one of several servers may have a wrong clock. `sentAt`: on the monotonic clock.
    */
   note(date: string | undefined, sentAt: number): void {
     const now = this.#clock.now();
@@ -65,7 +65,10 @@ export class ClockDifference {
     this.#origin = now - monotonic;
   }
 
-  /** A jump forward may also mean that the machine has slept. So it counts only as far as it corrects a clock that was behind. */
+  /**
+   * A jump forward may also mean that the machine has slept. So it counts only as far as it corrects a clock that was
+   * behind.
+   */
   #estimate(): number {
     return this.#aheadMs + Math.min(this.jumpMs, Math.max(0, -this.#aheadMs));
   }

@@ -15,7 +15,9 @@ export function correctClocks(difference: typeof correction): void {
   correction = difference;
 }
 
-/** Takes that correction back, for locks. They cannot be shortened, and a store checks only the clock of this machine. */
+/**
+ * Takes that correction back, for locks. They cannot be shortened, and a store checks only the clock of this machine.
+ */
 export const toMachineTime = (time: number): number => time + correction.aheadMs;
 
 const createClock = ({ keepsAlive }: { readonly keepsAlive: boolean }): Clock => ({

@@ -1,6 +1,7 @@
 /**
- * The words of cures that depend on the reader. The operator, its Jobs and `raftsman archive` share the code that reads stores. In
- * Kubernetes, the user edits a Secret or a spec. At a terminal, the user has a file and variables, and perhaps no Kubernetes.
+ * The words of cures that depend on the reader. The operator, its Jobs and `raftsman archive` share the code that reads
+ * stores. In Kubernetes, the user edits a Secret or a spec. At a terminal, the user has a file and variables, and
+ * perhaps no Kubernetes.
  */
 
 const s3Secret = 'the Secret that spec.s3.credentialsSecret names';

@@ -14,12 +14,12 @@ export function nearest(word: string, names: Iterable<string>): string | undefin
 }
 
 /** Letters put in, left out or exchanged (Levenshtein). */
-function changesBetween(one: string, other: string): number {
+function changesBetween(first: string, other: string): number {
   let row = Array.from({ length: other.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= one.length; i++) {
+  for (let i = 1; i <= first.length; i++) {
     const next = [i];
     for (let j = 1; j <= other.length; j++) {
-      const exchanged = row[j - 1]! + (one[i - 1] === other[j - 1] ? 0 : 1);
+      const exchanged = row[j - 1]! + (first[i - 1] === other[j - 1] ? 0 : 1);
       next.push(Math.min(exchanged, row[j]! + 1, next[j - 1]! + 1));
     }
     row = next;

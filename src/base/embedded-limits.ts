@@ -1,4 +1,4 @@
-/** The flags for which embedded members accept fewer values than etcd. Pure. */
+/** The flags for which embedded members accept fewer values than etcd. */
 
 /** etcd advises against more. Members send a request to each other in one piece, and heartbeats wait behind it. */
 export const MAX_REQUEST_BYTES = 10 * 1024 ** 2;

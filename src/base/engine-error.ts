@@ -6,13 +6,17 @@ export type EngineErrorCode =
   /** The member refused the call. A retry does not help. */
   | 'ENGINE_REFUSED'
   /**
-   * The member answers, and refuses us: its users are on and ours is missing or lacks rights, or it does not accept our certificate
-   * (`reason` is `tls` then). That says nothing about its health. A retry helps only after a person has given us access.
+   * The member answers, and refuses us: its users are on and ours is missing or lacks rights, or it does not accept our
+   * certificate (`reason` is `tls` then). That says nothing about its health. A retry helps only after a person has
+   * given us access.
    */
   | 'ENGINE_FORBIDDEN'
   /** The cluster refuses a change of members that could cost the quorum. Nothing was changed. */
   | 'ENGINE_UNSAFE'
-  /** The cluster is busy, such as with another change of members or move of the leader. Nothing was changed, and a retry helps. */
+  /**
+   * The cluster is busy, such as with another change of members or move of the leader. Nothing was changed, and a retry
+   * helps.
+   */
   | 'ENGINE_BUSY'
   | 'ENGINE_MEMBER_EXISTS'
   | 'ENGINE_MEMBER_NOT_FOUND'

@@ -5,7 +5,10 @@
 export interface Fingerprint {
   readonly revision: number;
   readonly keys: number;
-  /** Opaque; compared for equality only. The key-value engines give a SHA-256 over all keys with their values, in hexadecimal. */
+  /**
+   * Opaque; compared for equality only. The key-value engines give a SHA-256 over all keys with their values, in
+   * hexadecimal.
+   */
   readonly hash: string;
   /** Only if it was asked for: a digest of the same data that needs no sorting. */
   readonly sum?: string;

@@ -1,6 +1,7 @@
 /**
- * Which archives of a cluster hold a state that a restore has given up: one with writes that the restore took out. Revisions only grow, also
- * across restores (lineage.ts), so the revision of an archive tells its place in the cluster's past. Pure.
+ * Which archives of a cluster hold a state that a restore has given up: one with writes that the restore took out.
+ * Revisions only grow, also across restores (lineage.ts), so the revision of an archive tells its place in the
+ * cluster's past.
  */
 
 /** The restores that have replaced the data of a cluster. */
@@ -83,8 +84,8 @@ export const formatRestores = ({ since, all }: Restores): string =>
 export function parseRestores(text: string): Restores | undefined {
   if (!/^\d{1,16}(,[^,:]+:\d{1,16}:\d{1,16})+$/.test(text)) return undefined;
   const [since, ...each] = text.split(',');
-  const all = each.map((one) => {
-    const [name = '', restored, replaced] = one.split(':');
+  const all = each.map((entry) => {
+    const [name = '', restored, replaced] = entry.split(':');
     return { name, restored: Number(restored), replaced: Number(replaced) };
   });
   return { since: Number(since), all };

@@ -1,4 +1,7 @@
-/** The commands that add an encryption key to a Secret. Each is refused if the entry exists, so no advice ever overwrites a key. Pure. */
+/**
+ * The commands that add an encryption key to a Secret. Each is refused if the entry exists, so no advice ever
+ * overwrites a key.
+ */
 
 /** The names of a Secret's entries. Undefined if the Secret does not exist. */
 export type Entries = readonly string[] | undefined;

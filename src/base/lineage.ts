@@ -1,17 +1,22 @@
 /**
- * A lineage is the history that a member's data are of. Each cluster begins with lineage 1. The number grows by one whenever other data take
- * the place of a cluster's data, and no number is used twice. Members of two lineages have different ids, so they never exchange an entry.
+ * A lineage is the history that a member's data are of. Each cluster begins with lineage 1. The number grows by one
+ * whenever other data take the place of a cluster's data, and no number is used twice. Members of two lineages have
+ * different ids, so they never exchange an entry.
  */
 
 /** Which history the members' data are of, and where a member with older data gets them. */
 export interface Lineage {
   /** At least 2: a cluster of lineage 1 has no record. */
   readonly number: number;
-  /** The revision at which the new data begin. It is higher than any that clients have seen. A survivor may begin higher: `survivorRevision`. */
+  /**
+   * The revision at which the new data begin. It is higher than any that clients have seen. A survivor may begin
+   * higher: `survivorRevision`.
+   */
   readonly revision?: number;
   /**
-   * The index after which the log of an etcd begins: above every index of earlier lineages. etcd lets a call wait until its log reaches the index
-   * in the caller's token, so a client that signed in before would wait instead of signing in again. Absent: the log begins at its beginning.
+   * The index after which the log of an etcd begins: above every index of earlier lineages. etcd lets a call wait until
+   * its log reaches the index in the caller's token, so a client that signed in before would wait instead of signing in
+   * again. Absent: the log begins at its beginning.
    */
   readonly index?: number;
   /** The pods that begin it. Any other member joins them, as one without data does. */
@@ -19,8 +24,8 @@ export interface Lineage {
   /** Absent: members of this lineage exist already, and all others join them. */
   readonly origin?: LineageOrigin;
   /**
-   * Each member ends all leases in its new data before it serves. It deletes their keys after `revision`, at which the data are compared.
-   * It goes into the ids: see `beginnersTokenOf`.
+   * Each member ends all leases in its new data before it serves. It deletes their keys after `revision`, at which the
+   * data are compared. It goes into the ids: see `beginnersTokenOf`.
    */
   readonly endsLeases?: boolean;
   /** The same for the leases of at most so many seconds, in one revision. It does not go into the ids. */
@@ -36,7 +41,9 @@ export interface Lineage {
 /** What the operator decides once for a restore. */
 export type RestoreRules = Pick<Lineage, 'endsLeases' | 'endsLeasesUpTo' | 'marksEndedLeases' | 'keepsUsers'>;
 
-/** Only the rules, of a record that may come from anywhere. Their order is part of the stored hash of what members run. */
+/**
+ * Only the rules, of a record that may come from anywhere. Their order is part of the stored hash of what members run.
+ */
 export function pickRules(record: { readonly [Rule in keyof RestoreRules]?: unknown }): RestoreRules {
   const { endsLeases, endsLeasesUpTo, marksEndedLeases, keepsUsers } = record;
   return {
@@ -55,21 +62,28 @@ export type LineageOrigin =
   /** The member's own data of lineage `aside`, as they were at revision `until`. */
   | { readonly aside: number; readonly until: number }
   /**
-   * An archive, which is on the member's disk. `until`: its state at that revision; absent: all of it. `changes`: the folder of the archived
-   * changes that lead from the archive to `until`.
+   * An archive, which is on the member's disk. `until`: its state at that revision; absent: all of it. `changes`: the
+   * folder of the archived changes that lead from the archive to `until`.
    */
   | {
       readonly archive: { readonly key: string; readonly checksum?: string; readonly changes?: string };
       readonly until?: number;
     }
-  /** All that this member has, whether or not it was committed: a majority of its cluster is lost. `members` names it alone. */
+  /**
+   * All that this member has, whether or not it was committed: a majority of its cluster is lost. `members` names it
+   * alone.
+   */
   | { readonly survivor: string }
   /**
-   * The member's own data of lineage `untouched` as they are: with their ids, their log and their alarms. Nothing is copied, so this needs no
-   * room and no store. Every member that has these data takes them, however late it starts: `members` and `revision` are absent.
+   * The member's own data of lineage `untouched` as they are: with their ids, their log and their alarms. Nothing is
+   * copied, so this needs no room and no store. Every member that has these data takes them, however late it starts:
+   * `members` and `revision` are absent.
    */
   | { readonly untouched: number }
-  /** Nothing yet. Each of `members` says where its log ends, so that the operator can choose the survivor, and no member starts. */
+  /**
+   * Nothing yet. Each of `members` says where its log ends, so that the operator can choose the survivor, and no member
+   * starts.
+   */
   | { readonly logEnd: true };
 
 /** The variable that tells a member its cluster's lineage, as JSON. */
@@ -82,14 +96,17 @@ export const endLeasesVariable = 'RAFTSMAN_RESTORE_END_LEASES';
 export const endLeasesUpToVariable = 'RAFTSMAN_RESTORE_END_LEASES_UP_TO';
 /** The variable with the revision at which the members of a new cluster begin. */
 export const firstRevisionVariable = 'RAFTSMAN_RESTORE_REVISION';
-/** No program reads this variable. It is part of the stored hash of what members run, so without it they would be replaced. */
+/**
+ * No program reads this variable. It is part of the stored hash of what members run, so without it they would be
+ * replaced.
+ */
 export const keepAsideVariable = 'RAFTSMAN_KEEP_ASIDE_UNTIL';
 /** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. */
 export const keepAsideListVariable = 'RAFTSMAN_KEEP_ASIDE';
 
 /**
- * A member deletes the data of each lineage below `below` that is not in `keep`. So a record that is out of date never deletes data that were
- * put aside after it was written.
+ * A member deletes the data of each lineage below `below` that is not in `keep`. So a record that is out of date never
+ * deletes data that were put aside after it was written.
  */
 export interface KeepAside {
   readonly below: number;
@@ -104,12 +121,15 @@ export function keepAsideFrom(text: string): KeepAside | undefined {
 }
 
 /**
- * The id that no member has, for the alarm `CORRUPT`: between two lineages it keeps clients from writing. Real damage names a member. It is
- * `shut` in ASCII, in hexadecimal.
+ * The id that no member has, for the alarm `CORRUPT`: between two lineages it keeps clients from writing. Real damage
+ * names a member. It is `shut` in ASCII, in hexadecimal.
  */
 export const shutId = '73687574';
 
-/** Undefined if the text is no such record, or one that this version does not understand. Fields that it does not know do not matter. */
+/**
+ * Undefined if the text is no such record, or one that this version does not understand. Fields that it does not know
+ * do not matter.
+ */
 export function lineageFrom(text: string): Lineage | undefined {
   const record = objectIn(text);
   const { number, revision, index, members, origin } = record;
@@ -144,7 +164,10 @@ function originFrom(value: unknown): LineageOrigin | undefined {
 
 /** What a member says about its data when it ends at its start. */
 export type LastWords =
-  /** The last entry of its log, in which nothing is damaged. The best survivor has the highest lineage, then term, then index. */
+  /**
+   * The last entry of its log, in which nothing is damaged. The best survivor has the highest lineage, then term, then
+   * index.
+   */
   | { readonly logEnd: { readonly lineage: number; readonly term: number; readonly index: number } }
   /** `at`: the byte of the file at which the damage begins, where that is known. */
   | { readonly damage: { readonly file: string; readonly at?: number; readonly why: string } }
@@ -180,7 +203,10 @@ export function parseLastWords(log: string | undefined): LastWords | undefined {
   return old ? { old: { lineage: Number(old[1]), revision: Number(old[2]) } } : undefined;
 }
 
-/** Why a member does not start. `parseLineageAhead` reads these words, also those of other versions: they must not change. */
+/**
+ * Why a member does not start. `parseLineageAhead` reads these words, also those of other versions: they must not
+ * change.
+ */
 export const formatLineageAhead = (folder: string, found: number, wanted: number): string =>
   `the data in ${folder} are of lineage ${found}, and the cluster’s are said to be of lineage ${wanted}: nothing was changed. Its ConfigMap may come from a backup`;
 
@@ -208,29 +234,39 @@ export interface VolumeReport {
   readonly hashedShare?: number;
 }
 
-/** The users that a member's data had before the member first ran on them. Members that begin a lineage together must agree in this. */
+/**
+ * The users that a member's data had before the member first ran on them. Members that begin a lineage together must
+ * agree in this.
+ */
 export interface BegunWith {
   /** The lineage that began. */
   readonly lineage: number;
   /** It grows with each change of a user or a role. */
   readonly authRevision: number;
   readonly usersOn: boolean;
-  /** A checksum of what else can change in an etcd while clients are kept out: its version, a downgrade, and the time that leases have left. */
+  /**
+   * A checksum of what else can change in an etcd while clients are kept out: its version, a downgrade, and the time
+   * that leases have left.
+   */
   readonly rest?: number;
 }
 
-export const isSameBeginning = (one: BegunWith, other: BegunWith): boolean =>
-  compareBeginnings(one, other) === 0 && one.rest === other.rest;
+export const isSameBeginning = (beginning: BegunWith, other: BegunWith): boolean =>
+  compareBeginnings(beginning, other) === 0 && beginning.rest === other.rest;
 
-/** Above 0 if `one` has the later users. Turning users on does not raise the auth revision; turning them off does. */
-export const compareBeginnings = (one: BegunWith, other: BegunWith): number =>
-  one.authRevision - other.authRevision || Number(one.usersOn) - Number(other.usersOn);
+/**
+ * Above 0 if `beginning` has the later users. Turning users on does not raise the auth revision; turning them off does.
+ */
+export const compareBeginnings = (beginning: BegunWith, other: BegunWith): number =>
+  beginning.authRevision - other.authRevision || Number(beginning.usersOn) - Number(other.usersOn);
 
 const volumeLabel = 'VOLUME: ';
 /** A termination message holds 4096 bytes. */
 const MAX_ASIDE = 64;
 
-/** One line, which `volumeReportIn` reads. It goes before any last words, since `parseLastWords` reads the last line. */
+/**
+ * One line, which `volumeReportIn` reads. It goes before any last words, since `parseLastWords` reads the last line.
+ */
 export const describeVolume = (report: VolumeReport): string =>
   volumeLabel + JSON.stringify({ ...report, aside: report.aside.slice(-MAX_ASIDE) });
 
@@ -267,7 +303,9 @@ export function begunWithFrom(value: unknown): BegunWith | undefined {
   return isWhole ? { lineage, authRevision, usersOn, ...(isCount(rest, 0) && { rest }) } : undefined;
 }
 
-/** The lineage that a member's environment names; undefined: the first. Throws if this version does not understand it. */
+/**
+ * The lineage that a member's environment names; undefined: the first. Throws if this version does not understand it.
+ */
 export function wantedLineage(environment: Readonly<Record<string, string | undefined>>): Lineage | undefined {
   const text = environment[lineageVariable];
   if (text === undefined) return undefined;
@@ -288,8 +326,9 @@ export const tokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefi
   lineage === undefined ? token : `${token}/${lineage.number}`;
 
 /**
- * The token from which a member that begins a lineage derives its ids, which are stored. A member that has kept the leases has keys that
- * the others have deleted, and no hash at the first revision shows that. With other ids it never becomes their peer.
+ * The token from which a member that begins a lineage derives its ids, which are stored. A member that has kept the
+ * leases has keys that the others have deleted, and no hash at the first revision shows that. With other ids it never
+ * becomes their peer.
  */
 export const beginnersTokenOf = (token: string, { endsLeases, salt }: Lineage): string =>
   [token, ...(salt === undefined ? [] : [salt]), ...(endsLeases ? ['without-leases'] : [])].join('/');
@@ -319,14 +358,16 @@ const isOptional = <T>(value: unknown, is: (value: unknown) => value is T): valu
   value === undefined || is(value);
 
 /**
- * A restore raises the revision by this much: more than the old cluster can have written since the archive was taken. So a client that
- * watched the old cluster never takes one of its revisions for one of the new cluster. All engines with watches use the same number.
+ * A restore raises the revision by this much: more than the old cluster can have written since the archive was taken.
+ * So a client that watched the old cluster never takes one of its revisions for one of the new cluster. All engines
+ * with watches use the same number.
  */
 export const revisionStep = 1_000_000_000;
 
 /**
- * The revision of restored data, where clients know revisions up to `seen`. A client that watches from a higher revision than the cluster has
- * would wait without a word. So the revision is raised by as many steps as it takes to be half a step above `seen`.
+ * The revision of restored data, where clients know revisions up to `seen`. A client that watches from a higher
+ * revision than the cluster has would wait without a word. So the revision is raised by as many steps as it takes to be
+ * half a step above `seen`.
  */
 export function raisedAbove(revision: number, seen: number): number {
   const steps = Math.ceil((seen + revisionStep / 2 - revision) / revisionStep);
@@ -337,8 +378,9 @@ export function raisedAbove(revision: number, seen: number): number {
 const ENTRIES_PER_MS = 100;
 
 /**
- * The index at which the log of a restored etcd begins at this time: above that of every earlier cluster (see `Lineage.index`). No archive can
- * tell that index. Its cluster may have been restored again since, and so may the archive.
+ * The index at which the log of a restored etcd begins at this time: above that of every earlier cluster (see
+ * `Lineage.index`). No archive can tell that index. Its cluster may have been restored again since, and so may the
+ * archive.
  */
 export const indexAt = (timeMs: number): number => Math.floor(timeMs) * ENTRIES_PER_MS;
 
@@ -346,8 +388,8 @@ export const indexAt = (timeMs: number): number => Math.floor(timeMs) * ENTRIES_
 export const firstIndexVariable = 'RAFTSMAN_FIRST_INDEX';
 
 /**
- * The index for a lineage that begins at `revision`, where the log before it has reached `seen`. It is the revision wherever that is high
- * enough, as in the stored lineages that name no index.
+ * The index for a lineage that begins at `revision`, where the log before it has reached `seen`. It is the revision
+ * wherever that is high enough, as in the stored lineages that name no index.
  */
 export function raisedIndex(revision: number, seen: number | undefined, nowMs: number): number {
   const least = seen === undefined ? undefined : seen + 1000 * ENTRIES_PER_MS;
@@ -355,8 +397,9 @@ export function raisedIndex(revision: number, seen: number | undefined, nowMs: n
 }
 
 /**
- * The revision at which a survivor begins whose whole log leads to revision `own`. The operator has raised the last revision that it knew of to
- * `raised`. No status tells it of entries that are not committed, so the survivor adds the revisions that these have made.
+ * The revision at which a survivor begins whose whole log leads to revision `own`. The operator has raised the last
+ * revision that it knew of to `raised`. No status tells it of entries that are not committed, so the survivor adds the
+ * revisions that these have made.
  */
 export function survivorRevision(raised: number, own: number): number {
   const more = (((own - raised) % revisionStep) + revisionStep) % revisionStep;

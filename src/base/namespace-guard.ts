@@ -1,6 +1,7 @@
 /**
- * Keeps a copied pod away from its original. A tool such as Velero can create a pod again in another namespace, with the addresses,
- * certificates and data of the first. It creates pods before anything that the operator could act on, so each program checks this itself.
+ * Keeps a copied pod away from its original. A tool such as Velero can create a pod again in another namespace, with
+ * the addresses, certificates and data of the first. It creates pods before anything that the operator could act on, so
+ * each program checks this itself.
  */
 
 export const madeForVariable = 'RAFTSMAN_MADE_FOR_NAMESPACE';
@@ -11,7 +12,10 @@ export interface Misplaced {
   readonly message: string;
 }
 
-/** Why this process must end before it connects or writes. Undefined if it may run, as a process outside of a pod always may. */
+/**
+ * Why this process must end before it connects or writes. Undefined if it may run, as a process outside of a pod always
+ * may.
+ */
 export function findMisplaced(env: Readonly<Record<string, string | undefined>>): Misplaced | undefined {
   const { [madeForVariable]: madeFor, [runsInVariable]: runsIn } = env;
   if (!madeFor || !runsIn || madeFor === runsIn) return undefined;

@@ -1,4 +1,7 @@
-/** What a wiki, a chat or a password manager does to YAML that is copied out of it. A parser's own message would not name the cause. Pure. */
+/**
+ * What a wiki, a chat or a password manager does to YAML that is copied out of it. A parser's own message would not
+ * name the cause.
+ */
 
 const FENCE = /^(```|~~~)[\w-]*\s*$/;
 /** In the indentation, or as the space after a key or a dash. Within a value or a comment, it is the user's text. */

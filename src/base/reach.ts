@@ -5,8 +5,8 @@ import { keepAliveClock, pause } from './clock.ts';
 import { cureWords } from './cure-words.ts';
 
 /**
- * For this long, a new pod keeps trying servers that it has never reached. A network plugin admits a pod some seconds after its start, and a
- * service mesh or a cloud identity may be late too. Another pod would meet the same.
+ * For this long, a new pod keeps trying servers that it has never reached. A network plugin admits a pod some seconds
+ * after its start, and a service mesh or a cloud identity may be late too. Another pod would meet the same.
  */
 export const NEW_POD_MS = 60_000;
 

@@ -1,11 +1,14 @@
 /**
- * Returns memory to the system when a process is at rest. V8 keeps garbage while there is room. A process without work would
- * keep for good what its busiest minute took.
+ * Returns memory to the system when a process is at rest. V8 keeps garbage while there is room. A process without work
+ * would keep for good what its busiest minute took.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** The share of one processor up to which a process is at rest. Above it, V8 is left alone: saving memory would then slow clients down. */
+/**
+ * The share of one processor up to which a process is at rest. Above it, V8 is left alone: saving memory would then
+ * slow clients down.
+ */
 const restingShare = 0.1;
 /** After a shorter pause, a process keeps its memory: V8 would need many small collections to grow the heap again. */
 const restAfterMs = 10_000;
@@ -57,9 +60,9 @@ const collectorOf = (largestHeapBytes: number, withIdleCode: boolean): Collector
 });
 
 /**
- * The returned function compares how busy the process was since its last call. It tells V8 when a rest begins, and when work
- * does. At the first rest, it collects what the start has left: a process that has little to do makes too little garbage for
- * V8 to look.
+ * The returned function compares how busy the process was since its last call. It tells V8 when a rest begins, and when
+ * work does. At the first rest, it collects what the start has left: a process that has little to do makes too little
+ * garbage for V8 to look.
  */
 export function watchRest({ spent, now, setFlag, collect }: Collector): () => void {
   let resting = false;
@@ -86,11 +89,14 @@ export interface SpareMemoryOptions {
   /** A heap up to this size is collected at once when the process rests for the first time. */
   readonly largestHeapBytes: number;
   /**
-   * Also drops compiled code that only the start needed. Some of it is compiled again later, so this is not for processes with clients that
-   * wait.
+   * Also drops compiled code that only the start needed. Some of it is compiled again later, so this is not for
+   * processes with clients that wait.
    */
   readonly withIdleCode?: boolean;
-  /** How often to compare how busy the process was. Work that takes less than a tenth of this time does not end a rest. Default: 500. */
+  /**
+   * How often to compare how busy the process was. Work that takes less than a tenth of this time does not end a rest.
+   * Default: 500.
+   */
   readonly lookEveryMs?: number;
 }
 
@@ -106,17 +112,18 @@ export function spareMemoryAtRest({
 }
 
 /**
- * For processes that use many buffers, as for archives. Otherwise, V8 counts their bytes separately, and walks its heap for every
- * few megabytes, which takes a fifth of the CPU time. To be called once the program is loaded: V8 accepts compiled code only
- * with the flags that it was compiled with, and the image has one set of compiled code for all commands.
+ * For processes that use many buffers, as for archives. Otherwise, V8 counts their bytes separately, and walks its heap
+ * for every few megabytes, which takes a fifth of the CPU time. To be called once the program is loaded: V8 accepts
+ * compiled code only with the flags that it was compiled with, and the image has one set of compiled code for all
+ * commands.
  */
 export function collectLess(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
 
 /**
- * V8's last and largest compiler takes 5 MiB as soon as it has work. It pays where one function runs millions of times, and not in
- * processes that mostly wait, such as the operator.
+ * V8's last and largest compiler takes 5 MiB as soon as it has work. It pays where one function runs millions of times,
+ * and not in processes that mostly wait, such as the operator.
  */
 export function doWithoutLastCompiler(): void {
   setFlagsFromString('--no-turbofan');

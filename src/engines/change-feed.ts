@@ -29,7 +29,10 @@ export interface UsersStamp {
 export interface WatchOptions {
   /** The watch fails if the member is of another cluster. */
   readonly clusterId: string;
-  /** Lifts the limit of 64 MiB for one answer. etcd takes quadratic time to split an answer, so use it only after `ENGINE_TOO_LARGE`. */
+  /**
+   * Lifts the limit of 64 MiB for one answer. etcd takes quadratic time to split an answer, so use it only after
+   * `ENGINE_TOO_LARGE`.
+   */
   readonly inFragments: boolean;
   /** The revision `after` is the present one, and may be too large to fetch. */
   readonly isFromNow?: boolean;
@@ -39,8 +42,9 @@ export interface WatchOptions {
 
 export interface ChangeWatch {
   /**
-   * Each list has whole revisions that follow one another. An empty one shows only that the member is sending. It never ends but by an
-   * error: `CompactedError`, `ENGINE_TOO_LARGE`, or `ENGINE_UNAVAILABLE`, also when the member has lost its leader.
+   * Each list has whole revisions that follow one another. An empty one shows only that the member is sending. It never
+   * ends but by an error: `CompactedError`, `ENGINE_TOO_LARGE`, or `ENGINE_UNAVAILABLE`, also when the member has lost
+   * its leader.
    */
   readonly changes: AsyncIterable<readonly WatchedChange[]>;
   close(): void;
@@ -56,7 +60,9 @@ export interface ChangeFeed {
   /** Undefined if the member does not tell it to this user, or is no etcd. */
   readLog(timeoutMs: number): Promise<LogPosition | undefined>;
   readUsers(timeoutMs: number): Promise<UsersStamp>;
-  /** The key's record at a revision, or at the present one for 0. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
+  /**
+   * The key's record at a revision, or at the present one for 0. `ENGINE_REVISION_UNAVAILABLE` if that is compacted.
+   */
   readRecord(key: Uint8Array, revision: number, timeoutMs: number): Promise<Buffer | undefined>;
   /** For how many seconds the lease was granted. Undefined if it has ended. */
   readLease(id: bigint, timeoutMs: number): Promise<number | undefined>;

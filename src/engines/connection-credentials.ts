@@ -1,4 +1,4 @@
-/** Finds the certificates, the user and the tokens with which to connect to members, in several Secrets or folders. Pure. */
+/** Finds the certificates, the user and the tokens with which to connect to members, in several Secrets or folders. */
 import type { Endpoint } from './engine.ts';
 import type { ProductIdentity } from './products/product.ts';
 
@@ -21,7 +21,10 @@ export const textOf = (bytes: Uint8Array | undefined) =>
 
 export const has = (given: Given, key: CredentialKey): boolean => textOf(given[key]) !== '';
 
-/** The first that has all of `keys`. So a certificate and its key, or a user and its password, never come from different Secrets. */
+/**
+ * The first that has all of `keys`. So a certificate and its key, or a user and its password, never come from different
+ * Secrets.
+ */
 export const firstWith = <One extends Given>(all: readonly One[], ...keys: readonly CredentialKey[]): One | undefined =>
   all.find((given) => keys.every((key) => has(given, key)));
 

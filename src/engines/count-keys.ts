@@ -14,8 +14,8 @@ export async function countKeys(
   const client = new EtcdClient({ endpoints: [url], tls, user });
   try {
     const counts: number[] = [];
-    for (const one of wanted) {
-      const { count } = await client.range({ ...rangeOf(one), countOnly: true }, { signal, deadlineMs });
+    for (const range of wanted) {
+      const { count } = await client.range({ ...rangeOf(range), countOnly: true }, { signal, deadlineMs });
       counts.push(Number(count));
     }
     return counts;

@@ -1,6 +1,6 @@
 /**
- * A digest over all live keys of one member at one revision. etcd's own hash covers the history, which a restore does not keep; this one is
- * equal before and after. Memory is bounded, however large keys and values are together.
+ * A digest over all live keys of one member at one revision. etcd's own hash covers the history, which a restore does
+ * not keep; this one is equal before and after. Memory is bounded, however large keys and values are together.
  */
 
 import { KeyHash } from '../archives/format/key-hash.ts';
@@ -21,9 +21,9 @@ const valuesBytes = 1024 * 1024;
 type Limits = Parameters<EtcdClient['range']>[1];
 
 /**
- * Reads each key once. For each answer etcd counts all keys in the rest of the range, so short pages of everything would
- * take quadratic time. So a range has only keys that begin with the same `bits` as its first one, or nearly. That number
- * rises if a range has many keys, and falls if it has few.
+ * Reads each key once. For each answer etcd counts all keys in the rest of the range, so short pages of everything
+ * would take quadratic time. So a range has only keys that begin with the same `bits` as its first one, or nearly. That
+ * number rises if a range has many keys, and falls if it has few.
  */
 export async function digestKeys(
   client: Pick<EtcdClient, 'range' | 'status'>,

@@ -7,7 +7,10 @@ import { socketFileIn } from '../etcd/endpoint.ts';
 import { accessIn, credentialKeys, type Given, productKeys, textOf } from './connection-credentials.ts';
 import type { Endpoint } from './engine.ts';
 
-/** `URL[,URL…]` as in etcdctl's `--endpoints`; a bare `host:port` means http, and `unix:///path` is a socket of this machine. */
+/**
+ * `URL[,URL…]` as in etcdctl's `--endpoints`; a bare `host:port` means http, and `unix:///path` is a socket of this
+ * machine.
+ */
 export function parseEndpoints(text: string): Endpoint[] {
   const urls = text
     .split(',')
@@ -23,8 +26,8 @@ export function parseEndpoints(text: string): Endpoint[] {
 }
 
 /**
- * Adds the client's certificate and the CA that it trusts, from the files that Kubernetes makes of a Secret. `folders` is one folder, or
- * several separated by commas: the first with a certificate counts.
+ * Adds the client's certificate and the CA that it trusts, from the files that Kubernetes makes of a Secret. `folders`
+ * is one folder, or several separated by commas: the first with a certificate counts.
  */
 export async function withCertificates(
   endpoints: readonly Endpoint[],
@@ -43,7 +46,10 @@ export async function withCertificates(
   return endpoints.map(({ url }) => ({ url, tls: { ca: ca!, cert: cert!, key: key! } }));
 }
 
-/** Adds the certificates, and the user with a password, that are in `folders`, separated by commas. The first of each counts. */
+/**
+ * Adds the certificates, and the user with a password, that are in `folders`, separated by commas. The first of each
+ * counts.
+ */
 export async function withCredentials(
   endpoints: readonly Endpoint[],
   folders: string | undefined,

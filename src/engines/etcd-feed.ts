@@ -1,4 +1,7 @@
-/** `ChangeFeed` of a member that speaks etcd's protocol. It has connections of its own: after a failure, the next feed begins afresh. */
+/**
+ * `ChangeFeed` of a member that speaks etcd's protocol. It has connections of its own: after a failure, the next feed
+ * begins afresh.
+ */
 import { setMaxListeners } from 'node:events';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
@@ -84,8 +87,8 @@ export class EtcdFeed implements ChangeFeed {
   }
 
   /**
-   * Begins with the revision `after` itself, and leaves that out. So no revision counts at which the history was compacted: up to 3.5.17,
-   * etcd sends that one without its deletions.
+   * Begins with the revision `after` itself, and leaves that out. So no revision counts at which the history was
+   * compacted: up to 3.5.17, etcd sends that one without its deletions.
    */
   async watch(after: number, { clusterId, inFragments, isFromNow, timeoutMs }: WatchOptions): Promise<ChangeWatch> {
     const startRevision = isFromNow ? after + 1 : Math.max(1, after);

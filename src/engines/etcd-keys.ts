@@ -19,7 +19,10 @@ const callMs = 15_000;
 const patienceMs = 60_000;
 const pauseMs = 200;
 
-/** A member holds a whole page in memory. But for each page etcd counts all keys after it, so short pages take quadratic time. */
+/**
+ * A member holds a whole page in memory. But for each page etcd counts all keys after it, so short pages take quadratic
+ * time.
+ */
 const page = { first: 128, max: 2_000, bytes: 4 * 1024 * 1024 };
 
 const oversized: readonly EtcdErrorCode[] = [
@@ -28,7 +31,10 @@ const oversized: readonly EtcdErrorCode[] = [
   'ETCD_ANSWER_TOO_LARGE',
 ];
 
-/** It names no key, so it needs no right. Inside another transaction it goes through Raft, so the answer is linearizable. */
+/**
+ * It names no key, so it needs no right. Inside another transaction it goes through Raft, so the answer is
+ * linearizable.
+ */
 const emptyTransaction: RequestOp = {
   request: { $case: 'requestTxn', value: { compare: [], success: [], failure: [] } },
 };
@@ -79,7 +85,7 @@ export class EtcdKeys implements LiveKeys {
         continue;
       }
       const { kvs, more, header } = answer;
-      for (const one of kvs) yield toStoredKey(one);
+      for (const record of kvs) yield toStoredKey(record);
       if (!more) return;
       const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       request = {

@@ -179,9 +179,9 @@ export abstract class EtcdProtocol implements Engine {
   }
 
   /**
-   * The member's own view of the list, which it tells without a leader. Changes of the list are entries in the log, so the list is read
-   * again only when the member has applied something since. It is also read again while the member lacks entries: those may come as a
-   * snapshot, and etcd does not report a snapshot as applied.
+   * The member's own view of the list, which it tells without a leader. Changes of the list are entries in the log, so
+   * the list is read again only when the member has applied something since. It is also read again while the member
+   * lacks entries: those may come as a snapshot, and etcd does not report a snapshot as applied.
    */
   async #listed(client: EtcdClient, status: StatusResponse, limits: Limits): Promise<MemberList> {
     const { clusterId, memberId } = status.header ?? {};
@@ -253,7 +253,8 @@ export abstract class EtcdProtocol implements Engine {
       try {
         await client.call(methods.downgrade, { action: downgradeActions[action], version }, limits);
       } catch (error) {
-        // It is no failure when there is no downgrade to cancel. etcd 3.5 reports that as an error, later versions do not.
+        // It is no failure when there is no downgrade to cancel. etcd 3.5 reports that as an error, later versions do
+        // not.
         if (!(action === 'cancel' && error instanceof EtcdError && error.code === 'ETCD_NO_DOWNGRADE')) throw error;
       }
     });

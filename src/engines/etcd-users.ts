@@ -1,4 +1,7 @@
-/** Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called again. */
+/**
+ * Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called
+ * again.
+ */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { EngineError } from '../base/engine-error.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
@@ -29,7 +32,8 @@ export class EtcdUsers implements EngineUsers {
   }
 
   greet(endpoints: readonly Endpoint[], options: CallOptions = {}): Promise<void> {
-    // The cheapest request for which etcd checks rights: it counts one key that does not exist, in the member's own state.
+    // The cheapest request for which etcd checks rights: it counts one key that does not exist, in the member's own
+    // state.
     const request = { key: Buffer.from('raftsman/greeting'), countOnly: true, serializable: true };
     return this.#call(endpoints, options, async (client, limits) => {
       await client.range(request, limits);
@@ -146,7 +150,7 @@ export class EtcdUsers implements EngineUsers {
         await once(client, authMethods.userAdd, user, 'ETCD_USER_EXISTS', limits);
         return { roles: [] as string[] };
       });
-      for (const role of roles.filter((one) => one !== name))
+      for (const role of roles.filter((other) => other !== name))
         await once(client, authMethods.userRevokeRole, { name, role }, 'ETCD_ROLE_NOT_GRANTED', limits);
       if (!roles.includes(name)) await once(client, authMethods.roleAdd, { name }, 'ETCD_ROLE_EXISTS', limits);
       const { perm: held } = await client.call(authMethods.roleGet, { role: name }, limits);
@@ -156,9 +160,11 @@ export class EtcdUsers implements EngineUsers {
         .map(toPermission);
       // New rights first, so that a client never lacks one that it keeps. A grant replaces that of the same range.
       for (const perm of wanted)
-        if (!held.some((one) => isSameRange(one, perm) && one.permType === perm.permType))
+        if (!held.some((permission) => isSameRange(permission, perm) && permission.permType === perm.permType))
           await client.call(authMethods.roleGrantPermission, { name, perm }, limits);
-      for (const { key, rangeEnd } of held.filter((one) => !wanted.some((perm) => isSameRange(one, perm))))
+      for (const { key, rangeEnd } of held.filter(
+        (permission) => !wanted.some((perm) => isSameRange(permission, perm)),
+      ))
         await once(
           client,
           authMethods.roleRevokePermission,
@@ -204,11 +210,11 @@ export class EtcdUsers implements EngineUsers {
     return this.#call(endpoints, options, async (client, limits) => {
       const held = await readNotes(client, role, limits);
       if (held.length === 0) await once(client, authMethods.roleAdd, { name: role }, 'ETCD_ROLE_EXISTS', limits);
-      for (const note of notes.filter((one) => !held.includes(one))) {
+      for (const note of notes.filter((wanted) => !held.includes(wanted))) {
         const perm = { ...keyOf(note), permType: Permission_Type.READ };
         await client.call(authMethods.roleGrantPermission, { name: role, perm }, limits);
       }
-      for (const note of held.filter((one) => !notes.includes(one)))
+      for (const note of held.filter((existing) => !notes.includes(existing)))
         await once(
           client,
           authMethods.roleRevokePermission,

@@ -38,7 +38,10 @@ export interface QuotaUsage {
   readonly usedBytes: number | undefined;
 }
 
-/** When a member goes away, calls are repeated with the others for up to a minute. Every call rejects with an `EngineError`. */
+/**
+ * When a member goes away, calls are repeated with the others for up to a minute. Every call rejects with an
+ * `EngineError`.
+ */
 export interface LiveKeys {
   /** Linearizable. */
   revision(): Promise<number>;
@@ -46,8 +49,9 @@ export interface LiveKeys {
   /** In the order of keys, in pages, and all at one revision. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   read(range: KeyRange, options?: ReadOptions): AsyncIterable<StoredKey>;
   /**
-   * One transaction, in which each change has its own condition. If an answer is lost, the transaction is repeated. So what is there
-   * `instead` may be our own value. `ENGINE_TOO_LARGE`: send fewer changes. `ENGINE_NOT_WRITABLE`: the cluster has an alarm.
+   * One transaction, in which each change has its own condition. If an answer is lost, the transaction is repeated. So
+   * what is there `instead` may be our own value. `ENGINE_TOO_LARGE`: send fewer changes. `ENGINE_NOT_WRITABLE`: the
+   * cluster has an alarm.
    */
   change(changes: readonly KeyChange[]): Promise<Changed>;
 }

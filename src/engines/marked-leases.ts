@@ -1,4 +1,6 @@
-/** Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts). */
+/**
+ * Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts).
+ */
 import { findMarked, markOf } from '../archives/format/changed-leases.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';

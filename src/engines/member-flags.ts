@@ -1,4 +1,4 @@
-/** The flags and variables that tell members of both engines who and where they are. Both engines use etcd's names. Pure. */
+/** The flags and variables that tell members of both engines who and where they are. Both engines use etcd's names. */
 import { keepAsideFrom, lineageFrom, tokenOf } from '../base/lineage.ts';
 import type { Container } from '../kube/shapes.ts';
 import { emptyBeginKey, keepAsideKey, keepAsideListKey } from './member-containers.ts';

@@ -1,4 +1,4 @@
-/** Explains why members with users refuse a request, and names the command that grants the right. Pure. */
+/** Explains why members with users refuse a request, and names the command that grants the right. */
 import { X509Certificate } from 'node:crypto';
 import { EngineError, NotAllowedError } from '../base/engine-error.ts';
 import { EtcdError } from '../etcd/errors.ts';
@@ -22,7 +22,8 @@ export const lettingIn = (user: string): string =>
 const SECRETS = 'a Secret of spec.external.secretNames';
 
 /**
- * Explains to people why the members refused us. Returns any other error unchanged. `what`: what was to be done, such as `take snapshots`.
+ * Explains to people why the members refused us. Returns any other error unchanged. `what`: what was to be done, such
+ * as `take snapshots`.
  */
 export function whoIsRefused(error: unknown, what: string, { tls, user }: Access = {}): unknown {
   if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN' || error instanceof NotAllowedError)

@@ -1,4 +1,4 @@
-/** Flags that `spec.engine.flags` may not have, by etcd's names: the operator sets them itself, or they lose data. Pure. */
+/** Flags that `spec.engine.flags` may not have, by etcd's names: the operator sets them itself, or they lose data. */
 import type { EngineType } from '../api/cluster.ts';
 
 /** The field to use instead, if there is one. TYPE stands for the engine's own settings. */

@@ -89,7 +89,10 @@ export interface StoredConfig {
   /** Absent if there is none, or none that this version understands. */
   readonly lineage?: Lineage;
   readonly keepAside?: KeepAside;
-  /** A stored ConfigMap may have this in place of `keepAside`: until when all data of earlier lineages are kept. RFC 3339. */
+  /**
+   * A stored ConfigMap may have this in place of `keepAside`: until when all data of earlier lineages are kept. RFC
+   * 3339.
+   */
   readonly keepAsideUntil?: string;
 }
 
@@ -98,8 +101,9 @@ export interface MemberParts {
   /** The member's container, without what `restore` adds. */
   readonly container: ContainerWith<'args'>;
   /**
-   * More arguments and variables for that container. They alone are no reason to replace a member: it gets them when it is replaced for
-   * another reason. Variables that the container already has do not change. A flag replaces one of the same name.
+   * More arguments and variables for that container. They alone are no reason to replace a member: it gets them when it
+   * is replaced for another reason. Variables that the container already has do not change. A flag replaces one of the
+   * same name.
    */
   readonly late: {
     readonly args: readonly string[];
@@ -121,8 +125,8 @@ export type VersionChange =
   | { readonly kind: 'same' }
   | { readonly kind: 'patch' | 'minor' }
   /**
-   * To the previous minor version, `to`, such as `3.6`. All members first convert their data to its format: see Engine.downgrade. A member
-   * of the older version can start only after every status reports that format.
+   * To the previous minor version, `to`, such as `3.6`. All members first convert their data to its format: see
+   * Engine.downgrade. A member of the older version can start only after every status reports that format.
    */
   | { readonly kind: 'downgrade'; readonly to: string }
   /** Members do not tell their release: only their image does. */
@@ -135,17 +139,24 @@ export interface Crash {
   /** One line for people. */
   readonly text: string;
   /**
-   * Why the member cannot start again as it is. lost: its data are gone. empty: its disk holds nothing, and no other member could say
-   * whether it ever did. corrupt: its data cannot be used. removed: the cluster has removed this member.
+   * Why the member cannot start again as it is. lost: its data are gone. empty: its disk holds nothing, and no other
+   * member could say whether it ever did. corrupt: its data cannot be used. removed: the cluster has removed this
+   * member.
    */
   readonly verdict?: 'lost' | 'empty' | 'corrupt' | 'removed';
-  /** It ended as a removed member does. But it ends in the same way when Kubernetes stops it, so this alone proves nothing. */
+  /**
+   * It ended as a removed member does. But it ends in the same way when Kubernetes stops it, so this alone proves
+   * nothing.
+   */
   readonly mayBeRemoved?: boolean;
   /** The last words do not tell why it ended, but the disk may. The init container examines the disk. */
   readonly unexplained?: boolean;
   /** It could not write, because its volume is mounted read-only. */
   readonly isReadOnly?: boolean;
-  /** Its committed entries contradict its leader's. This is no verdict: its disk may have the only copy of acknowledged writes. */
+  /**
+   * Its committed entries contradict its leader's. This is no verdict: its disk may have the only copy of acknowledged
+   * writes.
+   */
   readonly isDiverged?: boolean;
 }
 
@@ -162,9 +173,14 @@ export interface EngineProfile {
   image(engine: RaftClusterSpec['engine'], settings: EngineSettings): string;
   /** The problems of the spec for this engine that the API server could not see, one sentence each. */
   problems(engine: RaftClusterSpec['engine']): readonly string[];
-  /** Warnings about a spec that members can run, one sentence each: a field has no effect, or the release has a known fault. */
+  /**
+   * Warnings about a spec that members can run, one sentence each: a field has no effect, or the release has a known
+   * fault.
+   */
   warnings(engine: RaftClusterSpec['engine']): readonly string[];
-  /** The known fault of a release that members run, and what to do: a text for people. `users`: whether users are on. */
+  /**
+   * The known fault of a release that members run, and what to do: a text for people. `users`: whether users are on.
+   */
   faultIn(release: string, users: boolean): string | undefined;
   /**
    * Whether a member of version `from` may run `to`. `running`: the versions of all members, where they differ: as long
@@ -172,39 +188,43 @@ export interface EngineProfile {
    */
   versionChange(from: string, to: string, running?: readonly string[]): VersionChange;
   /**
-   * The version for a cluster that is restored from an archive of members of version `archived`, when its spec names neither version nor
-   * image. Undefined: the default.
+   * The version for a cluster that is restored from an archive of members of version `archived`, when its spec names
+   * neither version nor image. Undefined: the default.
    */
   restoredVersion(archived: string): string | undefined;
-  /** Why members of version `target` cannot start with data of members of version `archived`, and what to do: for people. */
+  /**
+   * Why members of version `target` cannot start with data of members of version `archived`, and what to do: for
+   * people.
+   */
   cannotRestore(archived: string, target: string): string | undefined;
   member(input: MemberInput): MemberParts;
   /** Whether the container that `member` once made serves clients without TLS. */
   speaksPlainText(container: Pick<Container, 'args'>): boolean;
   /**
-   * The data of the cluster's ConfigMap, in the engine's own words. Members read it through their environment, so that a restarted
-   * container sees new values although its pod stays as it is.
+   * The data of the cluster's ConfigMap, in the engine's own words. Members read it through their environment, so that
+   * a restarted container sees new values although its pod stays as it is.
    */
   writeConfig(config: ClusterConfig): Readonly<Record<string, string>>;
   readConfig(data: Readonly<Record<string, string>>): StoredConfig;
   /** Whether running members reload the CAs that they trust. Members of every engine reload their own certificates. */
   readonly reloadsTrust: boolean;
   /**
-   * Whether the survivor of a lost majority needs a start of its own to apply its log. Before its next start, it then compares its new data
-   * with the old ones on its disk. Otherwise one start does all, and the operator compares the data.
+   * Whether the survivor of a lost majority needs a start of its own to apply its log. Before its next start, it then
+   * compares its new data with the old ones on its disk. Otherwise one start does all, and the operator compares the
+   * data.
    */
   readonly appliesLogFirst: boolean;
   /**
-   * How many learners a cluster may have at once when all its members run this version. Each member checks the limit when it applies a
-   * change of members, so that all must have the same one.
+   * How many learners a cluster may have at once when all its members run this version. Each member checks the limit
+   * when it applies a change of members, so that all must have the same one.
    */
   maxLearners(version: string): number;
   /** The size of a member that its quota limits. */
   readonly quotaBounds: 'sizeBytes' | 'sizeInUseBytes';
   /**
-   * The free bytes that a member's volume needs to make and start the data of a new lineage. `sizeBytes`: the size of the state that they are
-   * made of, as `MemberStatus.sizeBytes` or an archive's facts give it. A state of the embedded engine grows when it becomes one of etcd, mostly to
-   * less than twice its size: that is not counted here.
+   * The free bytes that a member's volume needs to make and start the data of a new lineage. `sizeBytes`: the size of
+   * the state that they are made of, as `MemberStatus.sizeBytes` or an archive's facts give it. A state of the embedded
+   * engine grows when it becomes one of etcd, mostly to less than twice its size: that is not counted here.
    */
   bytesToRenew(sizeBytes: number, fromArchive: boolean): number;
   /**
@@ -222,11 +242,13 @@ export interface EngineProfile {
       valueBytes: number,
     ): { readonly entries: number; readonly memoryBytes: number; readonly diskBytes: number };
   };
-  /** The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision. */
+  /**
+   * The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision.
+   */
   restoredRevision(archive: number): number;
   /**
-   * The hash that members give at the revision `raised`, where their data were taken back, and everything before it is compacted. `records`:
-   * the `recordsHash` of the state that they were made of.
+   * The hash that members give at the revision `raised`, where their data were taken back, and everything before it is
+   * compacted. `records`: the `recordsHash` of the state that they were made of.
    */
   raisedHash(records: number, raised: number): number;
   /** Reads why a container ended. `message`: its termination message or the end of its log. */

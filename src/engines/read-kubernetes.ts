@@ -7,7 +7,10 @@ import type { Endpoint } from './engine.ts';
 
 const deadlineMs = 2_000;
 
-/** Only below the usual prefixes. Undefined if the member does not tell in time, or may not: the archives have the answer too. */
+/**
+ * Only below the usual prefixes. Undefined if the member does not tell in time, or may not: the archives have the
+ * answer too.
+ */
 export async function readKubernetes(
   { url, tls = {}, user }: Endpoint,
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** Recognizes a crash on a volume that has turned read-only. Pure. */
+/** Recognizes a crash on a volume that has turned read-only. */
 import type { Crash } from './profile.ts';
 
 /** Such data may be good, whatever the member has concluded. A member with corrupt data would lose its disk. */

@@ -1,6 +1,6 @@
 /**
- * The register of engines: the only file that knows them all. A new engine needs a folder beside `embedded` and `etcd`, its name in
- * `api/engine.ts`, and its entries here and in `state-forms.ts`.
+ * The register of engines: the only file that knows them all. A new engine needs a folder beside `embedded` and `etcd`,
+ * its name in `api/engine.ts`, and its entries here and in `state-forms.ts`.
  */
 import type { EngineType } from '../api/engine.ts';
 import { EmbeddedEngine } from './embedded/embedded-engine.ts';

@@ -33,7 +33,9 @@ export interface SnapshotArchive extends ArchiveWriting {
 
 /** How long a member may take to tell its revision, in milliseconds. */
 const lookMs = 2_000;
-/** How many revisions a member may be behind the others. They are asked at the same time, and clients write meanwhile. */
+/**
+ * How many revisions a member may be behind the others. They are asked at the same time, and clients write meanwhile.
+ */
 const nearRevisions = 1_000;
 
 /** Errors that are no member's fault: the next member would give the same one. */
@@ -45,7 +47,9 @@ export interface AnyMemberOptions {
   readonly onNext?: (error: EngineError) => void;
 }
 
-/** Passes one member's archive to `keep`, which must undo its work when `chunks` fail: then the next member is asked. */
+/**
+ * Passes one member's archive to `keep`, which must undo its work when `chunks` fail: then the next member is asked.
+ */
 export function archiveOfAny<T>(
   engine: Engine,
   endpoints: readonly Endpoint[],
@@ -63,8 +67,8 @@ export function archiveOfAny<T>(
 }
 
 /**
- * Asks one member. When it cannot be reached, goes away, refuses or sends damaged data, the next one is asked. Members that are behind are
- * asked last.
+ * Asks one member. When it cannot be reached, goes away, refuses or sends damaged data, the next one is asked. Members
+ * that are behind are asked last.
  */
 export async function ofAnyMember<T>(
   engine: Engine,
@@ -90,8 +94,8 @@ export async function ofAnyMember<T>(
 }
 
 /**
- * Puts members that are behind last: a member that is cut off from the others sends a snapshot without an error, but of old data. A member
- * that does not answer keeps its place. The reason shows when it is asked for a snapshot.
+ * Puts members that are behind last: a member that is cut off from the others sends a snapshot without an error, but of
+ * old data. A member that does not answer keeps its place. The reason shows when it is asked for a snapshot.
  */
 async function currentFirst(
   engine: Engine,
@@ -113,7 +117,10 @@ async function currentFirst(
   return members.sort((a, b) => lack(a) - lack(b)).map(({ endpoint }) => endpoint);
 }
 
-/** One error for all members. A refusal says more than the error of a member that could not be reached, so its code is used. */
+/**
+ * One error for all members. A refusal says more than the error of a member that could not be reached, so its code is
+ * used.
+ */
 function none(failures: readonly EngineError[]): EngineError {
   const [first] = failures;
   if (first === undefined) return new EngineError('ENGINE_ENDPOINT_INVALID', 'no endpoint given');
@@ -127,8 +134,8 @@ function none(failures: readonly EngineError[]): EngineError {
 }
 
 /**
- * One member's state as an archive, made directly from its stream. The archive holds the member's own fingerprint at the snapshot's
- * revision, so that a restore can be compared with it.
+ * One member's state as an archive, made directly from its stream. The archive holds the member's own fingerprint at
+ * the snapshot's revision, so that a restore can be compared with it.
  */
 export async function snapshotArchive(
   engine: Engine,
@@ -158,7 +165,7 @@ export async function snapshotArchive(
       ...(leasedKeys > 0 && { leasedKeys }),
     },
     times: joinTimes(
-      [...times.filter((one) => one.time < begunAt), { time: begunAt, revision: facts.revision }],
+      [...times.filter((record) => record.time < begunAt), { time: begunAt, revision: facts.revision }],
       facts.revision,
     ),
   };

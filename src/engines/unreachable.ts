@@ -28,8 +28,8 @@ export function reasonOf(error: EtcdError): Unavailable {
 }
 
 /**
- * Whether the member answers and refuses us for who we are: by a TLS alert about our certificate, or by a gRPC status that means
- * nothing else, whatever its message.
+ * Whether the member answers and refuses us for who we are: by a TLS alert about our certificate, or by a gRPC status
+ * that means nothing else, whatever its message.
  */
 export function isUnwelcome({ code, status: grpcStatus, message }: EtcdError): boolean {
   if (code === 'ETCD_TLS_REFUSED') return /alert .*(certificate|unknown ca|access denied)/i.test(message);
@@ -44,8 +44,8 @@ function reasonIn(words: string): Unavailable {
 }
 
 /**
- * Tells why a call ran into its deadline. While a process is suspended, the system still takes connections for it; when it has ended,
- * the system refuses them; and a machine that is gone does not answer at all.
+ * Tells why a call ran into its deadline. While a process is suspended, the system still takes connections for it; when
+ * it has ended, the system refuses them; and a machine that is gone does not answer at all.
  */
 export function diagnoseTimeout(url: string): Promise<Unavailable> {
   const { host, port, path } = parseEndpoint(url);
@@ -63,8 +63,8 @@ export function diagnoseTimeout(url: string): Promise<Unavailable> {
 }
 
 /**
- * Whether an address leads back to the machine that uses it. Members that listen on all addresses, or only for their own
- * machine, report such addresses.
+ * Whether an address leads back to the machine that uses it. Members that listen on all addresses, or only for their
+ * own machine, report such addresses.
  */
 export function leadsNowhere(url: string): boolean {
   if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol)) return true;

@@ -44,7 +44,7 @@ export class UsersStamps {
     const answers: unknown[] = [users, roles];
     if (users.length + roles.length <= MAX_DETAILS) {
       for (const name of users) answers.push((await client.call(authMethods.userGet, { name }, limits)).roles);
-      for (const role of roles.filter((one) => one !== 'root'))
+      for (const role of roles.filter((other) => other !== 'root'))
         answers.push((await client.call(authMethods.roleGet, { role }, limits)).perm);
     }
     return [{ isOn: true, digest: hash('sha256', JSON.stringify(answers)).slice(0, 16) }, answers.length];

@@ -1,4 +1,4 @@
-/** Versions of the form 3.6.18, as both engines of today write them. Pure. */
+/** Versions of the form 3.6.18, as both engines of today write them. */
 import type { RaftClusterSpec } from '../api/cluster.ts';
 import type { EngineProfile } from './profile.ts';
 
@@ -17,8 +17,8 @@ export function parseVersion(text: string): Version | undefined {
 }
 
 /**
- * The version that members will run by their spec. Where that names only an image, it is the image's tag; undefined when the tag is no
- * version.
+ * The version that members will run by their spec. Where that names only an image, it is the image's tag; undefined
+ * when the tag is no version.
  */
 export function orderedVersion(
   { version, image }: Pick<RaftClusterSpec['engine'], 'version' | 'image'>,

@@ -1,4 +1,4 @@
-/** Makes whole revisions out of the events of a watch. Pure. */
+/** Makes whole revisions out of the events of a watch. */
 import { RecordView } from '../archives/format/etcd/record-view.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { type EncodedEvent, MAX_EVENTS } from '../etcd/watch-call.ts';
@@ -27,8 +27,8 @@ export class WholeRevisions {
   }
 
   /**
-   * The revisions that are whole with these events. A new list begins where a revision is missing. Only the events tell their revisions: the
-   * header of an answer is ahead of them while a watch catches up.
+   * The revisions that are whole with these events. A new list begins where a revision is missing. Only the events tell
+   * their revisions: the header of an answer is ahead of them while a watch catches up.
    */
   add(events: readonly EncodedEvent[], isFragment: boolean): WatchedChange[][] {
     const lists: WatchedChange[][] = [];

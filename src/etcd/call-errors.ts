@@ -14,15 +14,17 @@ export function neverSent({ code, details }: ServiceError): boolean {
 }
 
 /**
- * Whether a member refused a change of members because it was not connected to enough other members lately. Nothing was changed, and
- * another member may accept the call: etcd keeps a peer marked as inactive when an error of the old connection arrives after the new one
- * has begun.
+ * Whether a member refused a change of members because it was not connected to enough other members lately. Nothing was
+ * changed, and another member may accept the call: etcd keeps a peer marked as inactive when an error of the old
+ * connection arrives after the new one has begun.
  */
 export function seesTooFew({ details }: ServiceError): boolean {
   return codeOfMessage(details) === 'ETCD_UNHEALTHY';
 }
 
-/** Plain words for gRPC's messages and the system's error codes. The code stays in the message for readers who know it. */
+/**
+ * Plain words for gRPC's messages and the system's error codes. The code stays in the message for readers who know it.
+ */
 const plainly: readonly (readonly [RegExp, string])[] = [
   [/^Failed to connect$/, 'it was closed at once'],
   [/disconnected before secure TLS/, 'it was closed before it was secure. Members without certificates are at http://'],

@@ -7,21 +7,24 @@ import type { EtcdAddress } from './endpoint.ts';
 import { securityOf } from './security.ts';
 
 /**
- * Keepalive while a call is open: after `quietMs` of silence the client sends a ping, and after `signMs` without an answer it closes the
- * connection. A machine that dies says nothing, and a stream has no deadline. etcd disconnects clients that ping more often than every 5
- * seconds.
+ * Keepalive while a call is open: after `quietMs` of silence the client sends a ping, and after `signMs` without an
+ * answer it closes the connection. A machine that dies says nothing, and a stream has no deadline. etcd disconnects
+ * clients that ping more often than every 5 seconds.
  */
 const quietMs = 7_000;
 const signMs = 8_000;
 
 /**
- * gRPC has some settings per channel, so each kind of call has its own channel. `words` are short answers about members. `data` are keys,
- * values and parts of snapshots. `work` sends nothing for minutes.
+ * gRPC has some settings per channel, so each kind of call has its own channel. `words` are short answers about
+ * members. `data` are keys, values and parts of snapshots. `work` sends nothing for minutes.
  *
- * - `bytes`: the largest message that the client accepts. The server is not trusted: without a limit, one answer could take all memory.
- * - `window`: how many bytes may be in flight before the client has read them. Node's 64 KiB halve the speed of a snapshot.
- * - `quietMs`: etcd's `--grpc-keepalive-min-time` may be longer than usual, and a client that pings too often loses its open calls. So
- *   `work` pings after 5 minutes only, which gRPC's servers allow by default. The kernel notices a machine that has died.
+ * - `bytes`: the largest message that the client accepts. The server is not trusted: without a limit, one answer could
+ *   take all memory.
+ * - `window`: how many bytes may be in flight before the client has read them. Node's 64 KiB halve the speed of a
+ *   snapshot.
+ * - `quietMs`: etcd's `--grpc-keepalive-min-time` may be longer than usual, and a client that pings too often loses its
+ *   open calls. So `work` pings after 5 minutes only, which gRPC's servers allow by default. The kernel notices a
+ *   machine that has died.
  */
 const kinds = {
   words: { bytes: 4 * 1024 * 1024, window: 64 * 1024, quietMs },
@@ -50,7 +53,9 @@ export class Channels {
   readonly #quietMs: number | undefined;
   readonly #open = new Map<Kind, { readonly client: Client; readonly giveUp: AbortController }>();
 
-  /** `context` is called for each new channel, and gives one for https endpoints. `quietMs` replaces that of each kind. */
+  /**
+   * `context` is called for each new channel, and gives one for https endpoints. `quietMs` replaces that of each kind.
+   */
   constructor(
     endpoint: string,
     address: EtcdAddress,

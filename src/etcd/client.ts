@@ -45,7 +45,9 @@ import { StatusClient } from './status-client/status-client.ts';
 import { openWatch, type WatchCall } from './watch-call.ts';
 
 export interface EtcdClientOptions {
-  /** `http://host:port` or `https://host:port`. The client tries the next one when one cannot be reached (UNAVAILABLE). */
+  /**
+   * `http://host:port` or `https://host:port`. The client tries the next one when one cannot be reached (UNAVAILABLE).
+   */
   readonly endpoints: readonly string[];
   /** For https endpoints. New certificates need a new client. */
   readonly tls?: ClientTls;
@@ -53,7 +55,9 @@ export interface EtcdClientOptions {
   readonly user?: PasswordUser;
   /** For each call, over all endpoints, in milliseconds. Default: 5000. The stream of a snapshot has no deadline. */
   readonly deadlineMs?: number;
-  /** After how long a silence an open call is checked by a ping. For callers that notice a dead member by themselves. */
+  /**
+   * After how long a silence an open call is checked by a ping. For callers that notice a dead member by themselves.
+   */
   readonly quietMs?: number;
 }
 
@@ -77,7 +81,10 @@ export interface EtcdCallOptions {
 
 /** How members refuse a token that has expired, or that was issued before users were changed. */
 const ended: readonly EtcdErrorCode[] = ['ETCD_AUTH_TOKEN', 'ETCD_AUTH_OLD_REVISION'];
-/** Pauses between tries of a new token. An etcd refuses it until it has applied the sign-in that another member answered (etcd issue 18437). */
+/**
+ * Pauses between tries of a new token. An etcd refuses it until it has applied the sign-in that another member answered
+ * (etcd issue 18437).
+ */
 const newTokenPausesMs = [10, 40, 150, 400];
 /** How members refuse a client that has not signed in, or whose certificate names another user. */
 const unsigned: readonly EtcdErrorCode[] = ['ETCD_USER_EMPTY', 'ETCD_USER_NOT_FOUND', 'ETCD_PERMISSION_DENIED'];
@@ -95,8 +102,8 @@ const cancelled = (why: string): EtcdError => new EtcdError('ETCD_CANCELLED', st
 const connectMs = 2_000;
 
 /**
- * A sign-in goes on for this long, even if the call that began it has given up. On a busy member it takes longer than a poll may, and every
- * new try would make the member busier.
+ * A sign-in goes on for this long, even if the call that began it has given up. On a busy member it takes longer than a
+ * poll may, and every new try would make the member busier.
  */
 const signInMs = 10_000;
 
@@ -131,7 +138,8 @@ export class EtcdClient {
     const first = isSecure ? secureContextOf(tls, isAlone ? 'status' : 'data') : undefined;
     if (isAlone) this.#statusClient = new StatusClient({ address: addresses[0]!, context: first, serverName });
     let forData = isAlone ? undefined : first;
-    // Made when it is needed: the operator has clients for a thousand members, and asks most of them only for their status.
+    // Made when it is needed: the operator has clients for a thousand members, and asks most of them only for their
+    // status.
     const context = () => {
       if (isSecure) forData ??= secureContextOf(tls, 'data');
       return forData;
@@ -177,8 +185,8 @@ export class EtcdClient {
   }
 
   /**
-   * Resolves when the cluster would accept a write now. The request goes through the log like any write, with the checks of quota, alarms
-   * and rights. It changes nothing, since its condition is never true: a version below 0.
+   * Resolves when the cluster would accept a write now. The request goes through the log like any write, with the
+   * checks of quota, alarms and rights. It changes nothing, since its condition is never true: a version below 0.
    */
   async proveWrite(options?: EtcdCallOptions): Promise<void> {
     const key = Buffer.from('raftsman/proof-of-a-write');
@@ -249,21 +257,25 @@ export class EtcdClient {
     return this.#unary(methods.alarm, { action: AlarmRequest_AlarmAction.ACTIVATE, memberID, alarm }, true, options);
   }
 
-  /** Disarms the alarm of the member with this decimal id. Returns the disarmed alarms: none if the alarm was not active. */
+  /**
+   * Disarms the alarm of the member with this decimal id. Returns the disarmed alarms: none if the alarm was not
+   * active.
+   */
   disarm(memberID: string, alarm: AlarmType, options?: EtcdCallOptions): Promise<AlarmResponse> {
     return this.#unary(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm }, false, options);
   }
 
   /**
-   * Defragments the endpoint that answers. An etcd serves no other request meanwhile: use a client with one endpoint, and a long deadline.
+   * Defragments the endpoint that answers. An etcd serves no other request meanwhile: use a client with one endpoint,
+   * and a long deadline.
    */
   defragment(options?: EtcdCallOptions): Promise<DefragmentResponse> {
     return this.#unary(methods.defragment, {}, false, options, 'work');
   }
 
   /**
-   * For etcd's methods without a function of their own here, such as `authMethods`. Never repeated once it was sent, since it may change
-   * something.
+   * For etcd's methods without a function of their own here, such as `authMethods`. Never repeated once it was sent,
+   * since it may change something.
    */
   call<Q, R>(method: MethodDefinition<Q, R>, request: Q, options?: EtcdCallOptions): Promise<R> {
     return this.#unary(method, request, false, options);
@@ -321,8 +333,8 @@ export class EtcdClient {
   }
 
   /**
-   * Signs in only after a member has refused the call. Signing in goes through the log and needs a leader, and many calls need neither. A
-   * refused call has done nothing yet, so it can be repeated.
+   * Signs in only after a member has refused the call. Signing in goes through the log and needs a leader, and many
+   * calls need neither. A refused call has done nothing yet, so it can be repeated.
    */
   async #asUser<T>(options: EtcdCallOptions, attempt: (options: EtcdCallOptions) => Promise<T>): Promise<T> {
     if (this.#user === undefined || options.token !== undefined) return attempt(options);
@@ -449,8 +461,8 @@ export class EtcdClient {
       const channels = this.#channels[at]!;
       const client = channels.of(kind);
       const others = count - tried - 1;
-      // Only connecting has a shorter limit, to leave time for the other endpoints. A call that was sent gets all the time that is left: it
-      // is slow for a reason, and the client cannot know whether it was carried out.
+      // Only connecting has a shorter limit, to leave time for the other endpoints. A call that was sent gets all the
+      // time that is left: it is slow for a reason, and the client cannot know whether it was carried out.
       if (others > 0 && !(await connects(client, Math.min(connectMs, leftMs() / (others + 1)), signal))) continue;
       try {
         const result = await attempt(client, leftMs(), channels.endpoint);

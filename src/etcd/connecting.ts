@@ -1,10 +1,11 @@
 /**
  * Stops gRPC's attempts to connect, and waits for connections.
  *
- * When a channel is closed, gRPC lets an attempt to connect run on: two minutes for a host that does not answer, and forever when a server
- * stays silent in the TLS handshake. The process cannot exit meanwhile, and the library has no way to stop an attempt. But it passes the
- * addresses from its resolver to `net.connect` unchanged, and `net.connect` accepts a signal that destroys the socket. So this file
- * registers a resolver that wraps gRPC's own and adds the signal.
+ * When a channel is closed, gRPC lets an attempt to connect run on: two minutes for a host that does not answer, and
+ * forever when a server stays silent in the TLS handshake. The process cannot exit meanwhile, and the library has no
+ * way to stop an attempt. But it passes the addresses from its resolver to `net.connect` unchanged, and `net.connect`
+ * accepts a signal that destroys the socket. So this file registers a resolver that wraps gRPC's own and adds the
+ * signal.
  */
 import { type ChannelOptions, type Client, connectivityState, experimental } from '@grpc/grpc-js';
 
@@ -46,8 +47,9 @@ class Resolver implements experimental.Resolver {
 }
 
 /**
- * An address with the signal in it. gRPC may start an attempt just after its channel was closed. Node would ignore a signal that is already
- * aborted, and nothing could end that connection. So the port is missing then, and Node refuses to connect.
+ * An address with the signal in it. gRPC may start an attempt just after its channel was closed. Node would ignore a
+ * signal that is already aborted, and nothing could end that connection. So the port is missing then, and Node refuses
+ * to connect.
  */
 function until(signal: AbortSignal, { host, port }: Extract<experimental.SubchannelAddress, { port: number }>) {
   return {
@@ -75,7 +77,10 @@ export function isConnected(client: Client): boolean {
   return client.getChannel().getConnectivityState(false) === connectivityState.READY;
 }
 
-/** Connects. True: a call would not have to wait. False: still connecting after `withinMs`, cancelled by `signal`, or closed. */
+/**
+ * Connects. True: a call would not have to wait. False: still connecting after `withinMs`, cancelled by `signal`, or
+ * closed.
+ */
 export async function connects(client: Client, withinMs: number, signal: AbortSignal | undefined): Promise<boolean> {
   const channel = client.getChannel();
   const deadline = Date.now() + withinMs;

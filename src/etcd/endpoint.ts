@@ -16,8 +16,8 @@ export interface EtcdAddress {
 const form = 'write http://host:port, https://host:port or unix:///path';
 
 /**
- * The path in a URL of a Unix socket, as etcd reads it: absolute in `unix:///run/etcd.sock`, relative to the working directory after two
- * slashes.
+ * The path in a URL of a Unix socket, as etcd reads it: absolute in `unix:///run/etcd.sock`, relative to the working
+ * directory after two slashes.
  */
 export const socketFileIn = (url: string): string | undefined => /^unix:\/\/(.+)$/.exec(url)?.[1];
 

@@ -2,8 +2,8 @@
 import { status } from './status.ts';
 
 /**
- * gRPC status and message, from etcd's api/v3rpc/rpctypes. Messages that begin with `raftsman: ` are our own, where etcd has none. Operators
- * recognise errors of older and newer members by these messages, so they must not change.
+ * gRPC status and message, from etcd's api/v3rpc/rpctypes. Messages that begin with `raftsman: ` are our own, where
+ * etcd has none. Operators recognise errors of older and newer members by these messages, so they must not change.
  */
 const catalogue = {
   ETCD_EMPTY_KEY: [status.INVALID_ARGUMENT, 'etcdserver: key is not provided'],
@@ -142,7 +142,10 @@ const byMessage = new Map<string, keyof typeof catalogue>(
   Object.entries(catalogue).map(([code, [, message]]) => [message, code as keyof typeof catalogue]),
 );
 
-/** Other messages for some of these errors: etcd passes its inner errors on for snapshots, hashes, defragmentation and signing in. */
+/**
+ * Other messages for some of these errors: etcd passes its inner errors on for snapshots, hashes, defragmentation and
+ * signing in.
+ */
 const inner: Readonly<Record<string, keyof typeof catalogue>> = {
   'auth: user name is empty': 'ETCD_USER_EMPTY',
   'auth: user not found': 'ETCD_USER_NOT_FOUND',

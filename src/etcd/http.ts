@@ -18,7 +18,10 @@ export function plainText(response: ServerResponse, code: number, text: string):
 
 export const notFound = (response: ServerResponse): void => plainText(response, 404, '404 page not found\n');
 
-/** Only browsers name an origin. They send a form to any address without asking first, so a missing header would stop no write. */
+/**
+ * Only browsers name an origin. They send a form to any address without asking first, so a missing header would stop no
+ * write.
+ */
 function admitBrowser({ headers: { origin } }: IncomingMessage, response: ServerResponse, cors: readonly string[]) {
   if (origin === undefined) return true;
   if (!cors.includes('*') && !cors.includes(origin)) {

@@ -1,5 +1,6 @@
 /**
- * Ids of clusters and members are uint64. People see them as lowercase hex without padding; our message types hold them as decimal text.
+ * Ids of clusters and members are uint64. People see them as lowercase hex without padding; our message types hold them
+ * as decimal text.
  */
 
 export function decimalId(hex: string): string {

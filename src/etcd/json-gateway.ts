@@ -11,7 +11,9 @@ import { JsonValues } from './json-values.ts';
 import { type Caller, type CallListener, EncodedResponse, type Route, statusOf, tooLarge } from './routes.ts';
 import { status } from './status.ts';
 
-/** Characters of JSON that a request may have for each byte of its message: base64 needs four thirds, and people indent. */
+/**
+ * Characters of JSON that a request may have for each byte of its message: base64 needs four thirds, and people indent.
+ */
 const charactersPerByte = 4;
 
 const httpStatus: Readonly<Record<status, number>> = {
@@ -41,7 +43,9 @@ const malformed = (error: unknown): EtcdError =>
 const header = (request: IncomingMessage, name: string): string | undefined =>
   request.headers[name] === undefined ? undefined : request.headersDistinct[name]?.[0];
 
-/** As in etcd, client certificates name users for gRPC only. Metadata of a gRPC call comes in headers `Grpc-Metadata-…`. */
+/**
+ * As in etcd, client certificates name users for gRPC only. Metadata of a gRPC call comes in headers `Grpc-Metadata-…`.
+ */
 const callerOf = (request: IncomingMessage, response: ServerResponse): Caller => ({
   token: header(request, 'grpc-metadata-token') ?? header(request, 'authorization'),
   commonName: undefined,
@@ -172,8 +176,9 @@ async function readOne(request: IncomingMessage, max: number): Promise<string> {
 }
 
 /**
- * Writes one chunk of HTTP/1, since `etcd3gw` parses each chunk as one JSON value. Node joins the writes of one tick into one chunk, unless
- * the socket is corked already. `response.uncork()` would separate them too, but it can emit 'drain' before the caller waits for that.
+ * Writes one chunk of HTTP/1, since `etcd3gw` parses each chunk as one JSON value. Node joins the writes of one tick
+ * into one chunk, unless the socket is corked already. `response.uncork()` would separate them too, but it can emit
+ * 'drain' before the caller waits for that.
  */
 function writeChunk(response: ServerResponse, text: string, onSent: () => void): boolean {
   const { socket } = response;
@@ -195,8 +200,8 @@ interface Exchange {
 }
 
 /**
- * Serves a streaming method: each answer is a line, sent when it comes. Where the method takes many requests, the body holds one JSON value
- * after the other.
+ * Serves a streaming method: each answer is a line, sent when it comes. Where the method takes many requests, the body
+ * holds one JSON value after the other.
  */
 function serveStream(
   route: Route & { kind: 'stream' },

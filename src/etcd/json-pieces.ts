@@ -1,4 +1,6 @@
-/** Writes a large message as JSON in pieces. All at once would hold up the member, and take several times its memory. */
+/**
+ * Writes a large message as JSON in pieces. All at once would hold up the member, and take several times its memory.
+ */
 import type { DescField, DescMessage } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { jsonOfBytes } from './json.ts';
@@ -17,7 +19,7 @@ export function* jsonPieces(message: DescMessage, bytes: Uint8Array, maxBytes = 
   for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
     const from = reader.pos;
     const [number, type] = reader.tag();
-    const field = message.fields.find((one) => one.number === number)!;
+    const field = message.fields.find((field) => field.number === number)!;
     const before = last === undefined ? '{' : `${closeList()},`;
     if (field.message === undefined) {
       reader.skip(type);

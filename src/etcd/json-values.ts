@@ -19,8 +19,8 @@ export class JsonValues {
   }
 
   /**
-   * Returns the values that are complete now, as text. A value that is neither an object nor an array ends at the next space, object or
-   * array.
+   * Returns the values that are complete now, as text. A value that is neither an object nor an array ends at the next
+   * space, object or array.
    */
   push(text: string): string[] {
     this.#text += text;

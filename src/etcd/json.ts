@@ -1,6 +1,6 @@
 /**
- * Converts messages to JSON and back as etcd's gateway does: fields have the names in the protos, 64-bit numbers are strings, bytes are
- * base64, and empty fields are left out. Loaded with the first JSON request.
+ * Converts messages to JSON and back as etcd's gateway does: fields have the names in the protos, 64-bit numbers are
+ * strings, bytes are base64, and empty fields are left out. Loaded with the first JSON request.
  */
 import {
   createFileRegistry,
@@ -38,7 +38,7 @@ export function jsonOfBytes(message: DescMessage, bytes: Uint8Array): JsonValue 
 /** `path` as gRPC has it: `/package.Service/Method`. */
 export function jsonMethod(path: string): JsonMethod | undefined {
   const [service, name] = path.slice(1).split('/') as [string, string];
-  const method = registry.getService(service)?.methods.find((one) => one.name === name);
+  const method = registry.getService(service)?.methods.find((method) => method.name === name);
   return (
     method && {
       response: method.output,

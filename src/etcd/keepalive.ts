@@ -29,11 +29,17 @@ interface PingLimit {
   accept(isIdle: boolean): boolean;
 }
 
-/** etcd applies gRPC's limits only on ports without TLS. Libraries rely on that: by default, jetcd pings without an open call. */
+/**
+ * etcd applies gRPC's limits only on ports without TLS. Libraries rely on that: by default, jetcd pings without an open
+ * call.
+ */
 export const pingLimitFor = (socket: Socket, { minTimeMs }: Keepalive): PingLimit =>
   (socket as Partial<TLSSocket>).encrypted ? new PingsPerSecond(socket) : new PingStrikes(socket, minTimeMs);
 
-/** Stops only floods. A busy client measures the round trip with a ping after each answer, so an answer starts the count again. */
+/**
+ * Stops only floods. A busy client measures the round trip with a ping after each answer, so an answer starts the count
+ * again.
+ */
 class PingsPerSecond implements PingLimit {
   readonly #socket: Socket;
   #allPings = 0;
@@ -59,7 +65,10 @@ class PingsPerSecond implements PingLimit {
   }
 }
 
-/** Counts pings that one client has sent too early. When the server has sent more than acknowledgements, it starts again at 0, as in gRPC. */
+/**
+ * Counts pings that one client has sent too early. When the server has sent more than acknowledgements, it starts again
+ * at 0, as in gRPC.
+ */
 class PingStrikes implements PingLimit {
   readonly #socket: Socket;
   readonly #minTimeMs: number;
@@ -98,9 +107,9 @@ interface Activity {
 }
 
 /**
- * Closes connections whose client does not answer a ping. The kernel notices a vanished client soon only while nothing is sent. Otherwise it
- * repeats the bytes for a quarter of an hour. So a client gets a ping when it has been silent since the server sent it something, or when it
- * has been silent for `silenceMs`.
+ * Closes connections whose client does not answer a ping. The kernel notices a vanished client soon only while nothing
+ * is sent. Otherwise it repeats the bytes for a quarter of an hour. So a client gets a ping when it has been silent
+ * since the server sent it something, or when it has been silent for `silenceMs`.
  */
 export class KeepaliveMonitor {
   readonly #connections = new Map<MonitoredConnection, Activity>();

@@ -3,11 +3,15 @@ import { once } from 'node:events';
 import { lstatSync, rmSync } from 'node:fs';
 import type { AddressInfo, Server } from 'node:net';
 
-/** 0.0.0.0 stands for all addresses of both families, as in etcd: a Kubernetes cluster may have no IPv4, and a machine no IPv6. */
+/**
+ * 0.0.0.0 stands for all addresses of both families, as in etcd: a Kubernetes cluster may have no IPv4, and a machine
+ * no IPv6.
+ */
 const everyAddress = ['0.0.0.0', '::'];
 
 /**
- * Listens on every address that the host name resolves to, and fails only if none of them works. Returns the port too: 0 takes a free one.
+ * Listens on every address that the host name resolves to, and fails only if none of them works. Returns the port too:
+ * 0 takes a free one.
  */
 export async function listenOn<S extends Server>(
   make: () => S,

@@ -1,9 +1,9 @@
 /**
- * The byte stream of `Maintenance.Snapshot`: the state, zeros up to a multiple of 512 bytes, then the SHA-256 of both. `etcdctl snapshot save`
- * writes this stream to its file. It sees by the size modulo 512 that the hash is there.
+ * The byte stream of `Maintenance.Snapshot`: the state, zeros up to a multiple of 512 bytes, then the SHA-256 of both.
+ * `etcdctl snapshot save` writes this stream to its file. It sees by the size modulo 512 that the hash is there.
  *
- * The state has one of two forms. etcd's clients expect the database file of an etcd. Archives hold the engine's own form, which has everything
- * that a restore needs. A client asks for it in the metadata of the call.
+ * The state has one of two forms. etcd's clients expect the database file of an etcd. Archives hold the engine's own
+ * form, which has everything that a restore needs. A client asks for it in the metadata of the call.
  */
 import { createHash } from 'node:crypto';
 import type { Metadata } from '@grpc/grpc-js';
@@ -11,7 +11,10 @@ import { EtcdError } from './errors.ts';
 import type { Caller } from './routes.ts';
 import { status } from './status.ts';
 
-/** Describes a snapshot in the engine's own form. Sent before its bytes, as JSON in the initial gRPC metadata `raftsman-snapshot`. */
+/**
+ * Describes a snapshot in the engine's own form. Sent before its bytes, as JSON in the initial gRPC metadata
+ * `raftsman-snapshot`.
+ */
 export interface SnapshotMetadata {
   /** Log index and term of the last entry in the snapshot. */
   readonly index: number;
@@ -26,7 +29,10 @@ export interface SnapshotMetadata {
   readonly clusterId: string;
   /** Raftsman's release. */
   readonly engineVersion: string;
-  /** Absent where there are no users. `enabled`: every client must be a user. `root`: names of the users with all rights. */
+  /**
+   * Absent where there are no users. `enabled`: every client must be a user. `root`: names of the users with all
+   * rights.
+   */
   readonly users?: { readonly enabled: boolean; readonly root: readonly string[] } | undefined;
 }
 
@@ -59,8 +65,8 @@ export function paddedSize(stateBytes: number): number {
 export const isSealed = (sizeBytes: number): boolean => sizeBytes % blockBytes === hashBytes;
 
 /**
- * A state to send. The sender reads `slices` to its end or closes the iterator early, and either way the snapshot is then released. Each slice
- * may reuse the memory of the one before it, which has been sent by then.
+ * A state to send. The sender reads `slices` to its end or closes the iterator early, and either way the snapshot is
+ * then released. Each slice may reuse the memory of the one before it, which has been sent by then.
  */
 export interface StateToSend {
   /** Only for the engine's own form. */
@@ -113,7 +119,9 @@ const truncated = (bytes: number, what: string): EtcdError =>
 const corrupt = (what: string): EtcdError =>
   new EtcdError('ETCD_SNAPSHOT_CORRUPT', status.DATA_LOSS, `snapshot ${what}; take or fetch it again`);
 
-/** Reads such a stream and checks its hash: from a member, a file of `etcdctl snapshot save`, or an archive's state.bin. */
+/**
+ * Reads such a stream and checks its hash: from a member, a file of `etcdctl snapshot save`, or an archive's state.bin.
+ */
 export class SealedState {
   readonly #size: number;
   readonly #hash = createHash('sha256');
@@ -126,8 +134,8 @@ export class SealedState {
   }
 
   /**
-   * Yields the padded state, without the hash. The bytes are not verified before the end, where it fails with `ETCD_SNAPSHOT_TRUNCATED` or
-   * `ETCD_SNAPSHOT_CORRUPT`. The reader may transfer a chunk's memory to another thread.
+   * Yields the padded state, without the hash. The bytes are not verified before the end, where it fails with
+   * `ETCD_SNAPSHOT_TRUNCATED` or `ETCD_SNAPSHOT_CORRUPT`. The reader may transfer a chunk's memory to another thread.
    */
   async *open(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const stateBytes = this.#size - hashBytes;

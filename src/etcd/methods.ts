@@ -205,7 +205,9 @@ export const authMethods = {
 export const memberMethods = {
   hashKeys: method('raftsmanpb.Member/HashKeys', HashKeysRequest, HashKeysResponse),
   volume: method('raftsmanpb.Member/Volume', StatusRequest, VolumeResponse),
-  /** The member's release, in `version`. No user is needed. etcd does not know this method, which tells the two apart. */
+  /**
+   * The member's release, in `version`. No user is needed. etcd does not know this method, which tells the two apart.
+   */
   release: method('raftsman.Node/Release', StatusRequest, StatusResponse),
 };
 

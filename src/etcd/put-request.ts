@@ -1,6 +1,7 @@
 /**
- * Decodes puts by hand. There are tens of thousands a second, and each is read by the member that the client asks, and again by every
- * member that applies it. The generated code would make a reader, an empty key and an empty value for each.
+ * Decodes puts by hand. There are tens of thousands a second, and each is read by the member that the client asks, and
+ * again by every member that applies it. The generated code would make a reader, an empty key and an empty value for
+ * each.
  */
 import { PutRequest } from './gen/rpc.ts';
 
@@ -17,8 +18,8 @@ export interface PlainPut {
 let begin = 0;
 
 /**
- * Where the field with the tag `wanted` ends that begins at `at`. `at` itself if another field begins there; NaN if the length takes more
- * than four bytes.
+ * Where the field with the tag `wanted` ends that begins at `at`. `at` itself if another field begins there; NaN if the
+ * length takes more than four bytes.
  */
 function endOf(bytes: Uint8Array, at: number, wanted: number): number {
   begin = at;

@@ -1,6 +1,6 @@
 /**
- * Encodes by hand the responses that are sent tens of thousands of times a second. The generated code spends most of its time on numbers: it
- * converts each one of 64 bits to a BigInt, and ids to a string as well.
+ * Encodes by hand the responses that are sent tens of thousands of times a second. The generated code spends most of
+ * its time on numbers: it converts each one of 64 bits to a BigInt, and ids to a string as well.
  */
 
 import { varintSize, writeVarint } from '../base/varint.ts';
@@ -25,8 +25,8 @@ function idBytes(clusterId: string, memberId: string): Uint8Array {
 }
 
 /**
- * Encodes the header as the first field of a response, with room for `more` bytes from `end` on. Undefined for an unusual header, which is
- * left to the generated code.
+ * Encodes the header as the first field of a response, with room for `more` bytes from `end` on. Undefined for an
+ * unusual header, which is left to the generated code.
  */
 export function encodeHeader(
   header: ResponseHeader | undefined,
@@ -81,7 +81,10 @@ export function encodeRangeResponse(response: RangeResponse): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/** The encoded lease of a record, which is its last field. The generated code encodes it, since the id takes all 63 bits. */
+/**
+ * The encoded lease of a record, which is its last field. The generated code encodes it, since the id takes all 63
+ * bits.
+ */
 const leaseOf = ({ lease }: KeyValue): Uint8Array =>
   lease === '0' ? noBytes : KeyValue.encode({ ...noLease, lease }).finish();
 

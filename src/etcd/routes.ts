@@ -3,7 +3,9 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { EtcdError } from './errors.ts';
 import { status } from './status.ts';
 
-/** The client of a call. Token and name matter only where members have users, so they are looked up when they are read. */
+/**
+ * The client of a call. Token and name matter only where members have users, so they are looked up when they are read.
+ */
 export interface Caller {
   /** The token of a user who has signed in. */
   readonly token: string | undefined;
@@ -36,13 +38,15 @@ export class EncodedResponse {
 export interface StreamingCall<Q, R> {
   readonly caller: Caller;
   /**
-   * False: the client accepts no more for now, and the next response has to wait for `onDrain`. This one is sent all the same. `onSent` is
-   * called when it was sent.
+   * False: the client accepts no more for now, and the next response has to wait for `onDrain`. This one is sent all
+   * the same. `onSent` is called when it was sent.
    */
   send(response: R, onSent?: () => void): boolean;
   /** Sends several responses for little more than the cost of one. Only gRPC has this. */
   sendAll?(responses: readonly R[], onSent?: () => void): boolean;
-  /** Accepts no more requests until `resume`. Otherwise a client could go on asking for responses that it does not read. */
+  /**
+   * Accepts no more requests until `resume`. Otherwise a client could go on asking for responses that it does not read.
+   */
   pause?(): void;
   resume?(): void;
   /** Sends a header with the initial metadata. To be called before anything else is sent. */
@@ -62,7 +66,10 @@ export interface CallListener<Q> {
   onEnd(): void;
 }
 
-/** Gets the outcome of a call without a promise. One of the two functions is called, once, perhaps before `performFast` returns. */
+/**
+ * Gets the outcome of a call without a promise. One of the two functions is called, once, perhaps before `performFast`
+ * returns.
+ */
 export interface Responder {
   /** `message`: the encoded response. */
   respond(message: Buffer): void;
@@ -74,14 +81,17 @@ export interface UnaryRoute<Q, R> {
   readonly method: MethodDefinition<Q, R>;
   readonly perform: (request: Q, caller: Caller) => Promise<R | EncodedResponse>;
   /**
-   * A faster `perform` for the most common requests, of which there are tens of thousands a second. False: it did nothing, and `perform`
-   * has to serve the request. Throws where `perform` would reject.
+   * A faster `perform` for the most common requests, of which there are tens of thousands a second. False: it did
+   * nothing, and `perform` has to serve the request. Throws where `perform` would reject.
    */
   readonly performFast?: ((message: Buffer, responder: Responder) => boolean) | undefined;
 }
 
 export interface StreamMethod<Q, R> extends MethodDefinition<Q, R> {
-  /** Replaces `responseSerialize` for long messages. The parts are not copied, so they must not change until the message has left. */
+  /**
+   * Replaces `responseSerialize` for long messages. The parts are not copied, so they must not change until the message
+   * has left.
+   */
   readonly responseParts?: (response: R) => readonly [first: Buffer, ...rest: Buffer[]];
 }
 

@@ -19,9 +19,15 @@ interface ChannelSecurity {
 
 /** Groups for the TLS key exchange, by what a connection carries. */
 const keyExchanges = {
-  /** Node's own list, but the second key share is for X25519. Node's is for P-384, which takes OpenSSL a millisecond for each connection. */
+  /**
+   * Node's own list, but the second key share is for X25519. Node's is for P-384, which takes OpenSSL a millisecond for
+   * each connection.
+   */
   data: '*X25519MLKEM768:*X25519:P-256:P-384:P-521:SecP384r1MLKEM1024',
-  /** ML-KEM keeps recorded traffic secret for decades, which a status does not need. OpenSSL would keep 9 KB of it for each connection. */
+  /**
+   * ML-KEM keeps recorded traffic secret for decades, which a status does not need. OpenSSL would keep 9 KB of it for
+   * each connection.
+   */
   status: 'X25519:P-256:P-384:P-521',
 } as const;
 
@@ -49,8 +55,8 @@ export function securityOf(
     const options = serverName === undefined ? {} : { 'grpc.ssl_target_name_override': serverName };
     return { credentials: credentials.createFromSecureContext(context!), options };
   }
-  // An IP address must not be sent as the server's name (RFC 6066 §3), and gRPC would send it. So gRPC gets a placeholder, and the
-  // certificate is checked for the address.
+  // An IP address must not be sent as the server's name (RFC 6066 §3), and gRPC would send it. So gRPC gets a
+  // placeholder, and the certificate is checked for the address.
   const { checkServerIdentity } = expectName(name);
   return {
     credentials: credentials.createFromSecureContext(context!, { checkServerIdentity }),

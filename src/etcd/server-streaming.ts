@@ -1,6 +1,6 @@
 /**
- * Serves methods with one request and many responses, no faster than the client reads. Each response is made after the one before it was
- * sent. That takes a turn of the event loop, so that other clients are served in between.
+ * Serves methods with one request and many responses, no faster than the client reads. Each response is made after the
+ * one before it was sent. That takes a turn of the event loop, so that other clients are served in between.
  */
 import { EtcdError } from './errors.ts';
 import { type Route, type StreamingCall, type StreamMethod, stream } from './routes.ts';

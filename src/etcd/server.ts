@@ -27,7 +27,9 @@ export interface EtcdServerOptions {
   readonly limits?: RequestLimits;
   /** Streams at once on one connection. */
   readonly maxStreams?: number;
-  /** Connections at once. Each takes a file descriptor, and the member needs some for its disk and the other members. */
+  /**
+   * Connections at once. Each takes a file descriptor, and the member needs some for its disk and the other members.
+   */
   readonly maxConnections?: number;
   /** Limits the answers that a connection leaves unread. */
   readonly unread?: Unread;
@@ -64,8 +66,8 @@ type Protocol = 'http/1' | 'http/2';
 const prefaceStart = Buffer.from('PRI');
 
 /**
- * Tells HTTP/2 from HTTP/1 by the first bytes of a connection, which stay in the socket. Never calls `onProtocol` for a connection that ends
- * before it has sent enough.
+ * Tells HTTP/2 from HTTP/1 by the first bytes of a connection, which stay in the socket. Never calls `onProtocol` for a
+ * connection that ends before it has sent enough.
  */
 function detectProtocol(socket: Socket, onProtocol: (protocol: Protocol) => void): void {
   // TLS has already negotiated HTTP/2. Then the server need not wait for the client's first bytes.
@@ -102,7 +104,8 @@ class Connections {
 
   /** False: the server is closing or has too many connections, and has closed this one. */
   add(socket: Socket): boolean {
-    // An error without a listener would end the process. The 'close' event, which follows, is enough for the code that serves the socket.
+    // An error without a listener would end the process. The 'close' event, which follows, is enough for the code that
+    // serves the socket.
     socket.on('error', () => {});
     if (this.#isClosing || this.#open.size >= this.#max) {
       socket.destroy();
@@ -182,7 +185,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
       else urls.push(`${address.isSecure ? 'https' : 'http'}://${address.authority.replace(/:\d+$/, '')}:${port}`);
     }
   } catch (error) {
-    for (const one of listening) one.close();
+    for (const server of listening) server.close();
     http.close();
     http2.close();
     throw error;
@@ -190,7 +193,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
   return {
     urls,
     close: async (graceMs = 0) => {
-      for (const one of listening) one.close();
+      for (const server of listening) server.close();
       connections.close();
       http.close();
       http2.close();

@@ -7,7 +7,10 @@ import { askForOwnForm, hashBytes, metadataKey, SealedState, type SnapshotMetada
 import { methods } from './methods.ts';
 import { status } from './status.ts';
 
-/** A snapshot stream with its SHA-256 at the end: in the engine's own form from Raftsman's members, a database file from an etcd. */
+/**
+ * A snapshot stream with its SHA-256 at the end: in the engine's own form from Raftsman's members, a database file from
+ * an etcd.
+ */
 export interface SnapshotStream {
   /** The endpoint that sends it. */
   readonly endpoint: string;

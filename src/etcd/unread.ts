@@ -1,6 +1,7 @@
 /**
- * Limits the memory for responses that clients do not read. When a connection has too many unread bytes, its next responses are encoded only
- * after the client has read some. Until then they are references to data that the member holds anyway. Other connections do not wait.
+ * Limits the memory for responses that clients do not read. When a connection has too many unread bytes, its next
+ * responses are encoded only after the client has read some. Until then they are references to data that the member
+ * holds anyway. Other connections do not wait.
  */
 
 /** Of one connection. A single response may be larger. */
@@ -35,7 +36,9 @@ export class Unread {
     return true;
   }
 
-  /** Counts an encoded response. Returns a function to call once: when the response was sent, or the client has gone. */
+  /**
+   * Counts an encoded response. Returns a function to call once: when the response was sent, or the client has gone.
+   */
   hold(connection: object, bytes: number): () => void {
     const reader = this.#readers.get(connection) ?? { bytes: 0, waiting: [] };
     this.#readers.set(connection, reader);

@@ -1,10 +1,16 @@
-/** The checks that etcd makes before a request reaches the member (server/etcdserver/api/v3rpc/key.go). All throw an EtcdError. */
+/**
+ * The checks that etcd makes before a request reaches the member (server/etcdserver/api/v3rpc/key.go). All throw an
+ * EtcdError.
+ */
 import { asBuffer } from './as-buffer.ts';
 import { etcdError } from './errors.ts';
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './gen/rpc.ts';
 
 export interface RequestLimits {
-  /** How many comparisons, or operations in one branch, a transaction may have together with the transactions nested in it. */
+  /**
+   * How many comparisons, or operations in one branch, a transaction may have together with the transactions nested in
+   * it.
+   */
   readonly operations: number;
   readonly requestBytes: number;
 }
@@ -12,7 +18,10 @@ export interface RequestLimits {
 /** etcd's defaults. */
 export const defaultLimits: RequestLimits = { operations: 128, requestBytes: 1_572_864 };
 
-/** The largest message that the server reads. It is larger than a request may be, so that the client gets etcd's own error. */
+/**
+ * The largest message that the server reads. It is larger than a request may be, so that the client gets etcd's own
+ * error.
+ */
 export const maxMessageBytesOf = ({ requestBytes }: RequestLimits): number => requestBytes + 524_288;
 
 export function checkSize(bytes: Uint8Array, { requestBytes }: RequestLimits): void {

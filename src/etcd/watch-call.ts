@@ -80,7 +80,8 @@ export async function openWatch(
   request: WatchCreateRequest,
   { deadlineMs, metadata, signal }: WatchCallOptions,
 ): Promise<WatchCall> {
-  // The library's streams read sixteen messages ahead, and each may have 64 MiB. Its plain calls read one when they are told to.
+  // The library's streams read sixteen messages ahead, and each may have 64 MiB. Its plain calls read one when they are
+  // told to.
   const call = client.getChannel().createCall(methods.watch.path, Number.POSITIVE_INFINITY, null, null, null);
   let waiting: PromiseWithResolvers<Buffer> | undefined;
   let ended: EtcdError | undefined;
@@ -127,7 +128,10 @@ function explainEnd(received: StatusObject, endpoint: string): EtcdError {
   return toEtcdError(Object.assign(new Error(received.details), received), endpoint);
 }
 
-/** etcd puts gRPC's text of an error into the reason: `rpc error: code = PermissionDenied desc = etcdserver: permission denied`. */
+/**
+ * etcd puts gRPC's text of an error into the reason: `rpc error: code = PermissionDenied desc = etcdserver: permission
+ * denied`.
+ */
 function explainRefusal(reason: string, endpoint: string): EtcdError {
   const code = codeOfMessage(reason.replace(/^rpc error: code = \w+ desc = /, ''));
   return code === undefined

@@ -1,4 +1,6 @@
-/** Encodes answers to watchers. The events are encoded once for all watchers: only the header and the watch id differ. */
+/**
+ * Encodes answers to watchers. The events are encoded once for all watchers: only the header and the watch id differ.
+ */
 import { writeVarint } from '../base/varint.ts';
 import { asBuffer } from './as-buffer.ts';
 import { type WatchRequest, WatchResponse } from './gen/rpc.ts';

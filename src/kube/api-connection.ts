@@ -7,8 +7,9 @@ import { findPodServer, SERVICE_ACCOUNT } from './pod-account.ts';
 const REREAD_MS = 60_000;
 
 /**
- * The operator's connection. In a pod it takes the service account unless KUBECONFIG is set, whatever ~/.kube/config says. The code for
- * kubeconfigs is imported only if one is used: an operator in a pod would hold it in memory for nothing.
+ * The operator's connection. In a pod it takes the service account unless KUBECONFIG is set, whatever ~/.kube/config
+ * says. The code for kubeconfigs is imported only if one is used: an operator in a pod would hold it in memory for
+ * nothing.
  */
 export async function connect(options: ConnectOptions = {}): Promise<KubeConnection> {
   const env = options.env ?? process.env;

@@ -49,7 +49,9 @@ function covers(entry: string, server: URL): boolean {
   return range.check(host, family);
 }
 
-/** client-node has the agents for HTTP and SOCKS proxies. They do not keep connections alive, so they need no closing. */
+/**
+ * client-node has the agents for HTTP and SOCKS proxies. They do not keep connections alive, so they need no closing.
+ */
 export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials['tls']): Promise<Agent> {
   // The file rather than the package: its index loads a class for every kind of Kubernetes as well.
   const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
@@ -67,8 +69,9 @@ export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials
 }
 
 /**
- * These agents give a request its socket in the middle of the TLS handshake. If the server has answered by then, Node.js takes the unread
- * bytes for a stray response, and fails the request. Its own agents for proxies wait for the handshake.
+ * These agents give a request its socket in the middle of the TLS handshake. If the server has answered by then,
+ * Node.js takes the unread bytes for a stray response, and fails the request. Its own agents for proxies wait for the
+ * handshake.
  */
 function handOverAfterHandshake(agent: Agent): void {
   const connect = agent.createConnection.bind(agent);

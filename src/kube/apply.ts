@@ -6,14 +6,18 @@ import { isOwnerAlive, withoutSharedFields } from './owners.ts';
 
 /** Server-side apply that sends a request only when it would change something. */
 export interface Applier {
-  /** Gives the object the desired fields. `live`: the cached object, `undefined` if there is none. True if a request was sent. */
+  /**
+   * Gives the object the desired fields. `live`: the cached object, `undefined` if there is none. True if a request was
+   * sent.
+   */
   apply<T extends KubeObject>(type: ResourceType<T>, desired: T, live: Live | undefined): Promise<boolean>;
 }
 
 /**
- * Remembers what was last applied and what the API server made of it, one digest each. If the desired fields are still the same, and the
- * operator's fields of the live object still have the values that this apply left, another apply would change nothing. So one request
- * settles every doubt of `needsApply` (a quantity or default that the server writes in its own way).
+ * Remembers what was last applied and what the API server made of it, one digest each. If the desired fields are still
+ * the same, and the operator's fields of the live object still have the values that this apply left, another apply
+ * would change nothing. So one request settles every doubt of `needsApply` (a quantity or default that the server
+ * writes in its own way).
  */
 export function createApplier(client: KubeClient, remembered = 10_000): Applier {
   const memory = new Map<string, { readonly desired: string; readonly result: string }>();
@@ -50,7 +54,8 @@ async function send<T extends KubeObject>(
   if (!(await isOwnerAlive(client, metadata.namespace, owner))) return undefined;
   const applied = await client.apply(type, { ...desired, metadata });
   const managedFields = withoutSharedFields(applied);
-  // Without a version, since the object's own controller writes its status at once, and no later look would repeat this.
+  // Without a version, since the object's own controller writes its status at once, and no later look would repeat
+  // this.
   return managedFields ? client.patch(type, refOf(keyOf(desired)), { metadata: { managedFields } }) : applied;
 }
 

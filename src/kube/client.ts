@@ -79,8 +79,8 @@ function clientOver(transport: ApiTransport, namespace: string, fence?: Guard): 
       return pageOf<T>(type, body);
     },
     async listAll<T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) {
-      // A token that expires midway (410) means that the list took longer than the server keeps its history. Then the list begins again. If
-      // that happens twice, it asks for everything at once: expensive, but it cannot expire.
+      // A token that expires midway (410) means that the list took longer than the server keeps its history. Then the
+      // list begins again. If that happens twice, it asks for everything at once: expensive, but it cannot expire.
       for (const limit of [PAGE, PAGE, undefined]) {
         try {
           return await pages<T>(type, options, limit);

@@ -125,7 +125,9 @@ export interface KubeClient {
   /** Every object, page after page of 500, as one consistent list (begins again when the server forgets it midway). */
   listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListSelection & KubeCallOptions): Promise<ListPage<T>>;
   create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CreateOptions): Promise<Live<T>>;
-  /** PUT. With `metadata.resourceVersion` the server refuses it (409 `Conflict`) if another client has written since. */
+  /**
+   * PUT. With `metadata.resourceVersion` the server refuses it (409 `Conflict`) if another client has written since.
+   */
   replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: PatchOptions): Promise<Live<T>>;
   /** Server-side apply of exactly the fields in `object`, taking conflicting ones over (force). */
   apply<T extends KubeObject>(type: ResourceType<T>, object: T, options?: ApplyOptions): Promise<Live<T>>;
@@ -147,8 +149,8 @@ export interface KubeClient {
   /** Milliseconds by which the clock here was ahead of the API server's at its last answer; 0 before the first one. */
   readonly aheadMs: number;
   /**
-   * The same client (and connections), but every request that writes first asks `guard`, and then the guards that this client has already.
-   * A throw keeps the request from being sent.
+   * The same client (and connections), but every request that writes first asks `guard`, and then the guards that this
+   * client has already. A throw keeps the request from being sent.
    */
   fenced(guard: Guard): KubeClient;
   close(): void;

@@ -79,8 +79,8 @@ const is = (status: number, reason?: string) => (error: unknown) =>
 
 export const isNotFound: (error: unknown) => boolean = is(404);
 /**
- * Whether the API server itself says that there is no such object. A 404 that names none comes from something in front of it, such as a
- * load balancer, or means that it does not serve the kind. Neither says anything about an object.
+ * Whether the API server itself says that there is no such object. A 404 that names none comes from something in front
+ * of it, such as a load balancer, or means that it does not serve the kind. Neither says anything about an object.
  */
 export const isAbsent = (error: unknown): boolean =>
   isNotFound(error) && Boolean((error as ApiError).body?.details?.name);
@@ -90,7 +90,10 @@ export const isInvalid: (error: unknown) => boolean = is(422);
 /** The resource version or the continue token is too old: HTTP 410, or the same in an ERROR event. */
 export const isGone: (error: unknown) => boolean = is(410);
 
-/** Whether the CRD of the kind is being deleted, and so takes no new objects. The status is 405 or 403, by the version of Kubernetes. */
+/**
+ * Whether the CRD of the kind is being deleted, and so takes no new objects. The status is 405 or 403, by the version
+ * of Kubernetes.
+ */
 export const definitionEnds = (error: unknown): boolean =>
   error instanceof ApiError && /custom resource definition is terminating/.test(error.body?.message ?? '');
 

@@ -1,6 +1,7 @@
 /**
- * Code that goes through many objects awaits `othersTurn` between any two of them. After ten milliseconds of such work, in however many
- * places, timers, sockets and probes get their turn of the event loop. Like `clock.ts`, this file lies below the rooms that need it.
+ * Code that goes through many objects awaits `othersTurn` between any two of them. After ten milliseconds of such work,
+ * in however many places, timers, sockets and probes get their turn of the event loop. Like `clock.ts`, this file lies
+ * below the rooms that need it.
  */
 const MAX_TURN_MS = 10;
 

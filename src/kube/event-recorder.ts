@@ -17,7 +17,10 @@ export interface RecorderOptions {
   readonly instance: string;
   /** Repeats of an event within this many milliseconds become one request. */
   readonly seriesMs?: number;
-  /** New events per object and reason: this many at once, then one per `refillMs`. So a frequent event leaves room for rare ones. */
+  /**
+   * New events per object and reason: this many at once, then one per `refillMs`. So a frequent event leaves room for
+   * rare ones.
+   */
   readonly burst?: number;
   readonly refillMs?: number;
 }
@@ -38,8 +41,8 @@ const REMEMBERED = 4096;
 const TRIES = 4;
 
 /**
- * Records events of events.k8s.io/v1. An event's name is made from its content. So an event that is recorded again, be it by a restarted
- * operator or by two at once, is counted in the series of one event instead of appearing twice.
+ * Records events of events.k8s.io/v1. An event's name is made from its content. So an event that is recorded again, be
+ * it by a restarted operator or by two at once, is counted in the series of one event instead of appearing twice.
  */
 export function createRecorder(options: RecorderOptions): EventRecorder {
   const { client, clock = systemClock, controller = 'raftsman.dev/operator', instance } = options;

@@ -10,8 +10,8 @@ export function hasFinalizer(object: KubeObject, finalizer: string): boolean {
 }
 
 /**
- * Adds a finalizer to an object, and returns the object with it. Sends no request if the finalizer is there already, or if the object is
- * being deleted (the server forbids new finalizers then).
+ * Adds a finalizer to an object, and returns the object with it. Sends no request if the finalizer is there already, or
+ * if the object is being deleted (the server forbids new finalizers then).
  */
 export async function addFinalizer<T extends KubeObject>(
   client: KubeClient,
@@ -35,7 +35,10 @@ export async function removeFinalizer<T extends KubeObject>(
   await edit(client, type, object, (list) => list.filter((other) => other !== finalizer));
 }
 
-/** Changes the list under two tests: of the uid, so that no other object of that name is touched, and of the list as it was read. */
+/**
+ * Changes the list under two tests: of the uid, so that no other object of that name is touched, and of the list as it
+ * was read.
+ */
 async function edit<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

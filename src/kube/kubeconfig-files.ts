@@ -1,4 +1,7 @@
-/** Reads kubectl's files, and merges kubeconfigs as kubectl does. client-node's reader drops fields without a word, such as tokenFile. */
+/**
+ * Reads kubectl's files, and merges kubeconfigs as kubectl does. client-node's reader drops fields without a word, such
+ * as tokenFile.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as Type from 'typebox';
@@ -76,7 +79,7 @@ export interface Kubeconfig {
 /** Missing files are skipped. For each name, and for current-context, the first file that has it counts. */
 export function mergeKubeconfigs(paths: readonly string[]): Kubeconfig {
   const all: Kubeconfig = { currentContext: undefined, clusters: new Map(), users: new Map(), contexts: new Map() };
-  for (const path of paths.filter((one) => existsSync(one))) {
+  for (const path of paths.filter((candidate) => existsSync(candidate))) {
     const read = readSettings(path, 'kubeconfig', file);
     const add = <E extends { name?: string }, V>(to: Map<string, V>, list: E[] = [], pick: (entry: E) => V): void => {
       const seen = new Set<string>();

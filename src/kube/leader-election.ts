@@ -15,11 +15,16 @@ export interface ElectionOptions {
   /** Namespace and name of the Lease. */
   readonly namespace: string;
   readonly name: string;
-  /** The identity of this candidate: a new one for each process and each start, unless a successor is to take over the Lease (`keep`). */
+  /**
+   * The identity of this candidate: a new one for each process and each start, unless a successor is to take over the
+   * Lease (`keep`).
+   */
   readonly identity: string;
   /** How long other candidates wait after the last renewal that they saw. Default: 15 000 ms. */
   readonly leaseDurationMs?: number;
-  /** How long after the start of its last renewal a leader stops leading. Shorter than the Lease. Default: 10 000 ms. */
+  /**
+   * How long after the start of its last renewal a leader stops leading. Shorter than the Lease. Default: 10 000 ms.
+   */
   readonly renewDeadlineMs?: number;
   /** Time between two tries. Default: 2 000 ms. */
   readonly retryPeriodMs?: number;
@@ -29,7 +34,9 @@ export interface ElectionOptions {
   readonly labels?: Readonly<Record<string, string>>;
   /** Called at each try that fails, with the holder of the Lease, and the time when it expires unless it is renewed. */
   readonly waiting?: (holder: string, until: Date) => void;
-  /** Leaves the Lease as it is at the end, for a successor of the same identity. Other candidates wait until it expires. */
+  /**
+   * Leaves the Lease as it is at the end, for a successor of the same identity. Other candidates wait until it expires.
+   */
   readonly keep?: boolean;
 }
 
@@ -39,9 +46,9 @@ export interface Election {
   /** Throws NotLeadingError unless `leading`: the fence of a client that writes. */
   assertLeading(): void;
   /**
-   * Waits until this process leads, then calls `lead` once. Its signal aborts when `signal` does, or when leadership is lost. Resolves once
-   * `lead` has ended and the Lease was given back. Rejects with LeadershipLostError if the Lease was lost (once `lead` has ended), or with
-   * what `lead` threw.
+   * Waits until this process leads, then calls `lead` once. Its signal aborts when `signal` does, or when leadership is
+   * lost. Resolves once `lead` has ended and the Lease was given back. Rejects with LeadershipLostError if the Lease
+   * was lost (once `lead` has ended), or with what `lead` threw.
    */
   run(signal: AbortSignal, lead: (signal: AbortSignal) => Promise<void>): Promise<void>;
 }
@@ -63,9 +70,9 @@ class NotLeadingError extends Error {
 }
 
 /**
- * Leader election over a Lease. Times of wall clocks are written down for people but never compared. A candidate takes over once the Lease
- * has not changed for the whole of its duration, on the candidate's own forward-only clock. The leader counts from before it sent its last
- * successful renewal, so that its term ends before any other can begin.
+ * Leader election over a Lease. Times of wall clocks are written down for people but never compared. A candidate takes
+ * over once the Lease has not changed for the whole of its duration, on the candidate's own forward-only clock. The
+ * leader counts from before it sent its last successful renewal, so that its term ends before any other can begin.
  */
 export function createElection(options: ElectionOptions): Election {
   const { client, clock = systemClock, random = Math.random, namespace, name, identity, labels, keep } = options;
@@ -135,7 +142,8 @@ export function createElection(options: ElectionOptions): Election {
 
   /** One try to become or stay leader. */
   const attempt = async (timeoutMs: number): Promise<boolean> => {
-    // While this process leads, the Lease is as it wrote it last. That saves a request, and a conflict shows if it is otherwise.
+    // While this process leads, the Lease is as it wrote it last. That saves a request, and a conflict shows if it is
+    // otherwise.
     if (!leading() || observed === undefined) await look(timeoutMs);
     if (held()) return false;
     // Taken before the request: however long that takes, other candidates see its result later, and wait for longer.

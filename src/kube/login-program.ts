@@ -150,6 +150,7 @@ function parseCredential(printed: string, command: string, apiVersion: string): 
   if (!cert !== !key || !(token || cert))
     throw loginFailed(`${command} has printed neither a token nor a certificate with its key`);
   const expires = Date.parse(expirationTimestamp);
-  // If it has expired already, this machine's clock may be wrong. The server decides, or each request would log in again.
+  // If it has expired already, this machine's clock may be wrong. The server decides, or each request would log in
+  // again.
   return { token, ...(cert && { cert, key }), ...(expires > Date.now() && { expires }) };
 }

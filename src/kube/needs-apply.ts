@@ -4,13 +4,15 @@ import type { KubeObject, Live, ManagedFieldsEntry } from './objects.ts';
 import { quantity } from './quantity.ts';
 
 /**
- * Whether a server-side apply of `desired` would change anything. Pure. A reconcile with nothing to do sends nothing, not even the first
- * one after a start: otherwise an operator would apply six objects of each cluster before it has looked at all of them.
+ * Whether a server-side apply of `desired` would change anything. A reconcile with nothing to do sends nothing, not
+ * even the first one after a start: otherwise an operator would apply six objects of each cluster before it has looked
+ * at all of them.
  *
- * The live object's managedFields say which fields the operator's last apply contained. An apply is needed if a desired value differs from
- * the live one, if a desired field is not the operator's yet, or if the operator owns a field that is no longer desired. Fields of other
- * owners and defaults of the server do not count. In doubt the answer is true. `Applier` keeps a lasting doubt (a value that the server
- * writes in another way than the operator) from causing a request at each look.
+ * The live object's managedFields say which fields the operator's last apply contained. An apply is needed if a desired
+ * value differs from the live one, if a desired field is not the operator's yet, or if the operator owns a field that
+ * is no longer desired. Fields of other owners and defaults of the server do not count. In doubt the answer is true.
+ * `Applier` keeps a lasting doubt (a value that the server writes in another way than the operator) from causing a
+ * request at each look.
  */
 export function needsApply(desired: KubeObject, live: Live | undefined): boolean {
   if (live === undefined) return true;
@@ -36,7 +38,10 @@ const IDENTITY = new Set([
   'deletionGracePeriodSeconds',
 ]);
 
-/** Fields that the server adds inside atomic values. There managedFields cannot tell the operator's fields from the server's. */
+/**
+ * Fields that the server adds inside atomic values. There managedFields cannot tell the operator's fields from the
+ * server's.
+ */
 const DEFAULTS: readonly { readonly under: string; readonly field: string; readonly value?: unknown }[] = [
   { under: 'fieldRef', field: 'apiVersion', value: 'v1' },
   { under: 'resourceFieldRef', field: 'divisor', value: '0' },
@@ -63,8 +68,9 @@ function sharedTree(tree: Node): Node {
 }
 
 /**
- * Drops the managed fields of all other owners: in many objects they are the larger half, and no code reads them. Objects with the same
- * fields share one tree. The result must never be sent back as a whole, because the server would believe it.
+ * Drops the managed fields of all other owners: in many objects they are the larger half, and no code reads them.
+ * Objects with the same fields share one tree. The result must never be sent back as a whole, because the server would
+ * believe it.
  */
 export function withoutOthersFields<T extends KubeObject>(live: Live<T>): Live<T> {
   const { managedFields } = live.metadata;
@@ -75,7 +81,10 @@ export function withoutOthersFields<T extends KubeObject>(live: Live<T>): Live<T
   return { ...live, metadata: { ...live.metadata, managedFields: ours } };
 }
 
-/** All that the operator owns by apply, except the status, as a FieldsV1 tree; `undefined` if it never applied the object. */
+/**
+ * All that the operator owns by apply, except the status, as a FieldsV1 tree; `undefined` if it never applied the
+ * object.
+ */
 export function ownedFields(live: KubeObject): Node | undefined {
   let owned: Node | undefined;
   for (const entry of live.metadata.managedFields ?? []) {
@@ -137,7 +146,8 @@ function listDiffers(desired: unknown[], live: unknown[], owned: Node, keys: str
     if (key === undefined) return true;
     left.delete(key);
     const at = live.findIndex((candidate) => matches(key, candidate));
-    // The order of the operator's own items counts (init containers run in it). Items of other owners may come in between.
+    // The order of the operator's own items counts (init containers run in it). Items of other owners may come in
+    // between.
     if (at <= last) return true;
     last = at;
     if (key.startsWith('k:') && differs(item, live[at], asNode(owned[key]), path)) return true;

@@ -6,15 +6,15 @@ import { isOwnEntry } from './needs-apply.ts';
 import type { KubeObject, ManagedFieldsEntry, OwnerReference, ResourceType } from './objects.ts';
 
 /**
- * Asks the API server, not a cache. A deletion with `--cascade=orphan` removes the references to an owner that a cache may still show. If
- * they came back, Kubernetes would delete the objects that the user wants to keep.
+ * Asks the API server, not a cache. A deletion with `--cascade=orphan` removes the references to an owner that a cache
+ * may still show. If they came back, Kubernetes would delete the objects that the user wants to keep.
  */
 export async function isOwnerAlive(
   client: KubeClient,
   namespace: string | undefined,
   { kind, name, uid }: OwnerReference,
 ): Promise<boolean> {
-  const type = kinds.find((one) => one.kind === kind) as ResourceType | undefined;
+  const type = kinds.find((other) => other.kind === kind) as ResourceType | undefined;
   if (type === undefined) return true;
   const { metadata } = (await client.find(type, { namespace, name })) ?? {};
   return metadata?.uid === uid && metadata.deletionTimestamp === undefined;
@@ -23,8 +23,9 @@ export async function isOwnerAlive(
 type Tree = Readonly<Record<string, unknown>>;
 
 /**
- * The managed fields with the operator as the only manager of what it applies. Undefined if it is already. The tool that has created the
- * object again manages all its fields too, and Kubernetes would keep them when the operator no longer applies them.
+ * The managed fields with the operator as the only manager of what it applies. Undefined if it is already. The tool
+ * that has created the object again manages all its fields too, and Kubernetes would keep them when the operator no
+ * longer applies them.
  */
 export function withoutSharedFields({ metadata }: KubeObject): readonly ManagedFieldsEntry[] | undefined {
   const { managedFields = [] } = metadata;

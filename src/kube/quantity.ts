@@ -1,4 +1,4 @@
-/** Amounts as Kubernetes writes them: `1Gi`, `1024Mi`, `500m`. Pure. */
+/** Amounts as Kubernetes writes them: `1Gi`, `1024Mi`, `500m`. */
 
 const SCALE: Readonly<Record<string, number>> = {
   n: 1e-9,

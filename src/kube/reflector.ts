@@ -7,7 +7,10 @@ import { compareVersions, type KubeObject, type Live, type ResourceType } from '
 
 /** What a reflector keeps equal to the server. */
 export interface Sink<T extends KubeObject> {
-  /** These objects and no others exist. `rewound`: the server's history may have gone back, so that older versions are the truth. */
+  /**
+   * These objects and no others exist. `rewound`: the server's history may have gone back, so that older versions are
+   * the truth.
+   */
   replace(objects: readonly Live<T>[], rewound: boolean): void | Promise<void>;
   upsert(object: Live<T>): void;
   remove(object: Live<T>): void;
@@ -25,7 +28,9 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly clock?: Clock;
   /** In [0, 1). */
   readonly random?: () => number;
-  /** Called when a list has reached the sink, or with the server's refusal (403) of one. The caller then reports that. */
+  /**
+   * Called when a list has reached the sink, or with the server's refusal (403) of one. The caller then reports that.
+   */
   readonly listed?: (refusal?: ApiError) => void;
   readonly notify?: (event: ReflectorEvent) => void;
   /** A watch without any event or bookmark for this many milliseconds may be broken, and is opened again. */
@@ -49,15 +54,19 @@ type Ended =
   | { readonly why: 'stall' }
   | { readonly why: 'failed'; readonly error: unknown };
 
-/** After this many lists in a row that are older than what was seen, the server's data must have been restored from a backup. */
+/**
+ * After this many lists in a row that are older than what was seen, the server's data must have been restored from a
+ * backup.
+ */
 const REWIND_LISTS = 3;
 /** After this many failed watches in a row the version to watch from is no longer trusted, and a list comes first. */
 const RELIST_AFTER = 5;
 
 /**
- * Keeps a sink equal to the server: one consistent list in pages, then a watch from its version on. If the server has forgotten that
- * version (410 as a status or as an event), it begins with a list again. It never goes back in time: versions are ordered (1.35 and later),
- * so an event or a whole list that is older than what was already seen is left out.
+ * Keeps a sink equal to the server: one consistent list in pages, then a watch from its version on. If the server has
+ * forgotten that version (410 as a status or as an event), it begins with a list again. It never goes back in time:
+ * versions are ordered (1.35 and later), so an event or a whole list that is older than what was already seen is left
+ * out.
  */
 export function createReflector<T extends KubeObject>(options: ReflectorOptions<T>): Reflector {
   const { client, type, sink, selection = {}, clock = systemClock, random = Math.random } = options;

@@ -1,8 +1,8 @@
 /**
  * The types of what Raftsman writes to Kubernetes, from `@kubernetes/client-node`. Nothing of that package is loaded.
  *
- * The compiler finds a misspelt field only in a literal that has a type. So give one to each function and constant, and use `satisfies` in
- * a spread and in the callback of `map`.
+ * The compiler finds a misspelt field only in a literal that has a type. So give one to each function and constant, and
+ * use `satisfies` in a spread and in the callback of `map`.
  */
 import type * as k8s from '@kubernetes/client-node';
 import type { KubeObject } from './objects.ts';

@@ -63,7 +63,10 @@ function apply(manifest: Manifest, ...flags: string[]): void {
   execFileSync(kubectl, ['apply', ...where, ...flags, '-f', '-'], { input, stdio: ['pipe', 'ignore', 'pipe'] });
 }
 
-/** An operator does this with each reconcile that changes the status. From then on, the object is stored without the dropped fields. */
+/**
+ * An operator does this with each reconcile that changes the status. From then on, the object is stored without the
+ * dropped fields.
+ */
 async function writeStatus(kind: AnyKind, name: string): Promise<void> {
   const object = await server.client.get(typeOf(kind), { namespace, name });
   await server.client.replace(

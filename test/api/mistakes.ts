@@ -19,7 +19,10 @@ const parts = {
   RaftCompactionPolicy: { clusterName: 'demo', schedule: '"15 3 * * *"', keepSeconds: '3600' },
 } as const;
 
-/** A valid manifest of this kind, with these lines in its spec. They replace fields of the same name. `NAME` is filled in later. */
+/**
+ * A valid manifest of this kind, with these lines in its spec. They replace fields of the same name. `NAME` is filled
+ * in later.
+ */
 function manifest(kind: keyof typeof parts, lines: string): string {
   const names = lines.split('\n').map((line) => line.split(':')[0]);
   const rest = Object.entries(parts[kind]).flatMap(([name, value]) =>

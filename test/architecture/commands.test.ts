@@ -1,6 +1,6 @@
 /**
- * Compares the commands, manifests and links in the README and the pages under docs/ with the product: targets of make, flags of raftsman,
- * kinds and fields of the CRDs, values of the chart, and files. No command is run.
+ * Compares the commands, manifests and links in the README and the pages under docs/ with the product: targets of make,
+ * flags of raftsman, kinds and fields of the CRDs, values of the chart, and files. No command is run.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -68,7 +68,10 @@ const unchecked: Readonly<Record<string, string>> = {
   kill: 'the shell’s own',
 };
 
-/** Risky recipes that no test types, and why. This list may only shrink: type a new recipe, or link to its vendor's procedure. */
+/**
+ * Risky recipes that no test types, and why. This list may only shrink: type a new recipe, or link to its vendor's
+ * procedure.
+ */
 const untypedRecipes: Readonly<Record<string, string>> = {
   'describe-k3s': 'needs a server of k3s. It only creates objects',
   'describe-talos': 'needs a node of Talos. It only creates objects, and three files',
@@ -312,7 +315,10 @@ function strict(schema: unknown, part: boolean): unknown {
 }
 
 const checkers = new Map<string, (value: unknown) => string[]>();
-/** What is wrong with an object of this kind, or with a part of one. CEL rules are left out, since only the API server can check them. */
+/**
+ * What is wrong with an object of this kind, or with a part of one. CEL rules are left out, since only the API server
+ * can check them.
+ */
 function mistakes(crd: Crd, value: unknown, part = false): string[] {
   const key = `${crd.spec.names.kind} ${part}`;
   if (!checkers.has(key)) {
@@ -448,7 +454,10 @@ function thrown(call: () => unknown): string[] {
   }
 }
 
-/** Files of this repository that a command names. A word can have several parts, as in `ARGS='test/member/raft -t HR-12'`. */
+/**
+ * Files of this repository that a command names. A word can have several parts, as in
+ * `ARGS='test/member/raft -t HR-12'`.
+ */
 const missingFiles = (words: readonly string[]): string[] =>
   words
     .flatMap((word) => word.split(/[\s=,]+/))
@@ -466,7 +475,10 @@ function wrongCommands(script: string): string[] {
   });
 }
 
-/** Whether a script deletes, patches, replaces or overwrites something, or calls a program whose commands are not checked. */
+/**
+ * Whether a script deletes, patches, replaces or overwrites something, or calls a program whose commands are not
+ * checked.
+ */
 function isRisky(script: string): boolean {
   const changing =
     /^(delete|patch|replace|edit|drain|taint|upgrade|rollback|uninstall|--overwrite|--force|--replicas=0)\b/;
@@ -484,7 +496,10 @@ function isRisky(script: string): boolean {
   );
 }
 
-/** The texts in backticks in the first column of tables whose heading begins like this. Of `rbac.create=false`, only the name. */
+/**
+ * The texts in backticks in the first column of tables whose heading begins like this. Of `rbac.create=false`, only the
+ * name.
+ */
 const firstColumns = (file: string, heading: string): string[] =>
   [...textOf(file).matchAll(new RegExp(`^\\| ${heading}\\b.*\\n\\|.*\\n((?:\\|.*\\n)+)`, 'gm'))]
     .flatMap(([, rows]) => rows!.split('\n').map((row) => row.split('|')[1] ?? ''))

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { circles, type Import, importsIn, modulesBelow, wayTo } from './modules.ts';
+import { circles, filesBelow, type Import, importsIn, wayTo } from './imports.ts';
 
 const root = resolve(import.meta.dirname, '../..');
-const { texts, imports } = modulesBelow(join(root, 'src'));
+const { texts, imports } = filesBelow(join(root, 'src'));
 /** By their paths in the repository: tests import what `hack` builds. */
-const tests = modulesBelow(root, ['test', 'hack']);
+const tests = filesBelow(root, ['test', 'hack']);
 
 const partOf = (file: string) => file.split('/', 1)[0]!;
 
-/** The folders of these parts are rooms. Any other part is one room. */
-const withRooms = ['operator', 'member', 'archives', 'tools'];
-const depthOf = (file: string) => (withRooms.includes(partOf(file)) ? 2 : 1);
-const roomOf = (file: string) => file.split('/', depthOf(file)).join('/');
-/** A file's folder within its room. A file outside of such a folder counts as a folder of its own. */
+/** The folders of these parts are modules. Any other part is one module. */
+const withModules = ['operator', 'member', 'archives', 'tools'];
+const depthOf = (file: string) => (withModules.includes(partOf(file)) ? 2 : 1);
+const moduleOf = (file: string) => file.split('/', depthOf(file)).join('/');
+/** A file's folder within its module. A file outside of such a folder counts as a folder of its own. */
 const folderOf = (file: string) => file.split('/', depthOf(file) + 1).join('/');
 
 const folders = (of: (file: string) => string) =>
@@ -23,10 +23,13 @@ const isBelow = (file: string, place: string) => file === place || file.startsWi
 
 const MAX_LINES = 10_000;
 const pureBase = ['base/crc', 'base/time-units.ts', 'base/varint.ts'];
-/** They import no file of another room, except for those of `pureBase`. */
+/** They import no file of another module, except for those of `pureBase`. */
 const pure = ['member/raft', 'member/mvcc', ...pureBase, 'operator/schedule', 'api'];
 
-/** The rows of a table in the page on the architecture, by their first cell. Each has what its other cells have in backticks. */
+/**
+ * The rows of a table in the page on the architecture, by their first cell. Each has what its other cells have in
+ * backticks.
+ */
 function tableOf(heading: string): Map<string, string[][]> {
   const page = readFileSync(join(root, 'docs/internals/architecture.md'), 'utf8');
   const section = page.split(/^## /m).find((one) => one.startsWith(heading)) ?? '';
@@ -34,7 +37,7 @@ function tableOf(heading: string): Map<string, string[][]> {
   const rows = [...section.matchAll(/^\| `([\w/-]+)` \|(.*)\|$/gm)];
   return new Map(rows.map(([, name, rest]) => [name!, rest!.split('|').map(namesIn)]));
 }
-const [parts, rooms] = [tableOf('Parts'), tableOf('Rooms')];
+const [parts, modules] = [tableOf('Parts'), tableOf('Modules')];
 
 /** The imports of each file, including those of types. */
 const targetsOf = (all: readonly Pick<Import, 'file' | 'target'>[]) =>
@@ -47,7 +50,7 @@ const between = (placeOf: (file: string) => string) =>
     .filter(({ file, target }) => file !== target);
 const sorted = (names: readonly string[]) => [...new Set(names)].sort();
 
-describe('rooms and their imports', () => {
+describe('modules and their imports', () => {
   test('a part imports exactly what the table of parts says', () => {
     const found = folders(partOf).map((part) => {
       const targets = ownImports.filter(({ file, target }) => partOf(file) === part && partOf(target) !== part);
@@ -66,34 +69,39 @@ describe('rooms and their imports', () => {
     expect(between(partOf).filter(isWrong)).toEqual([]);
   });
 
-  test('a room imports exactly those of its part that the table of rooms says', () => {
-    const targets = targetsOf(between(roomOf).filter(({ file, target }) => partOf(file) === partOf(target)));
-    const found = folders(roomOf).map((room) => [room, sorted((targets.get(room) ?? []).map((one) => basename(one)))]);
-    expect(Object.fromEntries([...rooms].map(([room, cells]) => [room, sorted(cells.at(-1)!)]))).toEqual(
+  test('a module imports exactly those of its part that the table of modules says', () => {
+    const targets = targetsOf(between(moduleOf).filter(({ file, target }) => partOf(file) === partOf(target)));
+    const found = folders(moduleOf).map((module) => [
+      module,
+      sorted((targets.get(module) ?? []).map((one) => basename(one))),
+    ]);
+    expect(Object.fromEntries([...modules].map(([module, cells]) => [module, sorted(cells.at(-1)!)]))).toEqual(
       Object.fromEntries(found),
     );
   });
 
-  test('each room has the file to begin with', () => {
-    expect([...rooms].map(([room, [, begin]]) => `${room}/${begin}`).filter((file) => !texts.has(file))).toEqual([]);
+  test('each module has the file to begin with', () => {
+    expect([...modules].map(([module, [, begin]]) => `${module}/${begin}`).filter((file) => !texts.has(file))).toEqual(
+      [],
+    );
   });
 
-  test(`no room has more than ${MAX_LINES} written lines, comments aside`, () => {
-    const linesIn = (room: string) =>
+  test(`no module has more than ${MAX_LINES} written lines, comments aside`, () => {
+    const linesIn = (module: string) =>
       [...texts]
-        .filter(([file]) => roomOf(file) === room && !isBelow(file, 'etcd/gen'))
+        .filter(([file]) => moduleOf(file) === module && !isBelow(file, 'etcd/gen'))
         .reduce(
           (sum, [, text]) => sum + text.split('\n').filter((line) => !/^\s*(\/[/*]|\*[ /]|\*$)/.test(line)).length - 1,
           0,
         );
-    expect(folders(roomOf).filter((room) => linesIn(room) > MAX_LINES)).toEqual([]);
+    expect(folders(moduleOf).filter((module) => linesIn(module) > MAX_LINES)).toEqual([]);
   });
 
-  test('two rooms never need each other', () => {
-    expect(circles(targetsOf(between(roomOf)))).toEqual([]);
+  test('two modules never need each other', () => {
+    expect(circles(targetsOf(between(moduleOf)))).toEqual([]);
   });
 
-  test('nor do two folders in a room', () => {
+  test('nor do two folders in a module', () => {
     expect(circles(targetsOf(between(folderOf)))).toEqual([]);
   });
 
@@ -105,7 +113,7 @@ describe('rooms and their imports', () => {
     expect(circles(targetsOf(tests.imports.filter(({ file }) => isBelow(file, 'hack'))))).toEqual([]);
   });
 
-  test('the pure rooms import nothing but the pure files of base', () => {
+  test('the pure modules import nothing but the pure files of base', () => {
     const isWrong = ({ file, target }: Import) =>
       pure.some((place) => isBelow(file, place) && ![place, ...pureBase].some((allowed) => isBelow(target, allowed)));
     expect(ownImports.filter(isWrong)).toEqual([]);
@@ -134,8 +142,8 @@ describe('rooms and their imports', () => {
     const wrong = imports
       .filter(
         ({ file, target }) =>
-          (target.startsWith('@kubernetes/') && roomOf(file) !== 'kube') ||
-          (target.startsWith('@aws-sdk/') && roomOf(file) !== 'archives/stores'),
+          (target.startsWith('@kubernetes/') && moduleOf(file) !== 'kube') ||
+          (target.startsWith('@aws-sdk/') && moduleOf(file) !== 'archives/stores'),
       )
       .map(({ file, target }) => `${file} -> ${target}`);
     expect(wrong).toEqual([]);

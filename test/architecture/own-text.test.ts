@@ -31,7 +31,10 @@ const foreign = {
   'tools/archive/kubeadm/control-plane.ts': 1,
 };
 
-/** These only lay a message out, rename a field in it, or avoid saying a code or an address twice. No wording changes what they decide. */
+/**
+ * These only lay a message out, rename a field in it, or avoid saying a code or an address twice. No wording changes
+ * what they decide.
+ */
 const layout = {
   'engines/products/troubles.ts': 1,
   'engines/snapshot-archive.ts': 1,

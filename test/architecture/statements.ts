@@ -1,10 +1,11 @@
 /**
- * Every statement that a test of this repository must prove: what the five sources of the project say about snapshots, logs and elections,
- * their defects, and what other trusted systems promise. The wording is Raftsman's own. `differences` says where the engine deliberately
- * does something else. Then a test proves what the engine does. docs/internals/conformance.md has both.
+ * Every statement that a test of this repository must prove: what the five sources of the project say about snapshots,
+ * logs and elections, their defects, and what other trusted systems promise. The wording is Raftsman's own.
+ * `differences` says where the engine deliberately does something else. Then a test proves what the engine does.
+ * docs/internals/conformance.md has both.
  *
- * A test proves a statement if its title names the ID, or the title of a describe around it, or the first line of a story in
- * test/member/raft/testdata. `conformance.ts` compares the two.
+ * A test proves a statement if its title names the ID, or the title of a describe around it, or the first line of a
+ * story in test/member/raft/testdata. `conformance.ts` compares the two.
  */
 
 /** The prefixes of the IDs, and the source of each. */
@@ -255,7 +256,10 @@ export const statements = {
 
 export type StatementId = keyof typeof statements;
 
-/** Deliberate differences from a statement's source. docs/internals/divergence.md has those from the thesis and from today's etcd. */
+/**
+ * Deliberate differences from a statement's source. docs/internals/divergence.md has those from the thesis and from
+ * today's etcd.
+ */
 export const differences: Partial<Record<StatementId, string>> = {
   'HR-01':
     "`Peers` is null in a snapshot on a member's own disk, which only that member reads. An archive has what hashicorp/raft writes for the same members.",
@@ -373,7 +377,8 @@ export const disagreements: readonly (readonly [question: string, sources: strin
 ];
 
 /**
- * Files that implement a statement without naming it in a comment. Those that name it are found automatically. Paths are relative to src.
+ * Files that implement a statement without naming it in a comment. Those that name it are found automatically. Paths
+ * are relative to src.
  */
 export const places: Partial<Record<StatementId, readonly string[]>> = {
   'HR-07': ['member/storage/snapshots.ts'],

@@ -79,7 +79,10 @@ function elements(node: unknown): readonly unknown[] | null {
   return 'expression' in node && node.type !== 'CallExpression' ? elements(node['expression']) : null;
 }
 
-/** `%s` at the start of a title is replaced by the first cell of each row. If that is a literal, each row has a title of its own. */
+/**
+ * `%s` at the start of a title is replaced by the first cell of each row. If that is a literal, each row has a title of
+ * its own.
+ */
 function perRow(title: string, table: unknown): readonly string[] {
   const rows = title.startsWith('%s') ? elements(table) : null;
   if (rows === null) return [title];

@@ -176,7 +176,8 @@ describe('what a member says when it ends', () => {
 
 describe('the revision after other data replace those of a cluster', () => {
   test.each([
-    // The usual distance for a new cluster, as long as clients have seen no more than the old one can have written meanwhile.
+    // The usual distance for a new cluster, as long as clients have seen no more than the old one can have written
+    // meanwhile.
     [1_000, 1_000, 1_000_001_000],
     [1_000, 500_001_000, 1_000_001_000],
     [1_000, 500_001_001, 2_000_001_000],

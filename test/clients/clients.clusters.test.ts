@@ -25,7 +25,8 @@ test('every acknowledged write is on every member, although one was killed while
   for (const follower of followers) follower.start();
   await clients.more(100);
   await clients.stop();
-  // A put without an answer may follow the last acknowledged one. Each member must have applied it before the digests can be equal.
+  // A put without an answer may follow the last acknowledged one. Each member must have applied it before the digests
+  // can be equal.
   for (const member of cluster.members) {
     await member.ready();
     await member.client.put({ key: bytes('end'), value: bytes('') });

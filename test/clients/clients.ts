@@ -1,9 +1,9 @@
 /**
- * Clients that write all the time through the etcd protocol, and record what was acknowledged. At the end, all of it is compared with the
- * data of each member. They work with any engine.
+ * Clients that write all the time through the etcd protocol, and record what was acknowledged. At the end, all of it is
+ * compared with the data of each member. They work with any engine.
  *
- * Every put has a key of its own and is never repeated. One that failed may have been applied or not, and both are right. An acknowledged
- * one must be there with its value, at the revision in the answer.
+ * Every put has a key of its own and is never repeated. One that failed may have been applied or not, and both are
+ * right. An acknowledged one must be there with its value, at the revision in the answer.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';

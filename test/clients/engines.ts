@@ -1,7 +1,9 @@
 /**
- * Starts the clusters for the tests of clients: three members of a real etcd, whose answers are the expected ones, and three embedded ones.
+ * Starts the clusters for the tests of clients: three members of a real etcd, whose answers are the expected ones, and
+ * three embedded ones.
  *
- * `make test-clients ENGINE=etcd` tests a second real etcd in place of the embedded engine. What fails then is a mistake of the test.
+ * `make test-clients ENGINE=etcd` tests a second real etcd in place of the embedded engine. What fails then is a
+ * mistake of the test.
  */
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import { TestCluster, type TestTls } from '../member/members.ts';

@@ -1,5 +1,6 @@
 /**
- * Runs a real Kubernetes that keeps its state in three members, whose leaders are killed. `make test-clients ENGINE=etcd` uses a real etcd.
+ * Runs a real Kubernetes that keeps its state in three members, whose leaders are killed.
+ * `make test-clients ENGINE=etcd` uses a real etcd.
  */
 import { Resolver } from 'node:dns/promises';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,4 +1,6 @@
-/** Installs clients in other languages from their registries into the cache. They are not dependencies of this project. */
+/**
+ * Installs clients in other languages from their registries into the cache. They are not dependencies of this project.
+ */
 import { createHash } from 'node:crypto';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

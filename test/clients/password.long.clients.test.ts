@@ -2,7 +2,8 @@
 import { describeSecured } from './secured.ts';
 
 describeSecured('Password', {
-  // The first story turns users on itself. The second fails with a real etcd: with a password, the watch ends when members die.
+  // The first story turns users on itself. The second fails with a real etcd: with a password, the watch ends when
+  // members die.
   Go: ['users', 'killed-members'],
   // The library sends no token with that call.
   'Node etcd3': ['snapshot'],

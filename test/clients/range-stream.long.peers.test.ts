@@ -1,5 +1,6 @@
 /**
- * Tests ranges that are sent in pieces, as etcd's client requests them since 3.7. A real etcd 3.7 and Raftsman must give the same answers.
+ * Tests ranges that are sent in pieces, as etcd's client requests them since 3.7. A real etcd 3.7 and Raftsman must
+ * give the same answers.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

@@ -47,7 +47,8 @@ export function describeSecured(authentication: 'Certificate' | 'Password', with
     beforeAll(async () => {
       const members = await MountedSecret.create(newFolder(), { pair: serving(authority), authorities });
       const flags = [...electionFlags(quickElections), '--bcrypt-cost=4'];
-      // With its default tokens, etcd ends watches of a client that uses several members: one of them may not know the token.
+      // With its default tokens, etcd ends watches of a client that uses several members: one of them may not know the
+      // token.
       if (engine === 'etcd') flags.push(`--auth-token=jwt,sign-method=HS256,priv-key=${members.folder}/tls.key`);
       cluster = await startMembers(engine, flags, 3, {
         flags: [...members.flags('client'), ...members.flags('peer')],

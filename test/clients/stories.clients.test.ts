@@ -1,4 +1,6 @@
-/** Client libraries run their stories with three members, without TLS. `make test-clients ENGINE=etcd` uses a real etcd. */
+/**
+ * Client libraries run their stories with three members, without TLS. `make test-clients ENGINE=etcd` uses a real etcd.
+ */
 import { afterAll, beforeAll } from '@jest/globals';
 import type { TestCluster } from '../member/members.ts';
 import { electionFlags, quickElections } from '../setup/elections.ts';

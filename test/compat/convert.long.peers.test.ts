@@ -36,7 +36,10 @@ async function keep(name: string, bytes: Uint8Array): Promise<string> {
   return path;
 }
 
-/** Converts a snapshot, lets HashiCorp's Verify read the result and a real Raft restore it, and returns the restored state. */
+/**
+ * Converts a snapshot, lets HashiCorp's Verify read the result and a real Raft restore it, and returns the restored
+ * state.
+ */
 async function converted(source: string): Promise<{ summary: ArchiveSummary; theirMeta: string; restored: Buffer }> {
   const target = join(folder, 'converted.snap');
   const summary = await convertToFile(await openSource(source), target, { now: new Date(1_700_000_000_000) });
@@ -56,7 +59,8 @@ describe('goraft', () => {
     const server = join(folder, 'server');
     await mkdir(server);
     await perform(goraft, 'write', server, await keep('state', state), 'two=http://127.0.0.1:7002');
-    // As the statements say: the log is beside the folder, which has mode 0700, and the file has mode 0600 and a name with term and index.
+    // As the statements say: the log is beside the folder, which has mode 0700, and the file has mode 0600 and a name
+    // with term and index.
     expect((await readdir(server)).sort()).toEqual(['conf', 'log', 'snapshot']);
     const [name = ''] = await readdir(join(server, 'snapshot'));
     const [, term = '', index = ''] = /^(\d+)_(\d+)\.ss$/.exec(name) ?? [];
@@ -132,7 +136,8 @@ describe("hashicorp/raft's file store", () => {
       configuration: { servers: [{ suffrage: 'voter' }, { suffrage: 'voter' }, { suffrage: 'nonvoter', id: 'three' }] },
       raftsman: { engine: 'HashicorpRaft', convertedFrom: 'hashicorp/raft file snapshot, version 1' },
     });
-    // Compares the metadata that HashiCorp's own store returns with those that its archive code reads from the converted archive.
+    // Compares the metadata that HashiCorp's own store returns with those that its archive code reads from the
+    // converted archive.
     const stored = await perform(oracle, 'open', base, id);
     const metaOf = (text: string) => /"meta":(\{.*?"Size":\d+\})/.exec(text)?.[1];
     expect(metaOf(theirMeta)).toBe(metaOf(stored));

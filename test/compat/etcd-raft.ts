@@ -1,6 +1,6 @@
 /**
- * Reads the test cases that etcd's Raft publishes with its Go module. They stay in Go's module cache, in the version that
- * hack/kubernetes/build pins, and are never copied.
+ * Reads the test cases that etcd's Raft publishes with its Go module. They stay in Go's module cache, in the version
+ * that hack/kubernetes/build pins, and are never copied.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,7 +33,10 @@ export interface Case {
   readonly outcome: readonly string[];
 }
 
-/** There are comments and empty lines between cases. A case has a command, its input up to `----`, and its output up to an empty line. */
+/**
+ * There are comments and empty lines between cases. A case has a command, its input up to `----`, and its output up to
+ * an empty line.
+ */
 function casesOf(text: string): Case[] {
   const lines = text.split('\n');
   const cases: Case[] = [];

@@ -9,7 +9,10 @@ import { type Single, startSingle } from '../etcd/single.ts';
 import { type RealEtcd, startEtcd } from './real-etcd.ts';
 import { anyCall, type Call } from './requests.ts';
 
-/** A response or an error without the fields that differ between clusters. Bytes are in hex, so that a difference can be read. */
+/**
+ * A response or an error without the fields that differ between clusters. Bytes are in hex, so that a difference can be
+ * read.
+ */
 function comparable(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
   if (Array.isArray(value)) return value.map(comparable);
@@ -72,8 +75,8 @@ describe('our etcd services beside a real etcd', () => {
     const compacted = new Set<number>();
     for (const [at, call] of calls.entries()) {
       const { revision } = ours.keyValues;
-      // At the revision of a compaction, etcd answers from memory with an older hash until it restarts. Raftsman gives the right one, so
-      // they cannot be compared.
+      // At the revision of a compaction, etcd answers from memory with an older hash until it restarts. Raftsman gives
+      // the right one, so they cannot be compared.
       if (call.kind === 'hash' && compacted.has(revision - call.back)) continue;
       if (call.kind === 'compact') compacted.add(revision - call.back);
       const [theirs, own] = await Promise.all([answer(real.client, call, revision), answer(client, call, revision)]);

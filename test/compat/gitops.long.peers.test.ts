@@ -1,4 +1,7 @@
-/** Evaluates objects of every kind with the code of tools that wait for them: kstatus, and Argo CD with the Lua script in the docs. */
+/**
+ * Evaluates objects of every kind with the code of tools that wait for them: kstatus, and Argo CD with the Lua script
+ * in the docs.
+ */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

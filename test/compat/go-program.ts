@@ -7,7 +7,9 @@ import { promisify } from 'node:util';
 import { compileSettings } from '../../hack/kubernetes/go-settings.ts';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
 
-/** Builds Go programs that use the code of other projects. Their modules are downloaded when a test first needs them. */
+/**
+ * Builds Go programs that use the code of other projects. Their modules are downloaded when a test first needs them.
+ */
 
 const run = promisify(execFile);
 

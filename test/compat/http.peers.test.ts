@@ -1,4 +1,6 @@
-/** Sends the same HTTP requests to a real etcd and to an embedded member. Status, content type and body must be alike. */
+/**
+ * Sends the same HTTP requests to a real etcd and to an embedded member. Status, content type and body must be alike.
+ */
 
 import { Client, credentials, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

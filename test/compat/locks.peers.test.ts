@@ -1,4 +1,7 @@
-/** Makes the same calls for locks, elections and leases to a real etcd and to Raftsman. Answers, revisions and errors must be the same. */
+/**
+ * Makes the same calls for locks, elections and leases to a real etcd and to Raftsman. Answers, revisions and errors
+ * must be the same.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';

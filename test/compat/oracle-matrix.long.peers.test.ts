@@ -19,9 +19,9 @@ import { perform } from './go-program.ts';
 import { buildOracle, fixtures, judge } from './raft-snapshot/oracle.ts';
 
 /**
- * A table of changed archives, with the verdicts of HashiCorp's code (Go module raft-snapshot v1.0.4), plain zlib and Raftsman. Each row is
- * made from an archive of Raftsman, and from one that a real Raft has written with HashiCorp's code. Raftsman accepts nothing that
- * HashiCorp refuses, and is stricter in two rows.
+ * A table of changed archives, with the verdicts of HashiCorp's code (Go module raft-snapshot v1.0.4), plain zlib and
+ * Raftsman. Each row is made from an archive of Raftsman, and from one that a real Raft has written with HashiCorp's
+ * code. Raftsman accepts nothing that HashiCorp refuses, and is stricter in two rows.
  */
 
 let oracle: string;
@@ -225,8 +225,8 @@ describe('the oracle matrix', () => {
 });
 
 /**
- * HashiCorp's fixtures are tars, and some have padding. The error of its tar reader must also be that of both archive readers for the
- * compressed tar.
+ * HashiCorp's fixtures are tars, and some have padding. The error of its tar reader must also be that of both archive
+ * readers for the compressed tar.
  */
 describe("HashiCorp's own fixtures", () => {
   test.each([

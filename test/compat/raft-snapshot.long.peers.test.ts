@@ -7,7 +7,9 @@ import { newFolder } from '../setup/folder.ts';
 import { perform } from './go-program.ts';
 import { buildOracle, judge } from './raft-snapshot/oracle.ts';
 
-/** Compares Raftsman's archives with HashiCorp's published code (Go module raft-snapshot v1.0.4), in both directions. */
+/**
+ * Compares Raftsman's archives with HashiCorp's published code (Go module raft-snapshot v1.0.4), in both directions.
+ */
 
 let oracle: string;
 let folder: string;

@@ -4,8 +4,8 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { moduleFolder } from './etcd-raft.ts';
 
 /**
- * For each test case of etcd's Raft, the stories here with the same situation. If a newer version of etcd's Raft adds a case, this test
- * fails until there is a story for it.
+ * For each test case of etcd's Raft, the stories here with the same situation. If a newer version of etcd's Raft adds a
+ * case, this test fails until there is a story for it.
  */
 const told: Readonly<Record<string, readonly string[]>> = {
   async_storage_writes: ['write_pipeline', 'own_disk_last'],

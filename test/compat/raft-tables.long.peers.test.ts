@@ -32,7 +32,8 @@ function valuesBy<T>({ values }: Case, key: string, read: (text: string) => T): 
 }
 
 /**
- * The configuration as given, with exchanged halves and, if there is only one half, also joint with itself. The result must be the same.
+ * The configuration as given, with exchanged halves and, if there is only one half, also joint with itself. The result
+ * must be the same.
  */
 function variants({ values }: Case): Configuration[] {
   const [voters, votersOutgoing] = [idsOf(values.get('cfg')), idsOf(values.get('cfgj'))];
@@ -85,8 +86,8 @@ describe('quorums', () => {
 const suffrages: Readonly<Record<string, Suffrage>> = { v: 'voter', l: 'learner', r: 'none' };
 
 /**
- * The changes in the words of etcd's Raft. An update (`u`) changes no configuration, since addresses are in the state machine here. Member
- * 0 means none there, and is ignored.
+ * The changes in the words of etcd's Raft. An update (`u`) changes no configuration, since addresses are in the state
+ * machine here. Member 0 means none there, and is ignored.
  */
 function changesOf({ input }: Case): MemberChange[] {
   return input
@@ -96,8 +97,8 @@ function changesOf({ input }: Case): MemberChange[] {
 }
 
 /**
- * Applies a case to a configuration. If only one voter changes, etcd's Raft accepts changes of several members without a joint
- * configuration.
+ * Applies a case to a configuration. If only one voter changes, etcd's Raft accepts changes of several members without
+ * a joint configuration.
  */
 function perform(before: Configuration, one: Case): Configuration {
   switch (one.command) {
@@ -149,7 +150,8 @@ describe('configurations', () => {
       for (const one of cases) {
         count++;
         const refused = !one.outcome[0]!.startsWith('voters=');
-        // Without a joint configuration, a change here concerns one member only. So it cannot even be written for several voters.
+        // Without a joint configuration, a change here concerns one member only. So it cannot even be written for
+        // several voters.
         if (one.outcome[0]!.startsWith('more than one voter')) {
           expect(votersChanged(configuration, perform(configuration, one))).toBeGreaterThan(1);
           continue;

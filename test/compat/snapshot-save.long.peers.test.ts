@@ -1,4 +1,7 @@
-/** Tests `etcdctl snapshot save` with an embedded member. As with an etcd, the result is a file that etcd's own tools can restore. */
+/**
+ * Tests `etcdctl snapshot save` with an embedded member. As with an etcd, the result is a file that etcd's own tools
+ * can restore.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

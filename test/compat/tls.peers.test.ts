@@ -1,4 +1,7 @@
-/** Starts an embedded member and an etcd with the same TLS flags, and connects with etcd's own command line and with Raftsman's client. */
+/**
+ * Starts an embedded member and an etcd with the same TLS flags, and connects with etcd's own command line and with
+ * Raftsman's client.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -35,7 +38,8 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
       ...secret.flags('peer'),
       '--peer-cert-allowed-hostname=localhost,m-0.m.svc',
     ];
-    // The operator sets this flag, too. Without it, etcd also looks up each client in DNS, and refuses strangers because of that alone.
+    // The operator sets this flag, too. Without it, etcd also looks up each client in DNS, and refuses strangers
+    // because of that alone.
     const known = '--peer-skip-client-san-verification=true';
     if (kind === 'etcd') etcd = spawn(await tool('etcd'), [...member.args, ...flags, known], { stdio: 'ignore' });
     else member.start(...flags);

@@ -2,7 +2,10 @@
 import { until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 
-/** Makes the API server refuse the requests of `rule` unless `expression` holds. Resolves to the function that ends that. */
+/**
+ * Makes the API server refuse the requests of `rule` unless `expression` holds. Resolves to the function that ends
+ * that.
+ */
 export async function refuseRequests(
   kubectl: Kubectl,
   name: string,
@@ -27,7 +30,10 @@ export const untilDenied = (kubectl: Kubectl, args: readonly string[]) =>
     ),
   );
 
-/** Demands the label on every object of these namespaces, except Events, Leases, evictions and what Kubernetes creates itself. */
+/**
+ * Demands the label on every object of these namespaces, except Events, Leases, evictions and what Kubernetes creates
+ * itself.
+ */
 export async function demandLabel(kubectl: Kubectl, namespaces: readonly string[], label: string, message: string) {
   const exempt = ['events', 'leases', 'endpoints', 'endpointslices', 'controllerrevisions', 'serviceaccounts'];
   const expression = [

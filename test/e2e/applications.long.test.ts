@@ -1,4 +1,6 @@
-/** Applications in three namespaces ask for rights in a cluster of each engine, and use only what their Secrets have. */
+/**
+ * Applications in three namespaces ask for rights in a cluster of each engine, and use only what their Secrets have.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import { CA_SINCE } from '../../src/operator/resources/labels.ts';

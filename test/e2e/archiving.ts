@@ -12,7 +12,10 @@ import type { Kubectl } from './kubectl.ts';
 import { processesOf } from './live-cluster.ts';
 import type { Target } from './target.ts';
 
-/** The policy has the cluster's name. Its schedule is the leap day unless `more` has another, so it takes only the snapshots that changes need. */
+/**
+ * The policy has the cluster's name. Its schedule is the leap day unless `more` has another, so it takes only the
+ * snapshots that changes need.
+ */
 export function policyWithChanges(clusterName: string, everySeconds: number, more: object = {}): string {
   const spec = { clusterName, storeName: 'backups', schedule: '0 0 29 2 *', changes: { everySeconds }, ...more };
   return JSON.stringify({ apiVersion, kind: 'RaftSnapshotPolicy', metadata: { name: clusterName }, spec });
@@ -22,7 +25,9 @@ async function readPolicyStatus(kubectl: Kubectl, cluster: string): Promise<Raft
   return ((await kubectl.get('raftsnapshotpolicy', cluster)) as RaftSnapshotPolicy | undefined)?.status;
 }
 
-/** Waits until the policy says that moments can be restored, and `holds` returns true. Its figures can be a minute old. */
+/**
+ * Waits until the policy says that moments can be restored, and `holds` returns true. Its figures can be a minute old.
+ */
 export function untilArchived(
   kubectl: Kubectl,
   cluster: string,

@@ -1,4 +1,7 @@
-/** What users do to a cluster on a bad night: restore with a change pending, try again, delete records, undo too late, and disarm the alarm. */
+/**
+ * What users do to a cluster on a bad night: restore with a change pending, try again, delete records, undo too late,
+ * and disarm the alarm.
+ */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { timestamp } from '../../src/api/timestamp.ts';

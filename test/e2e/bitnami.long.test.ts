@@ -1,4 +1,7 @@
-/** Follows the page for a Bitnami etcd that does not start, from the members' volumes to a RaftCluster with the same keys. */
+/**
+ * Follows the page for a Bitnami etcd that does not start, from the members' volumes to a RaftCluster with the same
+ * keys.
+ */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
@@ -29,8 +32,8 @@ const moveFile = `${manifestOn('docs/external/moving.md')}        tls: {mode: Di
 beforeAll(() => bringEtcd([version]));
 
 /**
- * Leaves three pods that crash at their start. The last writes are only in the logs of the first two members, and the third lacks them.
- * `harm` gets the members' data folders. Resolves to the data before and after the very last write.
+ * Leaves three pods that crash at their start. The last writes are only in the logs of the first two members, and the
+ * third lacks them. `harm` gets the members' data folders. Resolves to the data before and after the very last write.
  */
 async function breakEtcd(kubectl: Kubectl, harm: (folders: readonly string[]) => void) {
   // etcd then leaves writes out of its database for an hour, instead of a tenth of a second.

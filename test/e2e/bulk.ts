@@ -1,4 +1,7 @@
-/** The data with which `make disasters MEGABYTES=512` fills its clusters. They are too many to keep, so their digest is compared. */
+/**
+ * The data with which `make disasters MEGABYTES=512` fills its clusters. They are too many to keep, so their digest is
+ * compared.
+ */
 import { createHash } from 'node:crypto';
 import { fill } from '../../hack/bench/database.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';

@@ -74,7 +74,8 @@ test('a compacted moment is restored although the follow pod is deleted, and a l
       await kubectl.run(['delete', 'pod', pod.name, '--wait=false', '--ignore-not-found']);
     });
 
-    // These batches are newer than the snapshot of the restored data, so the next restore shows that archiving has gone on.
+    // These batches are newer than the snapshot of the restored data, so the next restore shows that archiving has gone
+    // on.
     await untilArchived(kubectl, name, ({ clusterId }) => clusterId !== first.changes.clusterId);
     const second = await writeAndCompact(cluster, 'second');
     await restoreDisturbed(cluster, `${name}-second`, second, restartOperator);

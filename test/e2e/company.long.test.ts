@@ -1,6 +1,7 @@
 /**
- * From a clone to backups with alerts, on a company's Kubernetes: a registry with a password, a tainted node, quotas on limits, and user
- * IDs that the platform assigns. The commands come unchanged from the README and from the page about installation.
+ * From a clone to backups with alerts, on a company's Kubernetes: a registry with a password, a tainted node, quotas on
+ * limits, and user IDs that the platform assigns. The commands come unchanged from the README and from the page about
+ * installation.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Data that a restore must bring back, and the check that it did. Every key is compared with its value, create revision, mod revision and
- * version. Values are derived from a seed, so that the expected data do not come from the cluster under test.
+ * Data that a restore must bring back, and the check that it did. Every key is compared with its value, create
+ * revision, mod revision and version. Values are derived from a seed, so that the expected data do not come from the
+ * cluster under test.
  */
 import { createHash } from 'node:crypto';
 import { patientClient } from '../etcd/client.ts';

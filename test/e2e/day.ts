@@ -1,6 +1,6 @@
 /**
- * The life of a cluster on a real node, step by step, while clients write. Each step prints how long it took, how long no write was
- * acknowledged meanwhile, and how many were. These figures are for readers. The limits are generous.
+ * The life of a cluster on a real node, step by step, while clients write. Each step prints how long it took, how long
+ * no write was acknowledged meanwhile, and how many were. These figures are for readers. The limits are generous.
  */
 
 import type { RaftCluster } from '../../src/api/cluster.ts';
@@ -23,7 +23,10 @@ export interface EngineUnderTest {
   readonly damage: (folder: string) => void | Promise<void>;
 }
 
-/** Jest's timeout for a story, in milliseconds. It is long, since a slow machine is no failure. Each condition has a limit of its own. */
+/**
+ * Jest's timeout for a story, in milliseconds. It is long, since a slow machine is no failure. Each condition has a
+ * limit of its own.
+ */
 export const storyMs = 1_800_000;
 
 /** How long a step waits for the cluster if an earlier step has failed, in milliseconds. */
@@ -94,8 +97,8 @@ export class Day {
   }
 
   /**
-   * Does `work` while clients write, and prints the figures. Before the step, no other change is under way. Writes must succeed before and
-   * after it.
+   * Does `work` while clients write, and prints the figures. Before the step, no other change is under way. Writes must
+   * succeed before and after it.
    */
   async step(title: string, work: () => Promise<unknown>): Promise<Step> {
     const { spec } = await this.cluster.get();

@@ -7,7 +7,8 @@ test('its disaster does not wait for the garbage collector', async () => {
   const kubectl = await newNamespace('demo-disaster');
   await kubectl.apply(example('cluster.yaml'));
   await ready(kubectl, 'demo');
-  // So the StatefulSet looks to a collector that does not know RaftClusters yet. A paused operator does not put the owner back.
+  // So the StatefulSet looks to a collector that does not know RaftClusters yet. A paused operator does not put the
+  // owner back.
   await kubectl.run(['patch', 'raftcluster', 'demo', '--type=merge', '-p', '{"spec":{"paused":true}}']);
   await kubectl.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.observedGeneration}=2', '--timeout=60s']);
   await kubectl.run(['patch', 'statefulset', 'demo', '--type=merge', '-p', '{"metadata":{"ownerReferences":null}}']);

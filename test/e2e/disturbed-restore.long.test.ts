@@ -17,7 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => removeNamespace(kubectl));
 
-/** Once these pods are deleted, they stay and do not run, like those of a node that is away. Resolves to the function that ends that. */
+/**
+ * Once these pods are deleted, they stay and do not run, like those of a node that is away. Resolves to the function
+ * that ends that.
+ */
 async function awayOnceDeleted(pods: readonly string[]): Promise<() => Promise<unknown>> {
   const set = (finalizers: string[] | null) =>
     kubectl.run(['patch', 'pod', ...pods, '--type=merge', `--patch=${JSON.stringify({ metadata: { finalizers } })}`]);

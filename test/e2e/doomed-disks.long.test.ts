@@ -1,4 +1,7 @@
-/** Volumes return from different times, and claims are deleted under running members. The user types only what `status` prints. */
+/**
+ * Volumes return from different times, and claims are deleted under running members. The user types only what `status`
+ * prints.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -82,7 +85,9 @@ async function typePrinted({ name }: LiveCluster, verbs: readonly string[]): Pro
 
 const loseDisk = (member: string) => kubectl.run(['delete', '--wait=false', `pvc/data-${member}`, `pod/${member}`]);
 
-/** The last member gets the newest volume, and starts once the others have a leader. Resolves to the data of both sides. */
+/**
+ * The last member gets the newest volume, and starts once the others have a leader. Resolves to the data of both sides.
+ */
 async function returnVolumes(cluster: LiveCluster) {
   const members = [0, 1, 2].map((ordinal) => `${cluster.name}-${ordinal}`);
   const copies = newFolder();

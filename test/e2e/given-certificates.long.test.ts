@@ -1,4 +1,7 @@
-/** Tests members of etcd with certificates from another issuer. They accept clients with a certificate of its CA, and no others. */
+/**
+ * Tests members of etcd with certificates from another issuer. They accept clients with a certificate of its CA, and no
+ * others.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { EtcdError } from '../../src/etcd/errors.ts';
 import { roles, secretNames } from '../../src/operator/resources/tls/certificates.ts';
@@ -31,7 +34,10 @@ function secretsOf(ca: Pair): readonly object[] {
   });
 }
 
-/** Each client has a forwarded port of its own: kubectl ends when a member resets a connection, as it may with a client that it refuses. */
+/**
+ * Each client has a forwarded port of its own: kubectl ends when a member resets a connection, as it may with a client
+ * that it refuses.
+ */
 function reads(as: (valid: Target) => Target): Promise<unknown> {
   return onCluster(kubectl, name, async (valid) => {
     const { url, tls } = as(valid);

@@ -1,6 +1,6 @@
 /**
- * Follows the pages about an existing etcd, up to a look at the restored data. The commands come unchanged from the pages, and the etcds
- * run as described there.
+ * Follows the pages about an existing etcd, up to a look at the restored data. The commands come unchanged from the
+ * pages, and the etcds run as described there.
  */
 import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -105,7 +105,10 @@ async function chart(): Promise<void> {
   await removeNamespace(kubectl);
 }
 
-/** The clients of an etcd with users and without TLS keep their address. Then that cluster grows, and loses its majority. */
+/**
+ * The clients of an etcd with users and without TLS keep their address. Then that cluster grows, and loses its
+ * majority.
+ */
 async function move(reader: Reader, kubectl: Kubectl, old: Target, { expected }: Written): Promise<void> {
   const page = 'docs/external/moving.md';
   const [manifests] = /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))!;

@@ -80,7 +80,10 @@ export async function operatorReady(kubectl: Kubectl, withinMs = 120_000): Promi
     });
 }
 
-/** Removes the release, and then the CRDs, which Helm keeps. Without `hooks`, this does the work of the chart's Job, which takes half a minute. */
+/**
+ * Removes the release, and then the CRDs, which Helm keeps. Without `hooks`, this does the work of the chart's Job,
+ * which takes half a minute.
+ */
 export async function uninstall(release: Release, { hooks = true } = {}): Promise<void> {
   await helm(release, ['uninstall', 'raftsman', '--ignore-not-found', '--wait', ...(hooks ? [] : ['--no-hooks'])]);
   if (!hooks) await removeFinalizers(release.kubectl);

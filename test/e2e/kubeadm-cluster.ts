@@ -1,4 +1,7 @@
-/** A real kubeadm cluster whose etcd is backed up as the manual says, and whose user has kept what "Kubernetes itself is down" lists. */
+/**
+ * A real kubeadm cluster whose etcd is backed up as the manual says, and whose user has kept what "Kubernetes itself is
+ * down" lists.
+ */
 
 import { strictEqual } from 'node:assert';
 import { join } from 'node:path';
@@ -42,7 +45,10 @@ export const typeRefused = (machine: KubeadmMachine, commands: string): Promise<
     (error: Error) => error.message,
   );
 
-/** Presses Ctrl-C once a restore has parked the manifests. The kubelet is stopped until then, so the restore cannot get further. */
+/**
+ * Presses Ctrl-C once a restore has parked the manifests. The kubelet is stopped until then, so the restore cannot get
+ * further.
+ */
 export const typeCancelled = (machine: KubeadmMachine, restore: string): Promise<string> =>
   type(
     machine,

@@ -53,7 +53,10 @@ export class Judge {
     await until(`the process of the pod ${name} to end`, async () => !(await this.#runs(name, machine)), slowly);
   }
 
-  /** Creates a ConfigMap, and waits until the last moment in the bucket has it. So this also proves that backups continue. */
+  /**
+   * Creates a ConfigMap, and waits until the last moment in the bucket has it. So this also proves that backups
+   * continue.
+   */
   async backUp(name: string): Promise<void> {
     await this.#cluster.kubectl.run(['create', 'configmap', name, '--from-literal=is=saved']);
     const read = () => type(this.#desk, `raftsman archive get ${SOURCE} configmap/${name} --in default -o yaml`);

@@ -1,5 +1,6 @@
 /**
- * A real kubeadm with three control plane nodes and two networks goes back in time and loses two of them, as "Kubernetes itself is down" says.
+ * A real kubeadm with three control plane nodes and two networks goes back in time and loses two of them, as
+ * "Kubernetes itself is down" says.
  * @needs go root debian conda tar
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

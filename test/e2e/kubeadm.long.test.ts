@@ -1,6 +1,6 @@
 /**
- * One life of a real kubeadm with one node. Its user types the commands of "Kubernetes itself is down", with the archive of `make standalone`.
- * Each test continues where the one before it has ended.
+ * One life of a real kubeadm with one node. Its user types the commands of "Kubernetes itself is down", with the
+ * archive of `make standalone`. Each test continues where the one before it has ended.
  * @needs go root debian conda tar
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -51,7 +51,10 @@ beforeAll(async () => {
 
 afterAll(() => site?.remove());
 
-/** Until `reconnect`, no write reaches the bucket, as in the last seconds before a disaster. Only pods use etcd over a veth. */
+/**
+ * Until `reconnect`, no write reaches the bucket, as in the last seconds before a disaster. Only pods use etcd over a
+ * veth.
+ */
 const cutBackups = () =>
   machine.run(`nft 'table ip cut {
     chain out { type filter hook output priority 0; oifname "veth*" tcp sport 2379 tcp flags & rst == 0 reject with tcp reset; }
@@ -129,7 +132,8 @@ test('K3: a deleted data folder comes back, although the empty etcd has been arc
   });
   expect(said).not.toContain('To undo');
   expect(await type(machine, printedAfter(said, 'Check that backups continue'))).toContain('theirs');
-  // It waits neither for the grace period of kube-apiserver, nor for the delay that the kubelet has noted for the crashed etcd.
+  // It waits neither for the grace period of kube-apiserver, nor for the delay that the kubelet has noted for the
+  // crashed etcd.
   expect(steps.stopped - steps.stopping).toBeLessThan(30_000);
   expect(await machine.run('pgrep --exact kubelet')).not.toBe(kubelet);
   await judge.expectPodEnds('unsaved');

@@ -118,7 +118,10 @@ export class Kubectl {
     return (JSON.parse(await this.run(['get', kind, ...args, '-o', 'json'])) as { items: Printed[] }).items;
   }
 
-  /** Repeats `holds` until it returns something. If it throws, the waiting ends at once. After `timeoutMs`, the error has the last state. */
+  /**
+   * Repeats `holds` until it returns something. If it throws, the waiting ends at once. After `timeoutMs`, the error
+   * has the last state.
+   */
   async until<T>(
     what: string,
     timeoutMs: number,

@@ -1,4 +1,7 @@
-/** What the kubelet repairs without the operator: a frozen Job for changes, and members that crash while kube-apiserver is away. */
+/**
+ * What the kubelet repairs without the operator: a frozen Job for changes, and members that crash while kube-apiserver
+ * is away.
+ */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -11,7 +14,10 @@ import type { Kubectl } from './kubectl.ts';
 import { LiveCluster, processesOf, signalProcesses } from './live-cluster.ts';
 import { example, localName, newNamespace } from './namespace.ts';
 
-/** After this time, the kubelet of these tests has dropped what no volume keeps in its cache. Others take up to six minutes. */
+/**
+ * After this time, the kubelet of these tests has dropped what no volume keeps in its cache. Others take up to six
+ * minutes.
+ */
 const FORGETS_MS = 130_000;
 
 let kubectl: Kubectl;

@@ -75,7 +75,10 @@ export class LiveCluster {
     this.#tls = secret?.data && clientTls(secret.data, this.name, this.kubectl.namespace);
   }
 
-  /** Keeps the endpoints current. Members that are about to be removed are left out, and those that are not ready yet are included. */
+  /**
+   * Keeps the endpoints current. Members that are about to be removed are left out, and those that are not ready yet
+   * are included.
+   */
   async #follow(): Promise<void> {
     while (!this.#followed.signal.aborted) {
       try {
@@ -235,8 +238,8 @@ export class LiveCluster {
   }
 
   /**
-   * Sends a signal to the member's own process, which is the last one in its pod. Kubernetes does not know of it. If the process has just
-   * ended, this waits until the kubelet has restarted it.
+   * Sends a signal to the member's own process, which is the last one in its pod. Kubernetes does not know of it. If
+   * the process has just ended, this waits until the kubelet has restarted it.
    */
   async signal(member: string, signal: NodeJS.Signals): Promise<void> {
     const look = async () => {
@@ -249,7 +252,10 @@ export class LiveCluster {
       process.kill(pid, signal);
   }
 
-  /** Stops the member's process, lets `damage` change its files, and kills it, so that it cannot write good data over them. */
+  /**
+   * Stops the member's process, lets `damage` change its files, and kills it, so that it cannot write good data over
+   * them.
+   */
   async rot(member: string, damage: (folder: string) => void | Promise<void>): Promise<void> {
     await this.signal(member, 'SIGSTOP');
     await damage(await this.diskFolder(member));
@@ -277,7 +283,9 @@ function isCalm({ metadata, spec, status }: Live<RaftCluster>, size: number): bo
   );
 }
 
-/** The processes of a pod, except the one that holds its namespaces. The kubelet names the pod's cgroup after its UID. */
+/**
+ * The processes of a pod, except the one that holds its namespaces. The kubelet names the pod's cgroup after its UID.
+ */
 export function processesOf(uid: string): number[] {
   const group = new RegExp(`pod${uid.replaceAll('-', '[-_]')}`);
   return readdirSync('/proc')

@@ -3,7 +3,10 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Kubectl, type KubectlError } from './kubectl.ts';
 
-/** Tests the parts of the local Kubernetes that the operator's tests need: volumes, Pod Security, exec, logs, names and routes. */
+/**
+ * Tests the parts of the local Kubernetes that the operator's tests need: volumes, Pod Security, exec, logs, names and
+ * routes.
+ */
 const kubeconfig = process.env['RAFTSMAN_E2E_KUBECONFIG']!;
 const namespace = 'local-kubernetes';
 const kubectl = new Kubectl({ kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!, kubeconfig, namespace });

@@ -1,9 +1,10 @@
 /**
- * Two of three nodes are cut off while clients write to every address. The first node keeps the control plane, the operator and one member
- * of each cluster. The commands of the manual bring the clusters back with that member, and then the nodes return with their old data.
+ * Two of three nodes are cut off while clients write to every address. The first node keeps the control plane, the
+ * operator and one member of each cluster. The commands of the manual bring the clusters back with that member, and
+ * then the nodes return with their old data.
  *
- * The manual says to switch both machines off. Here one is switched off, and the other keeps running, so that its old member meets the
- * recovered cluster. If both kept running, they would be a majority again, which nothing can stop.
+ * The manual says to switch both machines off. Here one is switched off, and the other keeps running, so that its old
+ * member meets the recovered cluster. If both kept running, they would be a majority again, which nothing can stop.
  *
  * `make disasters` runs this, and prints how long each part takes.
  */
@@ -36,7 +37,10 @@ import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
 
 type Engine = 'Embedded' | 'Etcd';
 
-/** One cut for both engines takes half the time. With much data each has its own, or they would take each other's processors. */
+/**
+ * One cut for both engines takes half the time. With much data each has its own, or they would take each other's
+ * processors.
+ */
 const cuts: Engine[][] = megabytes > 0 ? [['Embedded'], ['Etcd']] : [['Embedded', 'Etcd']];
 
 const local = localName();
@@ -151,8 +155,8 @@ class Disaster {
   }
 
   /**
-   * The survivor leads, and loses the others a moment before the cut. So its log ends with writes that were never committed, and the others
-   * acknowledge writes that it lacks. Resolves to what undoes the separation.
+   * The survivor leads, and loses the others a moment before the cut. So its log ends with writes that were never
+   * committed, and the others acknowledge writes that it lacks. Resolves to what undoes the separation.
    */
   async fallBehind(): Promise<readonly (() => Promise<void>)[]> {
     await until(`${this.survivor} to lead`, () => this.#leads());
@@ -210,7 +214,8 @@ class Disaster {
     const begun = until('the recovery to begin', async () => {
       const status = await this.#recovery();
       if (status.startTime !== undefined) return status;
-      // On a busy machine the survivor can miss an answer, which changes the facts. The manual says to take the new value then.
+      // On a busy machine the survivor can miss an answer, which changes the facts. The manual says to take the new
+      // value then.
       if (status.acknowledge === undefined || status.acknowledge === value) return undefined;
       value = status.acknowledge;
       this.#say(`the value to acknowledge has changed to ${value}`);

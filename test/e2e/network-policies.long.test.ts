@@ -1,4 +1,7 @@
-/** Runs production.yaml under kube-router, which admits a new pod late. Its namespace and the operator's deny by default. */
+/**
+ * Runs production.yaml under kube-router, which admits a new pod late. Its namespace and the operator's deny by
+ * default.
+ */
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { run } from '../../hack/kubernetes/command.ts';
 import { startEnforcer } from '../../hack/kubernetes/enforcer.ts';

@@ -1,4 +1,6 @@
-/** Members get new disks under a writer and a watcher that know only the Service. Prints how long the writer has waited. */
+/**
+ * Members get new disks under a writer and a watcher that know only the Service. Prints how long the writer has waited.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { NODE_NAME } from '../../hack/kubernetes/credentials.ts';
 import { etcdArchive } from '../../hack/kubernetes/etcd-image.ts';

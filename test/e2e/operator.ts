@@ -45,8 +45,9 @@ export async function withoutOperator(work: () => Promise<unknown>): Promise<voi
 }
 
 /**
- * Throws if the operator's log says that the API server has refused it something: then the chart lacks a right. Each line is reported once,
- * so that it fails the file that has caused it and not all later ones. A log ends with its pod, so call this before replacing the operator.
+ * Throws if the operator's log says that the API server has refused it something: then the chart lacks a right. Each
+ * line is reported once, so that it fails the file that has caused it and not all later ones. A log ends with its pod,
+ * so call this before replacing the operator.
  */
 export async function nothingWasRefused(): Promise<void> {
   if ((await operatorImage()) === '') return;

@@ -17,7 +17,10 @@ export function commandsOf(page: string, heading: string): string[] {
   return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text!);
 }
 
-/** The block of commands that follows `<!-- recipe: NAME -->` in the manual. Write the name literally: commands.test.ts looks for it. */
+/**
+ * The block of commands that follows `<!-- recipe: NAME -->` in the manual. Write the name literally: commands.test.ts
+ * looks for it.
+ */
 export function recipe(name: string): string {
   const marked = new RegExp(`^( *)<!-- recipe: ${name} -->\\n *\`\`\`sh\\n(.*?)^ *\`\`\``, 'ms');
   for (const file of globSync(['README.md', 'docs/**/*.md'], { cwd: root })) {
@@ -47,8 +50,8 @@ export class Reader {
   }
 
   /**
-   * `places`: texts on the pages that each reader replaces, such as an address, with their values here. `files` are copied to the reader's
-   * folder.
+   * `places`: texts on the pages that each reader replaces, such as an address, with their values here. `files` are
+   * copied to the reader's folder.
    */
   static async of(
     kubeconfig: string,
@@ -77,7 +80,10 @@ export class Reader {
     return run('bash', ['-euc', own], { cwd: this.folder, env: this.env });
   }
 
-  /** Types a setup step, and then again. The second time, commands may be refused, but must change no object that the reader has made. */
+  /**
+   * Types a setup step, and then again. The second time, commands may be refused, but must change no object that the
+   * reader has made.
+   */
   async typeTwice(block: string, read = () => this.#readSetup()): Promise<string> {
     const said = await this.type(block);
     const before = await read();

@@ -3,7 +3,10 @@ import type { Kubectl } from './kubectl.ts';
 import { Reader, recipe } from './pages.ts';
 
 export interface PluginUser {
-  /** Types `kubectl raftsman` and these words. Resolves to standard output and standard error, and throws with both if it fails. */
+  /**
+   * Types `kubectl raftsman` and these words. Resolves to standard output and standard error, and throws with both if
+   * it fails.
+   */
   type(words: string): Promise<string>;
   /** The same in a terminal, in which the user types `answer`. */
   answer(words: string, answer: string): Promise<string>;

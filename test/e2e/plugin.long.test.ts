@@ -1,4 +1,7 @@
-/** Types each command of `kubectl raftsman`, with the one file that the manual takes out of the operator's image. The tests go on from each other. */
+/**
+ * Types each command of `kubectl raftsman`, with the one file that the manual takes out of the operator's image. The
+ * tests go on from each other.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

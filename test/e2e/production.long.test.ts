@@ -1,4 +1,7 @@
-/** Follows the manual from an installed operator to production, repairs wrong values, loses the region, and a busy namespace. Also under a rule that demands a label. */
+/**
+ * Follows the manual from an installed operator to production, repairs wrong values, loses the region, and a busy
+ * namespace. Also under a rule that demands a label.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * Follows the pages about Vault, Nomad and Consul with real servers: from a running cluster to a scheduled snapshot and a restore test, then
- * through the loss of all data to a restore whose contents are compared. The commands come from the pages. Vault and Consul
- * use TLS, and get another CA with the loss.
+ * Follows the pages about Vault, Nomad and Consul with real servers: from a running cluster to a scheduled snapshot and
+ * a restore test, then through the loss of all data to a restore whose contents are compared. The commands come from
+ * the pages. Vault and Consul use TLS, and get another CA with the loss.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,10 @@ import { ProductPod } from './theirs/products.ts';
 const restoring = 'docs/external/product-restore.md';
 const patienceMs = 600_000;
 
-/** `access` and `lost`: the recipes for the first login, and for new servers. `keys`: the end of a restore test's message. */
+/**
+ * `access` and `lost`: the recipes for the first login, and for new servers. `keys`: the end of a restore test's
+ * message.
+ */
 const chapters: Readonly<Record<Product, { readonly access: string; readonly lost: string; readonly keys: string }>> = {
   Vault: {
     access: recipe('vault-access'),

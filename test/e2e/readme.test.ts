@@ -1,4 +1,7 @@
-/** Follows the README with the chart of the work tree, on three nodes without Raftsman whose volumes attach to one node at a time. */
+/**
+ * Follows the README with the chart of the work tree, on three nodes without Raftsman whose volumes attach to one node
+ * at a time.
+ */
 import { beforeAll, expect, test } from '@jest/globals';
 import { nameImages, registry } from './anew.ts';
 import type { Kubectl } from './kubectl.ts';

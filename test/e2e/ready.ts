@@ -1,4 +1,7 @@
-/** Runs before each end-to-end test file. It waits for the node that `setup.ts` starts, installs the operator, and reads its log afterwards. */
+/**
+ * Runs before each end-to-end test file. It waits for the node that `setup.ts` starts, installs the operator, and reads
+ * its log afterwards.
+ */
 import { basename } from 'node:path';
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import { nothingWasRefused, withOperator } from './operator.ts';

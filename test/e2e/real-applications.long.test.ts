@@ -1,6 +1,6 @@
 /**
- * Patroni, Vault, Traefik and Milvus, as their pages configure them, go through upkeep, a restore, its undo and a loss. Each is judged by what
- * it serves. `ENGINE` chooses one engine.
+ * Patroni, Vault, Traefik and Milvus, as their pages configure them, go through upkeep, a restore, its undo and a loss.
+ * Each is judged by what it serves. `ENGINE` chooses one engine.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';

@@ -21,7 +21,9 @@ export const beforeGuards = { version: '0.7.0', commit: '1bf85c52' } as const;
 /** The release with which the benchmark compares a restore to a time. */
 export const beforeSeeds = { version: '0.6.0', commit: '7906b834' } as const;
 
-/** `spec.engine` for a cluster that meets a release. That has an older etcd as its default, whose image the node lacks. */
+/**
+ * `spec.engine` for a cluster that meets a release. That has an older etcd as its default, whose image the node lacks.
+ */
 export const pinnedEngine = (type: string) => ({ type, ...(type === 'Etcd' && { version: versions.etcd }) });
 
 export interface Released {
@@ -29,7 +31,9 @@ export interface Released {
   readonly image: string;
 }
 
-/** Loads the release's image into the node. It is built from the release's own Dockerfile, once, and stays in the cache. */
+/**
+ * Loads the release's image into the node. It is built from the release's own Dockerfile, once, and stays in the cache.
+ */
 export async function bringReleased({
   version,
   commit,

@@ -1,6 +1,6 @@
 /**
- * A namespace is deleted while clients write, and only the Secret and production.yaml are applied again. Then it happens again, to pods
- * that get no time to end. `make disasters` runs it, and prints how many writes were lost.
+ * A namespace is deleted while clients write, and only the Secret and production.yaml are applied again. Then it
+ * happens again, to pods that get no time to end. `make disasters` runs it, and prints how many writes were lost.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -93,7 +93,9 @@ async function readMember(cluster: LiveCluster, url: string): Promise<KeyValue[]
 
 const withoutWritten = (items: readonly KeyValue[]) => items.filter(({ key }) => !key.startsWith(WRITTEN));
 
-/** As in a power cut, no process can store what it has. The pods go first, or the kubelet would start the members again. */
+/**
+ * As in a power cut, no process can store what it has. The pods go first, or the kubelet would start the members again.
+ */
 async function killAllPods(there: Kubectl): Promise<void> {
   const processes = (await there.list('pods')).flatMap(({ metadata }) => processesOf(metadata.uid));
   signalProcesses(processes, 'SIGSTOP');

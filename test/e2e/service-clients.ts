@@ -12,7 +12,10 @@ const PAUSE_MS = 50;
 /** A client with a longer deadline would measure that, if a packet goes to a pod that has ended. */
 const ATTEMPT_MS = 500;
 
-/** Checks that they miss nothing during `work`, and that the cluster keeps its ID. Resolves to the longest write with its retries, in milliseconds. */
+/**
+ * Checks that they miss nothing during `work`, and that the cluster keeps its ID. Resolves to the longest write with
+ * its retries, in milliseconds.
+ */
 export async function underClients(cluster: LiveCluster, work: () => Promise<unknown>): Promise<number> {
   const endpoints = cluster.endpoints(0);
   const ending = new AbortController();

@@ -1,6 +1,6 @@
 /**
- * Starts a Kubernetes of one node for each of Jest's workers, when the worker's first end-to-end file asks for it. A worker runs one file at
- * a time. So files run side by side, and each may replace the operator or drain its node.
+ * Starts a Kubernetes of one node for each of Jest's workers, when the worker's first end-to-end file asks for it. A
+ * worker runs one file at a time. So files run side by side, and each may replace the operator or drain its node.
  */
 import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

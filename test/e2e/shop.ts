@@ -1,4 +1,7 @@
-/** A namespace to delete by mistake: a Deployment, a StatefulSet with a file on its volume, and what such programs have around them. */
+/**
+ * A namespace to delete by mistake: a Deployment, a StatefulSet with a file on its volume, and what such programs have
+ * around them.
+ */
 import { patienceMs } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 

@@ -1,4 +1,7 @@
-/** An application in a pod that reads its Secret once, keeps its token until the members refuse it, and is never restarted. */
+/**
+ * An application in a pod that reads its Secret once, keeps its token until the members refuse it, and is never
+ * restarted.
+ */
 import { expect } from '@jest/globals';
 import { until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -1,6 +1,6 @@
 /**
- * Clusters of both engines on three nodes, as in a cloud: every volume attaches to one node at a time, also that of their one store.
- * Clients write all the time. Each test leaves the clusters whole, so `-t` can choose any of them.
+ * Clusters of both engines on three nodes, as in a cloud: every volume attaches to one node at a time, also that of
+ * their one store. Clients write all the time. Each test leaves the clusters whole, so `-t` can choose any of them.
  */
 
 import { existsSync } from 'node:fs';
@@ -123,8 +123,8 @@ async function underWriters<T>(cluster: LiveCluster, work: (writers: Writers) =>
 }
 
 /**
- * Each member has exactly these keys beside those of the writers, and all their writes that `mustSurvive`. Writers of an earlier test used
- * the same keys, so a write is known by its revision.
+ * Each member has exactly these keys beside those of the writers, and all their writes that `mustSurvive`. Writers of
+ * an earlier test used the same keys, so a write is known by its revision.
  */
 async function expectData(
   cluster: LiveCluster,
@@ -150,7 +150,10 @@ const survivingRestore =
   ({ clusterId, revision }: Acknowledged) =>
     clusterId !== acknowledged[0]!.clusterId || revision <= restoredRevision;
 
-/** Asks the store's Job, since the policy's status can be a minute old. Its pod may be replaced meanwhile. Resolves to its report. */
+/**
+ * Asks the store's Job, since the policy's status can be a minute old. Its pod may be replaced meanwhile. Resolves to
+ * its report.
+ */
 function untilStored(cluster: LiveCluster, revision: number) {
   let report: unknown;
   const look = async () => {
@@ -377,8 +380,8 @@ test('after a node has died, the cure that status prints moves its members and t
 });
 
 /**
- * Restores in place, and switches off the store's node once `started` members have the restored data. One of two is on that node.
- * A single one is not, and a later one is sent there.
+ * Restores in place, and switches off the store's node once `started` members have the restored data. One of two is on
+ * that node. A single one is not, and a later one is sent there.
  */
 async function loseStoreInRestore(node: 'node-2' | 'node-3', started: number, snapshots: string[]): Promise<void> {
   const other = node === 'node-2' ? 'node-3' : 'node-2';

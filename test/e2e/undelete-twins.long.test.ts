@@ -1,4 +1,7 @@
-/** Of equal namespaces, all but one lose their objects and get them back. Then all get the same ordinary work, and must end alike. */
+/**
+ * Of equal namespaces, all but one lose their objects and get them back. Then all get the same ordinary work, and must
+ * end alike.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { CONTROL_PLANE, readStorageAccess } from '../../hack/kubernetes/storage-access.ts';
 import { seeded } from '../member/raft/moves.ts';

@@ -1,6 +1,6 @@
 /**
- * A namespace is deleted on a real node, and comes back while Kubernetes keeps running. The stories go on from each other. They run on a
- * Kubernetes that keeps its state in an etcd, and on one that keeps it in the embedded engine.
+ * A namespace is deleted on a real node, and comes back while Kubernetes keeps running. The stories go on from each
+ * other. They run on a Kubernetes that keeps its state in an etcd, and on one that keeps it in the embedded engine.
  */
 
 import { readFileSync } from 'node:fs';

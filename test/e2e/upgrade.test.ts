@@ -1,4 +1,7 @@
-/** Upgrades from the last release to this work tree, by the command of the manual, while clients write to clusters of both engines. */
+/**
+ * Upgrades from the last release to this work tree, by the command of the manual, while clients write to clusters of
+ * both engines.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { patienceMs } from '../setup/until.ts';
 import { install, operatorReady } from './install.ts';

@@ -80,7 +80,8 @@ export class Upgraded {
   }
 
   /**
-   * Members of etcd have our image only in an init container. The operator does not replace them for that, so a user restarts them.
+   * Members of etcd have our image only in an init container. The operator does not replace them for that, so a user
+   * restarts them.
    */
   async #restart(): Promise<void> {
     const { kubectl } = this.#cluster;

@@ -1,6 +1,6 @@
 /**
- * Velero restores a namespace beside the original, and after its loss. The node enforces no NetworkPolicy, so only Raftsman keeps a copy away
- * from production. `velero.ts` says which parts of Velero are stand-ins.
+ * Velero restores a namespace beside the original, and after its loss. The node enforces no NetworkPolicy, so only
+ * Raftsman keeps a copy away from production. `velero.ts` says which parts of Velero are stand-ins.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -88,7 +88,10 @@ async function suspendBackups({ kubectl, clusters }: Production): Promise<void> 
 
 const isRunning = ({ status }: { readonly status?: Record<string, unknown> }) => status?.['phase'] === 'Running';
 
-/** Runs `work` while clients write to the Service and to each member. Resolves to the acknowledged writes of each cluster. */
+/**
+ * Runs `work` while clients write to the Service and to each member. Resolves to the acknowledged writes of each
+ * cluster.
+ */
 async function whileWriting(
   production: Production,
   work: (allWrite: () => Promise<unknown>) => Promise<void>,
@@ -165,7 +168,10 @@ async function removeByRecipe(production: Production, duplicate: Kubectl): Promi
   expect(await duplicate.run(['get', kinds, '--selector=!job-name', '--output=name'])).toBe('');
 }
 
-/** Makes a copy with `restore`, waits until the operator has stopped it, and deletes it. Production must not notice any of this. */
+/**
+ * Makes a copy with `restore`, waits until the operator has stopped it, and deletes it. Production must not notice any
+ * of this.
+ */
 async function expectHarmless(
   production: Production,
   backup: Backup,
@@ -289,7 +295,8 @@ describe('a backup with both engines', () => {
     const verification = { mode: 'Restore', storage: { storageClassName: NO_VOLUMES } };
     production = await startProduction('production', engineTypes, { verification });
     const { kubectl } = production;
-    // Velero restores an application's old ReplicaSets after the pods and before the Services. Meanwhile the members' pods are alone.
+    // Velero restores an application's old ReplicaSets after the pods and before the Services. Meanwhile the members'
+    // pods are alone.
     const items = Array.from({ length: 20 }, (_, at) => idleWorkload('ReplicaSet', `shop-${at}`));
     await kubectl.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     const look = async () => {
@@ -344,7 +351,10 @@ describe('a backup with both engines', () => {
     expect(after).toEqual(archives);
   });
 
-  /** Restores production after its loss. The volume of the member with the ordinal `late` is filled once the others serve. */
+  /**
+   * Restores production after its loss. The volume of the member with the ordinal `late` is filled once the others
+   * serve.
+   */
   async function comeBack(late: number, afterwards: (cluster: LiveCluster, member: string) => Promise<void>) {
     await removeNamespace(production.kubectl);
     await velero.restoreWithoutVolumes(backup);

@@ -1,6 +1,7 @@
 /**
- * The real Velero with its plugin for S3, on a node that ends with the test file. Velero backs up and restores all objects. It has no access
- * to the node's volumes, so copies of their folders stand in for volume snapshots and for its file system backup.
+ * The real Velero with its plugin for S3, on a node that ends with the test file. Velero backs up and restores all
+ * objects. It has no access to the node's volumes, so copies of their folders stand in for volume snapshots and for its
+ * file system backup.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -153,7 +154,10 @@ export class Velero {
     return found;
   }
 
-  /** Backs up the namespace of these clusters. Each member is stopped while its volume is copied, since a snapshot is of one moment. */
+  /**
+   * Backs up the namespace of these clusters. Each member is stopped while its volume is copied, since a snapshot is of
+   * one moment.
+   */
   async backUp(name: string, clusters: readonly LiveCluster[], beforeCopy?: () => Promise<unknown>): Promise<Backup> {
     const { namespace } = clusters[0]!.kubectl;
     await this.#order('Backup', name, { includedNamespaces: [namespace], snapshotVolumes: false });
@@ -213,7 +217,9 @@ export class Velero {
     await this.#restore(into, backup, into, rules);
   }
 
-  /** As from a file system backup: the volumes are empty, and the first init container of each member waits for `fill`. */
+  /**
+   * As from a file system backup: the volumes are empty, and the first init container of each member waits for `fill`.
+   */
   restoreWithoutVolumes(backup: Backup): Promise<void> {
     const wait = {
       name: WAIT,
@@ -231,7 +237,10 @@ export class Velero {
     return this.#restore(`${backup.name}-back-${++this.#restores}`, backup, backup.namespace, [rule]);
   }
 
-  /** Waits until the pod that Velero has created waits for its data. Throws if the pod is gone, since Velero can fill no other. */
+  /**
+   * Waits until the pod that Velero has created waits for its data. Throws if the pod is gone, since Velero can fill no
+   * other.
+   */
   async untilWaiting(cluster: LiveCluster, member: string): Promise<void> {
     await cluster.kubectl.until(`${member} to wait for its data`, patienceMs, async () => {
       const pod = await cluster.pod(member);

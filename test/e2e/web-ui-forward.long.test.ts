@@ -1,4 +1,7 @@
-/** `kubectl raftsman ui` where the API server's proxy does not reach the operator, with a real port-forward and the chart's Roles. */
+/**
+ * `kubectl raftsman ui` where the API server's proxy does not reach the operator, with a real port-forward and the
+ * chart's Roles.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

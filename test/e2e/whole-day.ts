@@ -1,4 +1,7 @@
-/** The whole life of an engine's cluster, from its first member to its restored successor: all stories on one cluster, in order. */
+/**
+ * The whole life of an engine's cluster, from its first member to its restored successor: all stories on one cluster,
+ * in order.
+ */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { Day, type EngineUnderTest, storyMs } from './day.ts';
 import { newNamespace, removeNamespace } from './namespace.ts';

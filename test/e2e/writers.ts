@@ -1,4 +1,7 @@
-/** Clients that write all the time, one to each address that a cluster ever had. They note every write that is acknowledged. */
+/**
+ * Clients that write all the time, one to each address that a cluster ever had. They note every write that is
+ * acknowledged.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { patientClient } from '../etcd/client.ts';

@@ -1,6 +1,7 @@
 /**
- * Somebody deletes keys in a cluster that a client writes to all the time. The commands of the manual's page bring them back and undo that again,
- * and a snapshot takes the place of the cluster's data. `make disasters` runs it, and prints for how long the client had to wait.
+ * Somebody deletes keys in a cluster that a client writes to all the time. The commands of the manual's page bring them
+ * back and undo that again, and a snapshot takes the place of the cluster's data. `make disasters` runs it, and prints
+ * for how long the client had to wait.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -49,8 +50,8 @@ interface Confirmed {
 }
 
 /**
- * Whether a connection is made within a tenth of a second. A Service without endpoints mostly gives no answer, and the kernel tries again
- * only after a second. That second would count as the cluster's.
+ * Whether a connection is made within a tenth of a second. A Service without endpoints mostly gives no answer, and the
+ * kernel tries again only after a second. That second would count as the cluster's.
  */
 async function isReached(url: string | undefined): Promise<boolean> {
   const over = delay(100, false);

@@ -1,6 +1,6 @@
 /**
- * What the operator does between two states of a cluster, with a real etcd and with members of the embedded engine: clients may read, and
- * nothing changes.
+ * What the operator does between two states of a cluster, with a real etcd and with members of the embedded engine:
+ * clients may read, and nothing changes.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { markOf } from '../../src/archives/format/changed-leases.ts';

@@ -1,4 +1,6 @@
-/** What holds for members of every engine when other data take the place of a cluster's, under clients that write on. */
+/**
+ * What holds for members of every engine when other data take the place of a cluster's, under clients that write on.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -42,7 +44,10 @@ export interface Members {
   log(name: string): string;
   /** The archive that members fetch, and how they reach it. */
   archive: MemberArchive | undefined;
-  /** What the operator tells a member that may start without data. `all`: who the members are then, if they are not all of `names`. */
+  /**
+   * What the operator tells a member that may start without data. `all`: who the members are then, if they are not all
+   * of `names`.
+   */
   mayJoin(name: string, may: boolean, all?: readonly string[]): void;
 }
 
@@ -224,7 +229,10 @@ export async function joinWithoutData(members: Members, code: string): Promise<v
   await until('ready', async () => (await members.readyz(third)) === 200);
 }
 
-/** Members that have data fetch an archive, and take up an earlier state than its newest. `number`: of the lineage that this begins. */
+/**
+ * Members that have data fetch an archive, and take up an earlier state than its newest. `number`: of the lineage that
+ * this begins.
+ */
 export async function takeUpArchive(members: Members, number: number): Promise<void> {
   const { engine, names } = members;
   const client = clientOf(members);
@@ -280,8 +288,8 @@ export async function addAgain(members: Members, name: string, voters: readonly 
 }
 
 /**
- * Members go back to the data that they had before a restore, as these are. Then one of them is away during a restore from an archive, and
- * starts when its pod has no store any more. `code`: of what it says.
+ * Members go back to the data that they had before a restore, as these are. Then one of them is away during a restore
+ * from an archive, and starts when its pod has no store any more. `code`: of what it says.
  */
 export async function takeUntouchedAndComeLate(members: Members, code: string): Promise<void> {
   const { engine, names } = members;
@@ -314,7 +322,8 @@ export async function takeUntouchedAndComeLate(members: Members, code: string): 
   const more = await stateOf(first);
   expect([more.length, await stateOf(third)]).toEqual([all.length + 1, more]);
 
-  // The members' ids are of lineage 1 and their token is of lineage 3. A member that lacks lineage 1 joins them all the same.
+  // The members' ids are of lineage 1 and their token is of lineage 3. A member that lacks lineage 1 joins them all the
+  // same.
   await members.kill(third);
   rmSync(join(members.disk(third), members.data), { recursive: true });
   renameSync(join(members.disk(third), 'before-2'), join(members.disk(third), members.data));
@@ -342,7 +351,10 @@ export async function takeUntouchedAndComeLate(members: Members, code: string): 
   client.close();
 }
 
-/** Members get new data out of their own, and out of an archive that cannot be packed. Neither takes more room than their profile says. */
+/**
+ * Members get new data out of their own, and out of an archive that cannot be packed. Neither takes more room than
+ * their profile says.
+ */
 export async function renewWithinRoom(members: Members): Promise<void> {
   const { engine, names } = members;
   const [first] = names as [string];

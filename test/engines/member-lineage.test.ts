@@ -1,4 +1,6 @@
-/** What pods of both engines get when their cluster has other data than its first ones, and what they do not get before. */
+/**
+ * What pods of both engines get when their cluster has other data than its first ones, and what they do not get before.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { type Lineage, wantedLineage } from '../../src/base/lineage.ts';
 import { embeddedProfile } from '../../src/engines/embedded/embedded-profile.ts';

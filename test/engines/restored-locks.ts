@@ -1,4 +1,7 @@
-/** What holds for the locks and elections of `etcdctl` when other data replace a cluster's, with members of every engine. */
+/**
+ * What holds for the locks and elections of `etcdctl` when other data replace a cluster's, with members of every
+ * engine.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * All members of a cluster end at once, and one disk is left. Its member goes on alone, with all that was on that disk, and the others join
- * again. What holds for members of every engine.
+ * All members of a cluster end at once, and one disk is left. Its member goes on alone, with all that was on that disk,
+ * and the others join again. What holds for members of every engine.
  */
 
 import { createHash } from 'node:crypto';
@@ -118,7 +118,8 @@ export async function surviveAlone(members: Members, wanted: 'leader' | 'followe
   expect(await members.refused(other)).toMatch(/RECOVERY_WAITS/);
   expect(names.map((name) => filesIn(members.disk(name)))).toEqual(before);
 
-  // Each entry is one write: so many may the survivor lack. A leader sends entries while it writes them, so a follower's log can be the longest.
+  // Each entry is one write: so many may the survivor lack. A leader sends entries while it writes them, so a
+  // follower's log can be the longest.
   const missing = Math.max(...[...ends.values()].map(({ index }) => index)) - ends.get(survivor)!.index;
   if (wanted === 'leader') expect(missing).toBe(0);
   const newest = Math.max(...[...acknowledged.values()].map(Number));
@@ -195,7 +196,9 @@ async function shutAndAlone(members: Members, survivor: string): Promise<MemberS
   return status;
 }
 
-/** etcd reports an alarm before its database has it. The operator gives it two seconds to end, and `kill` gives it none. */
+/**
+ * etcd reports an alarm before its database has it. The operator gives it two seconds to end, and `kill` gives it none.
+ */
 async function untilAlarmIsStored(members: Members, name: string): Promise<void> {
   const database = databaseIn(join(members.disk(name), members.data));
   await until('the alarm in the database', async () => {

@@ -1,6 +1,6 @@
 /**
- * Registers a third engine that resembles neither of the two others. The operator plans its clusters without any code of its own for that
- * engine.
+ * Registers a third engine that resembles neither of the two others. The operator plans its clusters without any code
+ * of its own for that engine.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

@@ -1,5 +1,6 @@
 /**
- * A member may give no answer, refuse, or not serve. Checks that these three cases are told apart, with real members and simulated ones.
+ * A member may give no answer, refuse, or not serve. Checks that these three cases are told apart, with real members
+ * and simulated ones.
  */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, test } from '@jest/globals';

@@ -1,5 +1,6 @@
 /**
- * Runs as its own process for close.test.ts. Asks one endpoint for its status and closes its client. The process must then end by itself.
+ * Runs as its own process for close.test.ts. Asks one endpoint for its status and closes its client. The process must
+ * then end by itself.
  */
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';

@@ -5,7 +5,10 @@ import { answerWithinMs } from './client.ts';
 /** By itself etcdctl gives a command 5 s. It gives a user's sign-in only the time for dialing, which is 2 s. */
 export const patientFlags = [`--command-timeout=${answerWithinMs}ms`, `--dial-timeout=${answerWithinMs}ms`];
 
-/** Runs `program`, an etcdctl of any version, and resolves to its output. A test that expects no answer sets shorter timeouts in `words`. */
+/**
+ * Runs `program`, an etcdctl of any version, and resolves to its output. A test that expects no answer sets shorter
+ * timeouts in `words`.
+ */
 export async function etcdctl(
   program: string,
   endpoints: string,

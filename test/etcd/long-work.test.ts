@@ -7,7 +7,10 @@ import { methods } from '../../src/etcd/methods.ts';
 import { unary } from '../../src/etcd/routes.ts';
 import { serveEtcd } from '../../src/etcd/server.ts';
 
-/** Four pings that come too early end a connection. The client sends one every 7 seconds, so that would happen after 28 seconds. */
+/**
+ * Four pings that come too early end a connection. The client sends one every 7 seconds, so that would happen after 28
+ * seconds.
+ */
 const workSeconds = 60;
 
 test('a long defragmentation is not ended by --grpc-keepalive-min-time', async () => {

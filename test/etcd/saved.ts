@@ -1,4 +1,6 @@
-/** Calls `Maintenance.Snapshot` like another program, and writes the answer to a file as `etcdctl snapshot save` does. */
+/**
+ * Calls `Maintenance.Snapshot` like another program, and writes the answer to a file as `etcdctl snapshot save` does.
+ */
 import { open } from 'node:fs/promises';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import type { SnapshotResponse } from '../../src/etcd/gen/rpc.ts';
@@ -11,7 +13,9 @@ export interface SavedSnapshot {
   readonly described: string | undefined;
 }
 
-/** `earlier` writes the engine's own format, which members of Raftsman 0.1.0 and 0.2.0 gave to `etcdctl snapshot save`. */
+/**
+ * `earlier` writes the engine's own format, which members of Raftsman 0.1.0 and 0.2.0 gave to `etcdctl snapshot save`.
+ */
 export async function saveAs(who: 'etcdctl' | 'node' | 'earlier', url: string, path: string): Promise<SavedSnapshot> {
   const options = who === 'etcdctl' ? { 'grpc.primary_user_agent': 'grpc-go/1.80.0' } : {};
   const client = new Client(url.replace('http://', ''), credentials.createInsecure(), options);

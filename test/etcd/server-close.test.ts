@@ -79,7 +79,8 @@ describe.each(['own', 'handed over'] as const)('a server whose connections are i
     const call = client.range({ key }).catch(() => 'cut off');
     const server = servers.pop()!;
     const port = Number(new URL(server.urls[0]!).port);
-    // These clients do not close their side when the server has closed its own, as after a network failure. One of them has sent nothing.
+    // These clients do not close their side when the server has closed its own, as after a network failure. One of them
+    // has sent nothing.
     const [greeted, mute] = [0, 1].map(() => connect({ port, host: '127.0.0.1', allowHalfOpen: true }));
     sockets.push(greeted!, mute!);
     await once(mute!, 'connect');

@@ -1,6 +1,6 @@
 /**
- * Runs as its own process for server-close.test.ts. Serves until its input ends, and closes its server. The process must then end by
- * itself.
+ * Runs as its own process for server-close.test.ts. Serves until its input ends, and closes its server. The process
+ * must then end by itself.
  */
 import { once } from 'node:events';
 import { serveEtcd } from '../../src/etcd/server.ts';

@@ -1,5 +1,6 @@
 /**
- * A cluster of one member without a disk, which serves over real gRPC. Proposals are applied in order in the next turn of the event loop.
+ * A cluster of one member without a disk, which serves over real gRPC. Proposals are applied in order in the next turn
+ * of the event loop.
  */
 
 import type { Clock } from '../../src/base/clock.ts';

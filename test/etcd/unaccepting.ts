@@ -1,4 +1,7 @@
-/** A port that accepts no further connection. A client that connects to it gets no answer at all, as from a host that is gone. */
+/**
+ * A port that accepts no further connection. A client that connects to it gets no answer at all, as from a host that is
+ * gone.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';

@@ -39,7 +39,8 @@ export async function apiServer(name: string, { alone = false }: Wanted = {}): P
       return full;
     },
     async stop() {
-      // Namespaces stay until the API server ends. Deleting one costs more than a hundred requests, again and again while a finalizer is left.
+      // Namespaces stay until the API server ends. Deleting one costs more than a hundred requests, again and again
+      // while a finalizer is left.
       client.close();
       await plane.stop();
     },

@@ -30,7 +30,9 @@ afterAll(async () => {
 
 const labels = { 'app.kubernetes.io/name': 'raftsman', 'raftsman.dev/cluster': 'c' };
 
-/** Manifests as an operator writes them: without defaults, with quantities in another spelling, and with empty values. */
+/**
+ * Manifests as an operator writes them: without defaults, with quantities in another spelling, and with empty values.
+ */
 const manifests = (): readonly [string, ResourceType, Manifest][] => [
   [
     'StatefulSet',
@@ -219,8 +221,8 @@ describe('apply against a real API server', () => {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'odd', namespace },
-      // The server adds a value to `clusterIPs` because of `None`. Our apply owns no item of the list, but it sets the list, and the two
-      // never agree.
+      // The server adds a value to `clusterIPs` because of `None`. Our apply owns no item of the list, but it sets the
+      // list, and the two never agree.
       spec: { clusterIP: 'None', clusterIPs: [], ports: [{ name: 'a', port: 1 }] },
     };
     const live = () => client.find(services, { namespace, name: 'odd' });

@@ -1,6 +1,6 @@
 /**
- * One candidate as a process of its own, which a test can stop (SIGSTOP) and continue. While it leads, it prints the machine's monotonic
- * clock in nanoseconds every few milliseconds. It exits with 3 if it loses the lease.
+ * One candidate as a process of its own, which a test can stop (SIGSTOP) and continue. While it leads, it prints the
+ * machine's monotonic clock in nanoseconds every few milliseconds. It exits with 3 if it loses the lease.
  */
 import { writeSync } from 'node:fs';
 import { createLog } from '../../src/base/log.ts';

@@ -2,7 +2,10 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import type { KubeConnection } from '../../src/kube/contract.ts';
 
-/** A socket that answers as a test says, for cases that no real server produces on request: a 401, silence, or a broken connection. */
+/**
+ * A socket that answers as a test says, for cases that no real server produces on request: a 401, silence, or a broken
+ * connection.
+ */
 export async function recordingServer(
   answer: (request: IncomingMessage, response: ServerResponse, nth: number) => void,
 ) {

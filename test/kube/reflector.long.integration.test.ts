@@ -46,7 +46,10 @@ interface Following {
   end(): Promise<void>;
 }
 
-/** Follows the labelled ConfigMaps of one namespace through a proxy, and checks that no object goes back to an older version. */
+/**
+ * Follows the labelled ConfigMaps of one namespace through a proxy, and checks that no object goes back to an older
+ * version.
+ */
 async function follow(
   namespace: string,
   options: { stallMs?: number; watchSeconds?: number } = {},
@@ -113,8 +116,8 @@ async function churn(namespace: string, random: () => number, steps: number): Pr
 }
 
 /**
- * Changes ConfigMaps under faults, in several rounds. After each round, all connections are closed, so that there is always another
- * request.
+ * Changes ConfigMaps under faults, in several rounds. After each round, all connections are closed, so that there is
+ * always another request.
  */
 async function churnUnderFaults(t: Following, namespace: string, random: () => number): Promise<void> {
   for (let round = 0; round < 8 || t.proxy.faults < 4; round++) {
@@ -141,7 +144,8 @@ describe('a reflector of a real API server', () => {
     expect(t.cache.size).toBe(3_000);
     const lists = t.proxy.asked.filter((asked) => asked.kind === 'list');
     expect(new Set(lists.map((asked) => asked.query.get('limit')))).toEqual(new Set(['500']));
-    // Objects without the label are left out. So the server may not know that a page is the last one, and there is one more list.
+    // Objects without the label are left out. So the server may not know that a page is the last one, and there is one
+    // more list.
     expect([6, 7]).toContain(lists.length);
     await until(() => t.proxy.asked.some((asked) => asked.kind === 'watch'));
     t.proxy.forget();

@@ -1,6 +1,7 @@
 /**
- * Two real members, and this test in the place of the third. It greets as a member does, and then sends what no member would. Meanwhile the
- * two serve reads and writes, in the same term and process. Each kind of bad message is counted, and logged once.
+ * Two real members, and this test in the place of the third. It greets as a member does, and then sends what no member
+ * would. Meanwhile the two serve reads and writes, in the same term and process. Each kind of bad message is counted,
+ * and logged once.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';

@@ -1,4 +1,7 @@
-/** Processes that start from copies of the members' data folders, as after a restore into a second namespace, while a client writes. */
+/**
+ * Processes that start from copies of the members' data folders, as after a restore into a second namespace, while a
+ * client writes.
+ */
 import { cpSync } from 'node:fs';
 import { expect } from '@jest/globals';
 import { freePorts } from '../setup/ports.ts';

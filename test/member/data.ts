@@ -11,8 +11,8 @@ import { rangeOperation } from '../../src/member/state/kv-messages.ts';
 import { dataPaths, holdsMember } from '../../src/member/storage/data-dir.ts';
 
 /**
- * The state with all entries of the log, committed or not. For a member that is alone, all of them are committed. If there is no data
- * directory, it is created according to the flags.
+ * The state with all entries of the log, committed or not. For a member that is alone, all of them are committed. If
+ * there is no data directory, it is created according to the flags.
  */
 export async function openData(dataDir: string, flags: readonly string[]): Promise<KeyValues> {
   const parsed = parseFlags(flags, {});

@@ -1,6 +1,7 @@
 /**
- * A day in the life of a cluster as one story: it grows from one member to five through learners, the leader moves, a snapshot is taken, a
- * member falls behind, the leader and another member are removed, and all restart. Clients write all the time.
+ * A day in the life of a cluster as one story: it grows from one member to five through learners, the leader moves, a
+ * snapshot is taken, a member falls behind, the leader and another member are removed, and all restart. Clients write
+ * all the time.
  */
 import { afterEach, expect, test } from '@jest/globals';
 import { until } from '../setup/until.ts';

@@ -1,5 +1,6 @@
 /**
- * A disk fails under a running member. The member stops with one log line, repeats nothing, and has acknowledged nothing that is lost.
+ * A disk fails under a running member. The member stops with one log line, repeats nothing, and has acknowledged
+ * nothing that is lost.
  * @needs linux
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';

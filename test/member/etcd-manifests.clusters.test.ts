@@ -1,4 +1,7 @@
-/** Command lines, variables and files that users have written for etcd start a member here. Only paths and ports are replaced. */
+/**
+ * Command lines, variables and files that users have written for etcd start a member here. Only paths and ports are
+ * replaced.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';

@@ -1,6 +1,6 @@
 /**
- * Loaded before a member (`node --import`). File operations of its log fail once the file named by FAIL_WHEN exists. Its content says how
- * they fail. Each later operation is recorded in the file named by FAIL_TOLD.
+ * Loaded before a member (`node --import`). File operations of its log fail once the file named by FAIL_WHEN exists.
+ * Its content says how they fail. Each later operation is recorded in the file named by FAIL_TOLD.
  *
  * - `write`: nothing is written, and the error is EIO.
  * - `sync`: the bytes are written, and the error is EIO, as if the sync failed that O_DSYNC stands for.

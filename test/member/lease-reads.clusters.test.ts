@@ -1,4 +1,6 @@
-/** Tests `--lease-reads` on real members. raft-driver.test.ts has the cases of a process that was stopped for a while. */
+/**
+ * Tests `--lease-reads` on real members. raft-driver.test.ts has the cases of a process that was stopped for a while.
+ */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
 

@@ -181,7 +181,10 @@ export class TestMember {
     return until(`${name} of ${this.name} to reach ${least}`, look, { seen: () => `it is ${value}` });
   }
 
-  /** Resolves when the member is ready and its client is connected. A client that found the port closed waits before it tries again. */
+  /**
+   * Resolves when the member is ready and its client is connected. A client that found the port closed waits before it
+   * tries again.
+   */
   async ready(): Promise<true> {
     await until(`${this.name} ready`, async () => (await this.http('/readyz')).status === 200);
     return until(`${this.name} answering`, async () => (await this.client.status()) !== undefined);

@@ -1,4 +1,7 @@
-/** Writes more values than members keep in memory. They must return the right ones, whether those are in memory or in a file. */
+/**
+ * Writes more values than members keep in memory. They must return the right ones, whether those are in memory or in a
+ * file.
+ */
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';

@@ -1,6 +1,6 @@
 /**
- * Opens the data that the first released version has written. Its own program, of commit d2f7ab2, has made `testdata/released-*`: the
- * folder of a member that was killed, and an archive from just before.
+ * Opens the data that the first released version has written. Its own program, of commit d2f7ab2, has made
+ * `testdata/released-*`: the folder of a member that was killed, and an archive from just before.
  *
  * @needs tar
  */
@@ -22,7 +22,10 @@ import { everyKey, openData } from './data.ts';
 const testdata = join(import.meta.dirname, 'testdata');
 /** What the member reported of its state. */
 const released = { revision: 44, hash: 905584703 };
-/** Thirty puts of twelve keys, a deleted range, a compaction, a transaction, a snapshot, and some more changes that only the log has. */
+/**
+ * Thirty puts of twelve keys, a deleted range, a compaction, a transaction, a snapshot, and some more changes that only
+ * the log has.
+ */
 const written = new Map<string, string>();
 for (let at = 0; at < 30; at++) written.set(`key-${at % 12}`, `value ${at}`);
 for (const key of ['key-3', 'key-4', 'key-0']) written.delete(key);

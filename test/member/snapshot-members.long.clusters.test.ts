@@ -141,7 +141,8 @@ const few = ['--snapshot-count=1000000', '--snapshot-catchup-entries=1'];
 describe('followers that lag', () => {
   /** Members that reach each other through proxies. */
   async function behindProxies(size: number, flags: readonly string[]) {
-    // Only the first leader takes the snapshot, and keeps the log for a follower. So a busy machine must not cause an election.
+    // Only the first leader takes the snapshot, and keeps the log for a follower. So a busy machine must not cause an
+    // election.
     const running = await created(size, flags);
     const { members } = running;
     const taken = members.flatMap(({ args }) =>
@@ -173,8 +174,8 @@ describe('followers that lag', () => {
     for (const follower of [one, other]) await follower.stop('SIGKILL');
     await fill(leader, 'key', 200, 20_000);
     await post(leader, '/snapshot');
-    // At this speed, each transfer takes 80 s. So both followers need one at the same time, even if a busy machine starts the second one
-    // late.
+    // At this speed, each transfer takes 80 s. So both followers need one at the same time, even if a busy machine
+    // starts the second one late.
     for (const follower of [one, other]) {
       slowDown(follower, 50_000);
       start(follower);

@@ -53,8 +53,8 @@ async function fillWholly(member: TestMember): Promise<string> {
 const isStuck = async (member: TestMember) => (await member.metric('raftsman_disk_full')) === 1;
 
 /**
- * Fills the disks completely, and puts a value that does not fit into the rest of the logs, so that they wait for room. If the alarm comes
- * first, the put is refused, and this is tried again. Resolves to the files that fill the disks.
+ * Fills the disks completely, and puts a value that does not fit into the rest of the logs, so that they wait for room.
+ * If the alarm comes first, the put is refused, and this is tried again. Resolves to the files that fill the disks.
  */
 async function stick(members: readonly TestMember[], via: TestMember, taken: string[]): Promise<string[]> {
   for (let tries = 0; tries < 10; tries++) {
@@ -223,8 +223,8 @@ function giveDisk(member: TestMember, megabytes: number): void {
     await cluster.start();
     const taken = await fill(member, mebibyte, 160);
     expect(taken).toBeGreaterThan(10);
-    // Puts stop when a quarter of the disk is free, and a snapshot may still be written then. After it, about that quarter must be free,
-    // without the puts between two checks.
+    // Puts stop when a quarter of the disk is free, and a snapshot may still be written then. After it, about that
+    // quarter must be free, without the puts between two checks.
     const said = (words: string) => member.output.split(words).length;
     await until('the snapshot', async () => said('took a snapshot') === said('taking a snapshot'));
     const { bavail, bsize } = await statfs(member.dataDir);

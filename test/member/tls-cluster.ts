@@ -1,4 +1,7 @@
-/** Three real members with TLS, and two things that happen to them while a client writes. Each resolves to the longest wait of a write. */
+/**
+ * Three real members with TLS, and two things that happen to them while a client writes. Each resolves to the longest
+ * wait of a write.
+ */
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { newAuthority } from '../../hack/kubernetes/certificates.ts';
@@ -112,8 +115,8 @@ export async function replaceAuthority({ cluster, secret, tls }: Secured): Promi
       cluster.members.every(({ output }) => output.split('certificates read again').length - 1 >= times),
     );
   };
-  // The three steps of an operator: trust both CAs, use the new certificates, trust the new CA only. Each member logs each step twice,
-  // for clients and for members.
+  // The three steps of an operator: trust both CAs, use the new certificates, trust the new CA only. Each member logs
+  // each step twice, for clients and for members.
   await secret.swap({ pair: serving(first), authorities: [first, second] });
   await logged(2);
   writes.use(clientOf(second, [first, second]));

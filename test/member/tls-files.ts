@@ -1,5 +1,6 @@
 /**
- * Certificates in files, as Kubernetes mounts a Secret: each file is a symbolic link into a folder, and all of them are replaced at once.
+ * Certificates in files, as Kubernetes mounts a Secret: each file is a symbolic link into a folder, and all of them are
+ * replaced at once.
  */
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { modulesBelow } from '../architecture/modules.ts';
+import { filesBelow } from '../architecture/imports.ts';
 import { mainFile } from '../setup/program.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -14,7 +14,7 @@ test('the image has the licences of the packages in it', () => {
   const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     devDependencies: Record<string, string>;
   };
-  const imported = modulesBelow(join(root, 'src')).imports.filter((each) => each.isPackage && !each.typesOnly);
+  const imported = filesBelow(join(root, 'src')).imports.filter((each) => each.isPackage && !each.typesOnly);
   const inImage = Object.entries(devDependencies).filter(([name]) =>
     imported.some(({ target }) => target === name || target.startsWith(`${name}/`)),
   );

@@ -37,7 +37,8 @@ let packed: { filename: string; size: number; files: { path: string }[] };
 async function commitSources(repository: string): Promise<void> {
   for (const name of ['.gitignore', 'esbuild.config.js', 'npm-prepare.js', 'src', 'bin', 'README.md', 'LICENSE'])
     cpSync(join(root, name), join(repository, name), { recursive: true });
-  // npm would clone the repository into its cache, and install devDependencies there. Here it finds them in a folder above the clone.
+  // npm would clone the repository into its cache, and install devDependencies there. Here it finds them in a folder
+  // above the clone.
   const { devDependencies: _, ...described } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   writeFileSync(join(repository, 'package.json'), JSON.stringify(described));
   mkdirSync(join(folder, 'cache'));

@@ -4,8 +4,9 @@ import { createRequire } from 'node:module';
 const { default: Runtime } = createRequire(import.meta.url)('jest-runtime') as typeof import('jest-runtime');
 
 /**
- * Jest refuses `import()` between two tests. It takes the end of one concurrent test for that, although others still run. Raftsman loads much
- * of its code when it needs it, so those would fail by chance. Here Jest is between tests only when none runs.
+ * Jest refuses `import()` between two tests. It takes the end of one concurrent test for that, although others still
+ * run. Raftsman loads much of its code when it needs it, so those would fail by chance. Here Jest is between tests only
+ * when none runs.
  */
 export default class ConcurrentRuntime extends Runtime {
   #running = 0;

@@ -23,8 +23,9 @@ export default class Environment extends TestEnvironment {
   readonly #unwatch: () => void;
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
-    // Jest puts a proxy in front of a file's globals, and has no setting against it. Then each use of `Math` or `Buffer` is a call into
-    // C++, which makes tests that compute several times slower. A plain context has its globals as Node has them.
+    // Jest puts a proxy in front of a file's globals, and has no setting against it. Then each use of `Math` or
+    // `Buffer` is a call into C++, which makes tests that compute several times slower. A plain context has its globals
+    // as Node has them.
     const { createContext } = vm;
     vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
     try {

@@ -36,8 +36,8 @@ const [names = 'quick', ...forJest] = positionals;
 const suites = names.split(',') as Suite[];
 
 /**
- * By default, V8 collects the whole heap after every few large buffers. A worker's heap holds the modules of many test files, so that took
- * most of the processor time of tests that read archives.
+ * By default, V8 collects the whole heap after every few large buffers. A worker's heap holds the modules of many test
+ * files, so that took most of the processor time of tests that read archives.
  */
 const fewerCollections = [
   '--external-memory-accounted-in-global-limit',

@@ -4,8 +4,8 @@ import { countWorkers, suiteNames, suiteOf } from './suites.ts';
 import { secondsOf, type Times } from './times.ts';
 
 /**
- * `typed`: such as `3/6`. The parts follow the order of the suites, so that few of them start nodes. They are cut for two cores, since
- * each machine must get the same parts.
+ * `typed`: such as `3/6`. The parts follow the order of the suites, so that few of them start nodes. They are cut for
+ * two cores, since each machine must get the same parts.
  */
 export function choosePart(files: readonly string[], typed: string, times: Times): string[] {
   const [, wanted = 0, count = 0] = /^(\d\d?)\/(\d\d?)$/.exec(typed)?.map(Number) ?? [];

@@ -19,9 +19,9 @@ interface Options {
 }
 
 /**
- * Ends every run of Jest with the slowest files, the failed and skipped tests, and the line `N passed, N failed`, which people and CI read.
- * A file that cannot be loaded is a failure. If all files of `make test-all` have run, it also prints how many statements passed tests have proven. If
- * some are missing, that is one more failure.
+ * Ends every run of Jest with the slowest files, the failed and skipped tests, and the line `N passed, N failed`, which
+ * people and CI read. A file that cannot be loaded is a failure. If all files of `make test-all` have run, it also
+ * prints how many statements passed tests have proven. If some are missing, that is one more failure.
  */
 export default class PlainLine {
   readonly #config: Config;

@@ -1,4 +1,7 @@
-/** The results of a run of Jest. `make test-all` and CI run it several times, and each run adds the results of those before it. */
+/**
+ * The results of a run of Jest. `make test-all` and CI run it several times, and each run adds the results of those
+ * before it.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 

@@ -9,7 +9,10 @@ const { default: Sequencer } = createRequire(import.meta.url)(
   '@jest/test-sequencer',
 ) as typeof import('@jest/test-sequencer');
 
-/** Runs the longest test files first, so that all workers are busy until the end. In a new clone, Jest would order them by size. */
+/**
+ * Runs the longest test files first, so that all workers are busy until the end. In a new clone, Jest would order them
+ * by size.
+ */
 export default class LongestFirst extends Sequencer {
   override sort(tests: Test[]): Test[] {
     const times = readTimes();

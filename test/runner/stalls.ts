@@ -1,4 +1,6 @@
-/** Does to a run of tests what a busy machine does: it stops single processes for a while, at seeded times. Linux only. */
+/**
+ * Does to a run of tests what a busy machine does: it stops single processes for a while, at seeded times. Linux only.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';

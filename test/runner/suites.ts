@@ -21,16 +21,22 @@ export type Suite = (typeof suiteNames)[number];
 /** A node with its pods, and the second Kubernetes that some files start. */
 const BYTES_OF_NODE = 5 * 2 ** 30;
 
-/** How many files of a suite run side by side. Tests with processes wait much of their time, so they get one more worker than there are cores. */
+/**
+ * How many files of a suite run side by side. Tests with processes wait much of their time, so they get one more worker
+ * than there are cores.
+ */
 export function countWorkers(suite: Suite, cores: number, memoryBytes: number): number {
   if (suite === 'timed' || suite === 'weekly') return 1;
   if (suite === 'quick') return cores;
   if (suite === 'processes' || suite === 'long') return cores + 1;
-  // Pods and their clients never rest. More nodes than cores starve the tests' own commands, such as the build of an image.
+  // Pods and their clients never rest. More nodes than cores starve the tests' own commands, such as the build of an
+  // image.
   return Math.max(1, Math.min(cores, 4, Math.floor(memoryBytes / BYTES_OF_NODE)));
 }
 
-/** In `make test`, whatever their names and times. The first runs three real members, backs them up and restores them. */
+/**
+ * In `make test`, whatever their names and times. The first runs three real members, backs them up and restores them.
+ */
 export const alwaysQuick: readonly string[] = [
   'test/hack/demo/short-story.clusters.test.ts',
   'test/architecture/commands.test.ts',
@@ -55,7 +61,10 @@ export const allTestFiles = (): string[] => globSync('test/**/*.test.ts', { cwd:
 
 export const filesOfTestAll = (): string[] => allTestFiles().filter((file) => suiteOf(file) !== 'weekly');
 
-/** How long a test of this file may take, and how long it waits for one thing. The wait ends first, since its message says more. */
+/**
+ * How long a test of this file may take, and how long it waits for one thing. The wait ends first, since its message
+ * says more.
+ */
 export function limitsOf(file: string, project: string): { readonly testMs: number; readonly patienceMs: number } {
   if (!['quick', 'processes'].includes(suiteOf(file))) return { testMs: 900_000, patienceMs: 300_000 };
   return project === 'unit' ? { testMs: 60_000, patienceMs: 45_000 } : { testMs: 300_000, patienceMs: 180_000 };

@@ -1,4 +1,7 @@
-/** How long each test file took in a real run. The longest files start first, and the parts of `make test-all` are cut by these times. */
+/**
+ * How long each test file took in a real run. The longest files start first, and the parts of `make test-all` are cut
+ * by these times.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Results } from './results.ts';

@@ -4,8 +4,9 @@ import { createServer } from 'node:net';
 import { hasIPv4 } from '../../hack/kubernetes/addresses.ts';
 
 /**
- * These ports are below the range that the kernel gives to connections (`net.ipv4.ip_local_port_range`). One of that range could be taken
- * before the caller listens. Each process has a hundred ports of its own, so that parallel tests do not use the same ones.
+ * These ports are below the range that the kernel gives to connections (`net.ipv4.ip_local_port_range`). One of that
+ * range could be taken before the caller listens. Each process has a hundred ports of its own, so that parallel tests
+ * do not use the same ones.
  */
 const [ownPorts, first] = [100, 10_000 + (process.pid % 200) * 100];
 let asked = 0;

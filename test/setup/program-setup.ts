@@ -1,6 +1,6 @@
 /**
- * Bundles Raftsman as the image has it, for test files that start it many times. Node takes a second of processor time to read hundreds of
- * source files, and a fifth of that for the bundle.
+ * Bundles Raftsman as the image has it, for test files that start it many times. Node takes a second of processor time
+ * to read hundreds of source files, and a fifth of that for the bundle.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * The first of the seeds with which long tests search for faults. It is fixed, so that the same code gets the same verdict. The
- * nightly run sets a new one each day.
+ * The first of the seeds with which long tests search for faults. It is fixed, so that the same code gets the same
+ * verdict. The nightly run sets a new one each day.
  */
 export function searchSeed(): number {
   const text = process.env['FIRST_SEED'] || '1000000';

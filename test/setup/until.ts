@@ -7,7 +7,10 @@ export const patienceMs = Number(process.env['RAFTSMAN_TEST_PATIENCE_MS'] ?? 300
 export interface Waiting {
   /** Only for a time that the product promises, or that a step needs beyond the usual patience. */
   readonly withinMs?: number | undefined;
-  /** The pause between two looks. By default it grows with the wait, since looks take processor time from what they wait for. */
+  /**
+   * The pause between two looks. By default it grows with the wait, since looks take processor time from what they wait
+   * for.
+   */
   readonly everyMs?: number;
   /** Runs before each look, and throws if waiting has become useless: a process has ended, for example. */
   readonly check?: () => void;
@@ -18,8 +21,8 @@ export interface Waiting {
 type Look<T> = () => T | undefined | false | Promise<T | undefined | false>;
 
 /**
- * Resolves to the first result of `look` that is neither undefined nor false. A look that throws counts as "not yet", and its error is the
- * cause of a failure. Without `what`, a failure quotes the code of `look`.
+ * Resolves to the first result of `look` that is neither undefined nor false. A look that throws counts as "not yet",
+ * and its error is the cause of a failure. Without `what`, a failure quotes the code of `look`.
  */
 export function until<T>(look: Look<T>, waiting?: Waiting): Promise<T>;
 export function until<T>(what: string, look: Look<T>, waiting?: Waiting): Promise<T>;

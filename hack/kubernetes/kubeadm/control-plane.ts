@@ -59,8 +59,8 @@ const finish = (machine: KubeadmMachine): Promise<string> =>
     kubectl wait --for=condition=Ready node/${machine.name} --timeout=5m`);
 
 /**
- * Makes a new Kubernetes on a machine. `isShared`: its address is the site's load balancer, and kubeadm knows of the encryption, so that other
- * machines can join. A machine that stays alone gets both by hand.
+ * Makes a new Kubernetes on a machine. `isShared`: its address is the site's load balancer, and kubeadm knows of the
+ * encryption, so that other machines can join. A machine that stays alone gets both by hand.
  */
 async function initControlPlane(site: Site, machine: KubeadmMachine, isShared: boolean): Promise<void> {
   await site.progress.step(`kubeadm init on ${machine.name}`, async () => {

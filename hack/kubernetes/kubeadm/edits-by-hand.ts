@@ -59,7 +59,10 @@ export async function turnOnEncryptionAndAudit(machine: KubeadmMachine): Promise
   await until('the edited kube-apiserver', async () => (await read()).includes(AUDIT_POLICY), { everyMs: 1_000 });
 }
 
-/** As at a hoster: the cluster keeps its private addresses, and the default route leaves by another interface. That one leads nowhere. */
+/**
+ * As at a hoster: the cluster keeps its private addresses, and the default route leaves by another interface. That one
+ * leads nowhere.
+ */
 export async function addPublicNetwork({ addresses }: Site, machine: KubeadmMachine): Promise<void> {
   await machine.run(`ip link add public type veth peer name nowhere
     ip link set nowhere up; ip link set public up

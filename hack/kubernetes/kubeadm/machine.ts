@@ -1,4 +1,7 @@
-/** A machine for kubeadm, as its users have it: with its own name, address and disk, and without Node.js or etcd's tools. */
+/**
+ * A machine for kubeadm, as its users have it: with its own name, address and disk, and without Node.js or etcd's
+ * tools.
+ */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,12 +81,18 @@ export class KubeadmMachine {
     return switchOff(this.#ground.record.name, this.name);
   }
 
-  /** Ends all its processes at once, and deletes its disk. `start` then gives an empty machine with the same name and address. */
+  /**
+   * Ends all its processes at once, and deletes its disk. `start` then gives an empty machine with the same name and
+   * address.
+   */
   lose(): Promise<void> {
     return removeMachine(this.#ground.record.name, this.name);
   }
 
-  /** Runs commands in root's shell, and resolves to their standard output. The first one that fails ends them with an error. */
+  /**
+   * Runs commands in root's shell, and resolves to their standard output. The first one that fails ends them with an
+   * error.
+   */
   run(commands: string, options: { readonly input?: string; onOutput?(text: string): void } = {}): Promise<string> {
     return run(...this.#asRoot(['-euo', 'pipefail', '-c', commands]), { ...options, env: rootsVariables });
   }

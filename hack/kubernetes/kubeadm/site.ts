@@ -1,6 +1,7 @@
 /**
- * A place for up to three machines with a real kubeadm. What must outlive them runs in the cluster's first sandbox: their router, a
- * bucket, and a load balancer for their API servers. The host reaches all of them, and they reach nothing beyond the host.
+ * A place for up to three machines with a real kubeadm. What must outlive them runs in the cluster's first sandbox:
+ * their router, a bucket, and a load balancer for their API servers. The host reaches all of them, and they reach
+ * nothing beyond the host.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Tells from the names of a folder's objects which revisions they hold. Objects may overlap, and come in any order. Pure. */
+/** Tells from the names of a folder's objects which revisions they hold. Objects may overlap, and come in any order. */
 import type { ChangeName } from './change-keys.ts';
 
 export type Link = Pick<ChangeName, 'first' | 'last' | 'safeUntil'>;
@@ -52,7 +52,10 @@ export function findGaps(runs: readonly Run[]): Gap[] {
 export const findRunFrom = <T extends Link>(runs: readonly Run<T>[], revision: number): Run<T> | undefined =>
   runs.find(({ first, last }) => first <= revision + 1 && revision <= last);
 
-/** The fewest objects that hold the revisions from `after + 1` to `until`, in their order. Undefined if one of these is missing. */
+/**
+ * The fewest objects that hold the revisions from `after + 1` to `until`, in their order. Undefined if one of these is
+ * missing.
+ */
 export function coverRevisions<T extends Link>(objects: readonly T[], after: number, until: number): T[] | undefined {
   const sorted = objects.toSorted((a, b) => a.first - b.first);
   const cover: T[] = [];

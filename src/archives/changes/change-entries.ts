@@ -1,4 +1,7 @@
-/** Writes and reads the `state.bin` of an object of changes. Each entry is a byte for its kind, four for its length, and its content. Pure. */
+/**
+ * Writes and reads the `state.bin` of an object of changes. Each entry is a byte for its kind, four for its length, and
+ * its content.
+ */
 
 import type { RevisionTime, RevisionTimes } from '../../base/revision-times.ts';
 import { RecordView } from '../format/etcd/record-view.ts';

@@ -1,6 +1,7 @@
 /**
- * Names the objects that hold a cluster's changes: `NAMESPACE.changes/CLUSTER/CLUSTERID/LAST-from-FIRST-TIME-xxxxxxxx.log`. They lie outside of
- * `NAMESPACE/`, so that a list of archives does not grow with them. Pure.
+ * Names the objects that hold a cluster's changes:
+ * `NAMESPACE.changes/CLUSTER/CLUSTERID/LAST-from-FIRST-TIME-xxxxxxxx.log`. They lie outside of `NAMESPACE/`, so that a
+ * list of archives does not grow with them.
  */
 import { changesRoot } from '../stores/archive-key.ts';
 
@@ -22,7 +23,10 @@ export interface ChangeFolder {
   /** As `changesPrefix` gives it. */
   readonly prefix: string;
   readonly clusterId: string;
-  /** Counts from 1. An etcd that its owner restores may keep its ID, and then its history begins again in the next folder. */
+  /**
+   * Counts from 1. An etcd that its owner restores may keep its ID, and then its history begins again in the next
+   * folder.
+   */
   readonly beginning: number;
 }
 
@@ -47,7 +51,9 @@ export function parseFolder(folder: string): ChangeFolder | undefined {
     : { prefix, clusterId, beginning: Number(beginning) };
 }
 
-/** The last revision comes first in a name. So the keys of all objects that reach this revision sort after the result. */
+/**
+ * The last revision comes first in a name. So the keys of all objects that reach this revision sort after the result.
+ */
 export const seekRevision = (folder: string, last: number): string => `${folder}${String(last).padStart(16, '0')}`;
 
 export function formatChangeKey({ folder, first, last, safeUntil, random }: ChangeName): string {

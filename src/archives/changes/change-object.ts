@@ -1,6 +1,6 @@
 /**
- * Writes and reads an object of changes. It is an archive whose state is records, so it has an archive's checksums, compression and
- * encryption. Its metadata name the engine `Changes`, which no release can restore.
+ * Writes and reads an object of changes. It is an archive whose state is records, so it has an archive's checksums,
+ * compression and encryption. Its metadata name the engine `Changes`, which no release can restore.
  */
 
 import type { RevisionTimes } from '../../base/revision-times.ts';
@@ -47,8 +47,8 @@ export interface ChangeBatch extends ChangesHead {
   /** Of the leases that these changes name, as far as they are known. */
   readonly leases: Leases;
   /**
-   * When revisions were received. Before the first revision after a quiet time, also the last time at which the revision before it was still
-   * the newest: only that tells a quiet cluster from a pod that was away.
+   * When revisions were received. Before the first revision after a quiet time, also the last time at which the
+   * revision before it was still the newest: only that tells a quiet cluster from a pod that was away.
    */
   readonly times: RevisionTimes;
 }
@@ -124,7 +124,10 @@ export interface ReadChangesOptions {
   readonly spoolFolder?: string | undefined;
 }
 
-/** Throws an ArchiveError unless all of the object is good: `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written it. */
+/**
+ * Throws an ArchiveError unless all of the object is good: `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written
+ * it.
+ */
 export async function readChanges(
   chunks: AsyncIterable<Uint8Array>,
   { keys, signal, name, spoolFolder }: ReadChangesOptions = {},
@@ -159,7 +162,10 @@ export async function readChanges(
 /** What a question about some keys holds of one object. */
 const MAX_KEPT_BYTES = 32 << 20;
 
-/** The same in one reading and without a file, but `changes` gives only some. Undefined if these are too many for the memory. */
+/**
+ * The same in one reading and without a file, but `changes` gives only some. Undefined if these are too many for the
+ * memory.
+ */
 export async function readSomeChanges(
   chunks: AsyncIterable<Uint8Array>,
   { keys, signal, name }: ReadChangesOptions & { readonly name: Pick<ChangeName, 'folder' | 'first' | 'last'> },

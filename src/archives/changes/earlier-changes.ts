@@ -14,18 +14,20 @@ export async function addEarlierChanges(
   options: StoreCallOptions,
 ): Promise<Contents> {
   if (contents.earlier === undefined) return contents;
-  const left = [...new Map(contents.earlier.map((one) => [one.held.cluster, one])).values()];
+  const left = [...new Map(contents.earlier.map((record) => [record.held.cluster, record])).values()];
   const found = new Map<Earlier, Earlier['changes']>();
   try {
     while (left.length > 0)
       await Promise.all(
-        left.splice(0, atOnce).map(async (one) => found.set(one, await findChanges(store, one, options))),
+        left.splice(0, atOnce).map(async (record) => found.set(record, await findChanges(store, record, options))),
       );
   } catch (error) {
     // Credentials may only be allowed to list the archives. These come back all the same.
     if (!(error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED')) throw error;
   }
-  const earlier = contents.earlier.map((one) => (found.get(one) ? { ...one, changes: found.get(one) } : one));
+  const earlier = contents.earlier.map((record) =>
+    found.get(record) ? { ...record, changes: found.get(record) } : record,
+  );
   return { ...contents, earlier };
 }
 
@@ -37,7 +39,7 @@ async function findChanges(
   const { revision, clusterId } = facts ?? {};
   if (revision === undefined || clusterId === undefined) return undefined;
   const folders = await listFolders(store, changesPrefix(held.namespace, held.cluster), options);
-  const newest = folders.findLast((one) => one.clusterId === clusterId);
+  const newest = folders.findLast((folder) => folder.clusterId === clusterId);
   const reach = newest && (await findReach(store, newest.folder, revision, options));
   return reach && reach.last > revision ? { revision: reach.last, safeUntil: reach.safeUntil } : undefined;
 }

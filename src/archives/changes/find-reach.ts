@@ -1,4 +1,7 @@
-/** Finds how far the objects of a folder lead from a revision. It lists only objects from there on, and only as many as it needs. */
+/**
+ * Finds how far the objects of a folder lead from a revision. It lists only objects from there on, and only as many as
+ * it needs.
+ */
 import { findRunFrom, findRuns, type Run } from './change-chain.ts';
 import { eachChangeObject, type ListingStore, type StoredChanges } from './list-changes.ts';
 

@@ -33,11 +33,17 @@ export async function listFolders(
 }
 
 export interface ChangeListOptions extends StoreCallOptions {
-  /** Only objects whose last revision is this one or a later one. Needs a folder. The store then skips the others, if it can. */
+  /**
+   * Only objects whose last revision is this one or a later one. Needs a folder. The store then skips the others, if it
+   * can.
+   */
   readonly reaching?: number;
 }
 
-/** The objects in a folder, or below a prefix of folders. Most stores give those of a folder in the order of their last revisions. */
+/**
+ * The objects in a folder, or below a prefix of folders. Most stores give those of a folder in the order of their last
+ * revisions.
+ */
 export async function* eachChangeObject(
   store: ListingStore,
   folder: string,

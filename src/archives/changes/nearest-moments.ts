@@ -1,4 +1,4 @@
-/** Tells a user which moments can be had in place of one that the archived changes lack. Pure. */
+/** Tells a user which moments can be had in place of one that the archived changes lack. */
 import { ArchiveError } from '../format/types.ts';
 
 export interface NearMoment {

@@ -1,4 +1,7 @@
-/** Reads the changes of some revisions from a folder: each once, in their order, and only from objects that were verified whole. */
+/**
+ * Reads the changes of some revisions from a folder: each once, in their order, and only from objects that were
+ * verified whole.
+ */
 
 import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Moment } from '../format/moment.ts';
@@ -49,14 +52,20 @@ export async function openChanges(
 /** What the names of markers tell. */
 const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
   objects
-    .filter((one) => isMarker(one) && one.safeUntil > 0)
+    .filter((object) => isMarker(object) && object.safeUntil > 0)
     .map(({ safeUntil, last }) => ({ time: safeUntil, revision: last }));
 
-/** Iterate it once. If an object is gone, bad or cold, others with its revisions take its place. Throws `MissingChanges` or `STORE_KEY_COLD` if there are none. */
+/**
+ * Iterate it once. If an object is gone, bad or cold, others with its revisions take its place. Throws `MissingChanges`
+ * or `STORE_KEY_COLD` if there are none.
+ */
 export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   /** Granted seconds, of the objects that were read so far. */
   readonly leases = new Map<bigint, number>();
-  /** Of the objects that were read so far, and in the end of the markers. In no order, and also of revisions outside of the range. */
+  /**
+   * Of the objects that were read so far, and in the end of the markers. In no order, and also of revisions outside of
+   * the range.
+   */
   readonly times: RevisionTime[] = [];
   readonly #store: ReadingStore;
   readonly #folder: string;
@@ -119,7 +128,8 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
         yield* this.#readObject(opened);
       }
     } finally {
-      for (const one of await Promise.allSettled(underWay)) if (one.status === 'fulfilled') await one.value.close();
+      for (const result of await Promise.allSettled(underWay))
+        if (result.status === 'fulfilled') await result.value.close();
     }
   }
 
@@ -177,7 +187,7 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
         'STORE_KEY_COLD',
         `"${this.#cold.key}" is in cold storage. Thaw it in the bucket, with the later objects of its folder up to revision ${this.#options.until}, and try again`,
       );
-    const time = run?.safeUntil || this.times.findLast((one) => one.revision === revision)?.time;
+    const time = run?.safeUntil || this.times.findLast((record) => record.revision === revision)?.time;
     const cause = [...this.#bad.values()].at(-1);
     const reason = `the archived changes in ${this.#folder} lack revision ${revision + 1}${cause ? `: ${cause}` : ''}`;
     return new MissingChanges(this.#folder, reason, { revision, time }, [...this.#bad.keys()]);

@@ -1,4 +1,7 @@
-/** What the operator tells `raftsman job follow`, and what that pod reports at `GET /changes`. Neither has keys or values of a cluster. */
+/**
+ * What the operator tells `raftsman job follow`, and what that pod reports at `GET /changes`. Neither has keys or
+ * values of a cluster.
+ */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 
@@ -48,7 +51,10 @@ export const followedClusterSchema = Type.Object({
 });
 export type FollowedCluster = Type.Static<typeof followedClusterSchema>;
 
-/** The revisions between `afterRevision` and `nextRevision` cannot be restored. They were written between `from` and `until`. */
+/**
+ * The revisions between `afterRevision` and `nextRevision` cannot be restored. They were written between `from` and
+ * `until`.
+ */
 const gapSchema = Type.Object({ afterRevision: count, nextRevision: count, from: time, until: time });
 
 const copySchema = Type.Object({
@@ -95,8 +101,8 @@ const clusterSchema = Type.Object({
   /** The changes of these stretches are archived, but nothing tells when they happened. */
   undated: Type.Optional(Type.Array(Type.Object({ from: time, until: time }))),
   /**
-   * What the last `GET /changes?CLUSTER=STAMP` said. A new one makes the pod list the snapshots. If its part after a dot is new, the pod also
-   * reads their facts again. Absent until the pod was asked with one.
+   * What the last `GET /changes?CLUSTER=STAMP` said. A new one makes the pod list the snapshots. If its part after a
+   * dot is new, the pod also reads their facts again. Absent until the pod was asked with one.
    */
   snapshotsStamp: Type.Optional(Type.String()),
   /** The largest of the last hour, the oldest first. */

@@ -40,9 +40,10 @@ export interface JobProgress {
 }
 
 /**
- * The result of save, copy, verify, find and fetch. `delete` and `note` return `{"key":"…"}` alone, `check` an empty key.
- * `revision`, `keys`, `hash`, `engine`, `engineVersion` and `clusterId` are absent for an archive that was not taken by
- * Raftsman, converted ones included. Of these, an archive of Vault, Nomad or Consul has what can be known, and `keys` counts its entries.
+ * The result of save, copy, verify, find and fetch. `delete` and `note` return `{"key":"…"}` alone, `check` an empty
+ * key. `revision`, `keys`, `hash`, `engine`, `engineVersion` and `clusterId` are absent for an archive that was not
+ * taken by Raftsman, converted ones included. Of these, an archive of Vault, Nomad or Consul has what can be known, and
+ * `keys` counts its entries.
  */
 export interface ArchiveResult extends EtcdStateFacts, Partial<MomentFacts> {
   /** For a restore: why the data may be wrong, although the archive is whole. */
@@ -72,7 +73,10 @@ export interface ArchiveResult extends EtcdStateFacts, Partial<MomentFacts> {
   readonly kubernetesId?: string | undefined;
   /** For an archive that was just written and locked. */
   readonly lockedUntil?: string | undefined;
-  /** For a file of etcd's own tools or of other operators: whether it has the checksum that `etcdctl snapshot save` adds. */
+  /**
+   * For a file of etcd's own tools or of other operators: whether it has the checksum that `etcdctl snapshot save`
+   * adds.
+   */
   readonly sealed?: boolean;
   /** For an archive of Vault, Nomad or Consul. */
   readonly kinds?: KindCount[];
@@ -117,7 +121,9 @@ export interface Rebuilt {
   readonly detail?: string;
 }
 
-/** An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count. */
+/**
+ * An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count.
+ */
 export interface ProductComparison {
   /** Those of the archive, and how many of them the servers lack or have with another value. */
   readonly entries: number;
@@ -165,7 +171,10 @@ export interface KeyringComparison {
 /** The code of a `send` that failed before any server had a byte of the archive. */
 export const NOT_SENT = 'ARCHIVE_NOT_SENT';
 
-/** Data at a revision. For `moment`, this is the revision that was found; otherwise it is that of the archive, and the rest is absent. */
+/**
+ * Data at a revision. For `moment`, this is the revision that was found; otherwise it is that of the archive, and the
+ * rest is absent.
+ */
 export interface MomentFacts {
   readonly revision: number;
   readonly keys: number;
@@ -174,7 +183,10 @@ export interface MomentFacts {
   readonly recordsHash: number;
   /** The `KeySum`. `moment` computes it only with `--sum`. */
   readonly sum?: string;
-  /** By when the revision was certainly reached. For `--last` in a store, the time up to which no write is missing. RFC 3339, UTC. */
+  /**
+   * By when the revision was certainly reached. For `--last` in a store, the time up to which no write is missing. RFC
+   * 3339, UTC.
+   */
   readonly reachedAt?: string;
   /** The revisions that could have been chosen. */
   readonly oldestRevision: number;
@@ -194,7 +206,10 @@ export interface MomentResult extends MomentFacts {
   readonly stateBytes?: number;
 }
 
-/** The result of `put-back`. It has counts, and neither names nor values. The key is empty if the source is the members' history. */
+/**
+ * The result of `put-back`. It has counts, and neither names nor values. The key is empty if the source is the members'
+ * history.
+ */
 export interface PutBackResult {
   readonly key: string;
   /** Of the archive, as in `ArchiveResult`. */
@@ -213,9 +228,14 @@ export interface PutBackFacts {
   readonly revision: number;
   /** By when the revision was certainly reached. RFC 3339, UTC. */
   readonly reachedAt?: string;
-  /** The live revision at which the plan was made. It is newer than `--base` if that was compacted. An undo needs it. */
+  /**
+   * The live revision at which the plan was made. It is newer than `--base` if that was compacted. An undo needs it.
+   */
   readonly base: number;
-  /** A later Job gets `until` as `deletedUntilRevision` and `readUntil` as `--until`, so that it selects the same deletions. */
+  /**
+   * A later Job gets `until` as `deletedUntilRevision` and `readUntil` as `--until`, so that it selects the same
+   * deletions.
+   */
   readonly period?: { readonly until: number; readonly readUntil: number };
   /** The revision of the first deletion that is left out as `DeletedBefore`. */
   readonly deletedBefore?: number;
@@ -223,7 +243,10 @@ export interface PutBackFacts {
   readonly acknowledge: string;
   /** One transaction holds all changes. */
   readonly isAtomic: boolean;
-  /** The kinds of keys are `Created`, `Overwritten` and `Deleted`. If there are too many kinds, the rarest count as `Other`. */
+  /**
+   * The kinds of keys are `Created`, `Overwritten` and `Deleted`. If there are too many kinds, the rarest count as
+   * `Other`.
+   */
   readonly comesBack: readonly { readonly kind: string; readonly count: number }[];
   readonly leftOut: readonly { readonly reason: string; readonly kind?: string; readonly count: number }[];
   readonly warnings: readonly { readonly reason: string; readonly count: number }[];
@@ -279,14 +302,20 @@ export type JobOutcome = ArchiveResult | MomentResult | PutBackResult | DeleteRe
 /** Exit statuses. 2 is for wrong usage, as everywhere. */
 export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
 
-/** An outcome as a termination message stores it. With archived changes, the checksum is only that of their base, and is named so. */
+/**
+ * An outcome as a termination message stores it. With archived changes, the checksum is only that of their base, and is
+ * named so.
+ */
 export function toWritten(outcome: JobOutcome): object {
   if (!isArchiveResult(outcome) || outcome.changes === undefined) return outcome;
   const { checksum: baseChecksum, ...rest } = outcome;
   return { ...rest, baseChecksum };
 }
 
-/** Reads a termination message; undefined if no Job of Raftsman has written it (an OOM kill leaves the end of the log, or nothing). */
+/**
+ * Reads a termination message; undefined if no Job of Raftsman has written it (an OOM kill leaves the end of the log,
+ * or nothing).
+ */
 export function parseOutcome(message: string | undefined): JobOutcome | undefined {
   const value = parseObject(message);
   if (value === undefined) return undefined;

@@ -3,8 +3,9 @@ export const blockBytes = 2 * 1024 * 1024;
 const firstBytes = 64 * 1024;
 
 /**
- * Cuts a stream into blocks of one size, so that several can be compressed at once. The last may be shorter. The memory of `spent` blocks
- * is used again: new memory outside V8's heap makes V8 collect garbage, which took a third of all time.
+ * Cuts a stream into blocks of one size, so that several can be compressed at once. The last may be shorter. The memory
+ * of `spent` blocks is used again: new memory outside V8's heap makes V8 collect garbage, which took a third of all
+ * time.
  */
 export async function* blocksOf(
   source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,

@@ -1,12 +1,14 @@
 /**
- * Which leases end when other data replace those of a running cluster. A client that holds a lock or leads an election watches only its
- * lease. So a lease that loses or gains a key by the restore must end, or two clients would hold one lock.
+ * Which leases end when other data replace those of a running cluster. A client that holds a lock or leads an election
+ * watches only its lease. So a lease that loses or gains a key by the restore must end, or two clients would hold one
+ * lock.
  *
- * Its keys must still be there when the members' data are compared. So a member only marks the lease, and `Engine.open` revokes it through
- * the log. The mark is a second lease without keys, whose id follows from the first one's. The lease itself stays as it is: a client takes
- * the time of its next keep-alive from the answer to the last one.
+ * Its keys must still be there when the members' data are compared. So a member only marks the lease, and `Engine.open`
+ * revokes it through the log. The mark is a second lease without keys, whose id follows from the first one's. The lease
+ * itself stays as it is: a client takes the time of its next keep-alive from the answer to the last one.
  *
- * A member cannot delete these keys by itself, as it does for `Lineage.endsLeases`: members may mark different leases (`planLeaseEnds`).
+ * A member cannot delete these keys by itself, as it does for `Lineage.endsLeases`: members may mark different leases
+ * (`planLeaseEnds`).
  */
 import { hash } from 'node:crypto';
 import type { Lineage } from '../../base/lineage.ts';
@@ -50,7 +52,10 @@ export const findMarked = (ids: ReadonlySet<string>): string[] => [...ids].filte
 
 /** What the new data are compared with. */
 export interface Earlier {
-  /** The member's own data that the new ones are made of, as they were at their end. Absent: the new data come from an archive. */
+  /**
+   * The member's own data that the new ones are made of, as they were at their end. Absent: the new data come from an
+   * archive.
+   */
   readonly source?: KeysByLease | undefined;
   /** The data of the lineage before. Absent: these are the source, or the member cannot read them. */
   readonly givenUp?: KeysByLease | undefined;
@@ -72,8 +77,9 @@ export const mayEndLeases = ({ source, givenUp }: Earlier, lineage: Lineage): bo
 /**
  * `restored`: the data with which `lineage` begins.
  *
- * A member whose given-up data are damaged may mark fewer leases than the others. That does no harm, because all marks go through the log in
- * the end. A dropped lease does not, so only the source decides that, which is the same on all members.
+ * A member whose given-up data are damaged may mark fewer leases than the others. That does no harm, because all marks
+ * go through the log in the end. A dropped lease does not, so only the source decides that, which is the same on all
+ * members.
  */
 export function planLeaseEnds(restored: KeysByLease, { source, givenUp }: Earlier, lineage: Lineage): LeaseEnds {
   const [dropped, marks]: [string[], string[]] = [[], []];
@@ -90,8 +96,8 @@ export function planLeaseEnds(restored: KeysByLease, { source, givenUp }: Earlie
 }
 
 /**
- * Tells whether a lease that has ended comes back with a key that a living lease has held since. Its former holder may find its own name
- * there, and act as the leader without an election.
+ * Tells whether a lease that has ended comes back with a key that a living lease has held since. Its former holder may
+ * find its own name there, and act as the leader without an election.
  */
 function findLockTakers(givenUp: KeysByLease = new Map()): (id: string, keys: string) => boolean {
   let leasedKeys: ReadonlySet<string> | undefined;
@@ -107,6 +113,7 @@ function findLockTakers(givenUp: KeysByLease = new Map()): (id: string, keys: st
 function differsFrom(givenUp: KeysByLease, id: string, keys: string, lineage: Lineage): boolean {
   const before = givenUp.get(id);
   if (before === undefined) return keys !== noKeys && marksEnded(lineage);
-  // A mark that is still there means that clients were never let in. The same keys are a second attempt, and other keys are the way back.
+  // A mark that is still there means that clients were never let in. The same keys are a second attempt, and other keys
+  // are the way back.
   return givenUp.has(markOf(id)) ? keys === before : keys !== before;
 }

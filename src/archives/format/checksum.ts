@@ -1,6 +1,7 @@
 /**
- * The SHA-256 of an archive's compressed bytes has two spellings. HashiCorp's tools and our Jobs write `sha-256=` and Base64 (NS-05).
- * sha256sum, the API and everything within the operator write hex. The command line prints `sha-256=` and hex.
+ * The SHA-256 of an archive's compressed bytes has two spellings. HashiCorp's tools and our Jobs write `sha-256=` and
+ * Base64 (NS-05). sha256sum, the API and everything within the operator write hex. The command line prints `sha-256=`
+ * and hex.
  */
 
 export function checksumOf(sha256: Uint8Array): string {

@@ -7,7 +7,10 @@ const deflate = promisify<Uint8Array, ZlibOptions, Buffer>(deflateRaw);
 const windowBytes = 32 * 1024;
 /** One thread of libuv's four stays free for files. */
 const atOnce = 3;
-/** These slices of each block are compressed first, to estimate how well it shrinks. Several, so that no single value decides. */
+/**
+ * These slices of each block are compressed first, to estimate how well it shrinks. Several, so that no single value
+ * decides.
+ */
 const slices = 8;
 const sliceBytes = 8 * 1024;
 /** Saving less than 3 % is not worth the time. */
@@ -25,8 +28,9 @@ const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3);
 const emptyBlock = Uint8Array.of(3, 0);
 
 /**
- * Compresses into one gzip member, several blocks at once in zlib's thread pool. zlib takes longest over data that does not shrink, so each
- * block gets the method that suits it. The same bytes give the same member, however they are cut into chunks.
+ * Compresses into one gzip member, several blocks at once in zlib's thread pool. zlib takes longest over data that does
+ * not shrink, so each block gets the method that suits it. The same bytes give the same member, however they are cut
+ * into chunks.
  */
 export async function* gzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   const underWay: Promise<readonly Uint8Array[]>[] = [Promise.resolve([header])];

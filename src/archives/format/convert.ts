@@ -15,8 +15,8 @@ export interface ConvertOptions extends Packing {
 }
 
 /**
- * Makes an archive of a snapshot that another program took. Index, term, configuration and every byte of the state stay as they were. Like
- * all archives that we write, it is of version 1.
+ * Makes an archive of a snapshot that another program took. Index, term, configuration and every byte of the state stay
+ * as they were. Like all archives that we write, it is of version 1.
  */
 export function convertSource(
   source: ForeignSource,
@@ -85,8 +85,8 @@ export async function convertToFile(
 }
 
 /**
- * Reads the written archive back: it must be undamaged and have the checksum of what was written. `readUnchanged` has compared its state with
- * that of the source.
+ * Reads the written archive back: it must be undamaged and have the checksum of what was written. `readUnchanged` has
+ * compared its state with that of the source.
  */
 export async function verifyWritten(
   summary: ArchiveSummary,

@@ -3,9 +3,9 @@
  *
  *     raftsman-encrypted 1 KEY-ID WRAPPED-KEY CRC-32
  *
- * Each archive has a random key of its own. The first line holds it, encrypted with the user's key KEY-ID. The nonce of a chunk consists of
- * its number and whether it is the last, and the first line is authenticated with each chunk. So no chunk can be changed, left out,
- * repeated, moved or taken from another archive without notice.
+ * Each archive has a random key of its own. The first line holds it, encrypted with the user's key KEY-ID. The nonce of
+ * a chunk consists of its number and whether it is the last, and the first line is authenticated with each chunk. So no
+ * chunk can be changed, left out, repeated, moved or taken from another archive without notice.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -76,8 +76,8 @@ export async function* decrypt(
 }
 
 /**
- * The id of the key that an archive needs, if none of these opens it. `beginning`: its first bytes, up to `lineLimit`. Throws an ArchiveError
- * if they are damaged.
+ * The id of the key that an archive needs, if none of these opens it. `beginning`: its first bytes, up to `lineLimit`.
+ * Throws an ArchiveError if they are damaged.
  */
 export async function findLackingKey(
   beginning: AsyncIterable<Uint8Array>,
@@ -123,7 +123,9 @@ async function* opened(input: ByteReader, keys: Keys | undefined): AsyncGenerato
   await input.expectEnd('archive');
 }
 
-/** Differs for each chunk of an archive, and each archive has a key of its own. So no nonce is used twice with a key. */
+/**
+ * Differs for each chunk of an archive, and each archive has a key of its own. So no nonce is used twice with a key.
+ */
 function nonceOf(number: number, isLast: boolean): Uint8Array {
   const nonce = Buffer.alloc(nonceBytes);
   nonce.writeUIntBE(number, 5, 6);

@@ -38,8 +38,8 @@ export async function readMeta(source: AsyncIterable<Uint8Array>, keys?: Keys): 
 }
 
 /**
- * Decrypts an archive into an empty file. `expected` is the checksum of an archive that was verified before. If it matches, the archive is
- * not unpacked and verified again.
+ * Decrypts an archive into an empty file. `expected` is the checksum of an archive that was verified before. If it
+ * matches, the archive is not unpacked and verified again.
  */
 export async function writeKnown(
   source: AsyncIterable<Uint8Array>,
@@ -77,8 +77,8 @@ export interface AsideOptions {
 export const partialSuffix = '.partial';
 
 /**
- * Writes a temporary file beside `target`, and renames it once its bytes are on the disk. The temporary name is random, so that two writers
- * never share one.
+ * Writes a temporary file beside `target`, and renames it once its bytes are on the disk. The temporary name is random,
+ * so that two writers never share one.
  */
 export async function writeAside<T>(
   target: string,

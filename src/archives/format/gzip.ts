@@ -6,8 +6,8 @@ import { ArchiveError } from './types.ts';
 const flags = { headerChecksum: 0x02, extra: 0x04, name: 0x08, comment: 0x10, reserved: 0xe0 } as const;
 const deflate = 8;
 /**
- * Bytes that zlib gets and returns at a time. A network delivers 64 KiB at once, but each piece costs a switch between threads. For small
- * archives, so much new memory would make V8 collect garbage more often.
+ * Bytes that zlib gets and returns at a time. A network delivers 64 KiB at once, but each piece costs a switch between
+ * threads. For small archives, so much new memory would make V8 collect garbage more often.
  */
 const smallPiece = 64 * 1024;
 const largePiece = 1024 * 1024;

@@ -1,4 +1,7 @@
-/** Reads the keys that encrypt archives. Each is an entry of a Secret or a file in a folder, and its name is the key's id. */
+/**
+ * Reads the keys that encrypt archives. Each is an entry of a Secret or a file in a folder, and its name is the key's
+ * id.
+ */
 
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -82,7 +85,9 @@ function formatIds(held: ReadonlyMap<string, unknown>): string {
   return `it has ${shown}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
-/** Decodes a key as users store it: 32 raw bytes, or Base64 or hexadecimal text, perhaps with a line break or quotes. */
+/**
+ * Decodes a key as users store it: 32 raw bytes, or Base64 or hexadecimal text, perhaps with a line break or quotes.
+ */
 function decodeKey(value: Uint8Array): Uint8Array | undefined {
   if (value.length === keyBytes) return value;
   const text = decodeText(value)

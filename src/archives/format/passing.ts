@@ -1,6 +1,6 @@
 /**
- * Archives of Vault, Nomad and Consul keep the bytes that their servers wrote. Vault has sealed the checksums of its own `meta.json`, and
- * takes no archive in which that has changed.
+ * Archives of Vault, Nomad and Consul keep the bytes that their servers wrote. Vault has sealed the checksums of its
+ * own `meta.json`, and takes no archive in which that has changed.
  */
 import { createHash } from 'node:crypto';
 import { checksumOf } from './checksum.ts';
@@ -21,7 +21,10 @@ export interface PassingOptions extends Pick<VerifyOptions, 'keys' | 'signal' | 
   readonly check?: (received: ArchiveSummary) => void;
 }
 
-/** Passes an archive on while it is verified. Unless it is good, `chunks` fail before their end, so that no store keeps it. */
+/**
+ * Passes an archive on while it is verified. Unless it is good, `chunks` fail before their end, so that no store keeps
+ * it.
+ */
 export function passArchive(source: AsyncIterable<Uint8Array>, options: PassingOptions = {}): ArchiveWriting {
   const { key, check, ...verifying } = options;
   let received: ArchiveSummary | undefined;

@@ -1,4 +1,7 @@
-/** Reads the metadata from the first bytes of an archive. The readers of whole archives cannot: they work megabytes ahead. */
+/**
+ * Reads the metadata from the first bytes of an archive. The readers of whole archives cannot: they work megabytes
+ * ahead.
+ */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { constants, createGunzip, createZstdDecompress } from 'node:zlib';
@@ -8,7 +11,10 @@ import { TarReader } from './tar.ts';
 import { ArchiveError, type ArchiveMeta, type Keys } from './types.ts';
 import { isZstd } from './zstd.ts';
 
-/** Unverified. Undefined if these bytes are too few or cannot be unpacked. Throws an ArchiveError if they cannot be decrypted. */
+/**
+ * Unverified. Undefined if these bytes are too few or cannot be unpacked. Throws an ArchiveError if they cannot be
+ * decrypted.
+ */
 export async function peekMeta(beginning: Uint8Array, keys: Keys | undefined): Promise<ArchiveMeta | undefined> {
   const packed = await decryptBeginning(beginning, keys);
   const unpacking = isZstd(packed.subarray(0, 4))

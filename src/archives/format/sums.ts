@@ -10,8 +10,8 @@ export function encodeSums(hashes: ReadonlyMap<string, Uint8Array>): Uint8Array 
 }
 
 /**
- * Checks SHA256SUMS (NS-19), and throws the first error. `present`: the files that the archive has. `hashes`: those of all files that it
- * must have; a missing file has the hash of an empty one.
+ * Checks SHA256SUMS (NS-19), and throws the first error. `present`: the files that the archive has. `hashes`: those of
+ * all files that it must have; a missing file has the hash of an empty one.
  */
 export function checkSums(
   sums: Uint8Array | undefined,

@@ -1,7 +1,9 @@
 import { ByteReader } from './bytes.ts';
 import { ArchiveError } from './types.ts';
 
-/** As much of tar as a snapshot archive has: regular files by short names, pax only for what an octal field cannot hold. */
+/**
+ * As much of tar as a snapshot archive has: regular files by short names, pax only for what an octal field cannot hold.
+ */
 
 const blockSize = 512;
 const paxLimit = 64 * 1024;
@@ -87,7 +89,9 @@ export class TarReader {
     }
   }
 
-  /** The bytes of the entry that `next` has returned. Skips the padding after them. A chunk is valid until the next one. */
+  /**
+   * The bytes of the entry that `next` has returned. Skips the padding after them. A chunk is valid until the next one.
+   */
   async *contents(entry: TarEntry): AsyncGenerator<Uint8Array, void, undefined> {
     let left = entry.size;
     while (left > 0) {

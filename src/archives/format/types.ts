@@ -45,8 +45,8 @@ interface ConvertedFacts {
 }
 
 /**
- * `meta.json`: HashiCorp's snapshot metadata (HR-01, HR-04). Index, term and configuration index are uint64 in the file, hence bigint: a
- * double would silently change them above 2^53.
+ * `meta.json`: HashiCorp's snapshot metadata (HR-01, HR-04). Index, term and configuration index are uint64 in the
+ * file, hence bigint: a double would silently change them above 2^53.
  */
 export interface ArchiveMeta {
   /** Of the metadata only (HR-01). 1 is written, 0 and 1 are read. */
@@ -62,7 +62,10 @@ export interface ArchiveMeta {
   /** Bytes of `state.bin`. */
   readonly size: number;
   readonly raftsman?: ArchiveFacts;
-  /** When the revisions of the state were reached, as far as that is known. Left out of a `meta.json` that has no room for it. */
+  /**
+   * When the revisions of the state were reached, as far as that is known. Left out of a `meta.json` that has no room
+   * for it.
+   */
   readonly times?: RevisionTimes;
 }
 
@@ -104,8 +107,8 @@ export interface ProductEntry {
   /** The key of Consul, the job or variable of Nomad, or the path in Vault's storage. */
   name(): string | undefined;
   /**
-   * What users have stored in it: equal before a snapshot and after its restore. Undefined for entries that servers change or delete by
-   * themselves, such as leases and the states of nodes.
+   * What users have stored in it: equal before a snapshot and after its restore. Undefined for entries that servers
+   * change or delete by themselves, such as leases and the states of nodes.
    */
   lasting(): Stored | undefined;
   /** What it says about the whole state. `known`: what the entries before it have said. */
@@ -114,7 +117,10 @@ export interface ProductEntry {
 
 export interface Stored {
   readonly parts: readonly Uint8Array[];
-  /** Only users write it, and each write gives it another index or ciphertext. So only a restore brings it back as it was. */
+  /**
+   * Only users write it, and each write gives it another index or ciphertext. So only a restore brings it back as it
+   * was.
+   */
   readonly isStamped: boolean;
 }
 
@@ -124,7 +130,10 @@ export type StateFacts = Pick<Contents, 'clusterId' | 'version' | 'seal' | 'keyr
 export interface EntryForm {
   /** Where the first entry begins. Undefined if more bytes are needed. */
   firstEntry(bytes: Buffer): number | undefined;
-  /** The entry at `at`, and where it ends. Undefined if more bytes are needed. Throws a RangeError if the bytes are no entry. */
+  /**
+   * The entry at `at`, and where it ends. Undefined if more bytes are needed. Throws a RangeError if the bytes are no
+   * entry.
+   */
   entryAt(bytes: Buffer, at: number): { readonly entry: ProductEntry; readonly end: number } | undefined;
 }
 
@@ -257,7 +266,10 @@ export interface ArchivePlace {
 }
 
 export interface VerifyOptions {
-  /** Receives `meta.json` as soon as it has been read; in our archives, that is before the state. Tentative, like the state. */
+  /**
+   * Receives `meta.json` as soon as it has been read; in our archives, that is before the state. Tentative, like the
+   * state.
+   */
   readonly onMeta?: (meta: ArchiveMeta) => void;
   /**
    * Receives the bytes of `state.bin` as they come. They are tentative: the archive is good only when the call
@@ -274,8 +286,8 @@ export interface VerifyOptions {
   readonly onPlain?: (chunk: Uint8Array) => void | Promise<void>;
   readonly onProgress?: (progress: ArchiveProgress) => void;
   /**
-   * False: the files in the archive are not hashed. For callers that compare the checksum of the whole archive with one that they know from
-   * an earlier verification. Default true.
+   * False: the files in the archive are not hashed. For callers that compare the checksum of the whole archive with one
+   * that they know from an earlier verification. Default true.
    */
   readonly digest?: boolean;
   /** For archives that are encrypted. */
@@ -301,7 +313,10 @@ export interface Keys {
   readonly isAny?: boolean;
 }
 
-/** How the tar of an archive is compressed: `Gzip`, which HashiCorp's programs read as well, or `Zstd`, which takes less time. */
+/**
+ * How the tar of an archive is compressed: `Gzip`, which HashiCorp's programs read as well, or `Zstd`, which takes less
+ * time.
+ */
 export const compressions = ['Gzip', 'Zstd'] as const;
 export type Compression = (typeof compressions)[number];
 

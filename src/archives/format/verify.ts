@@ -12,8 +12,8 @@ import { unpacked } from './unpack.ts';
 const sealedSums = 'SHA256SUMS.sealed';
 
 /**
- * A state that exceeds its announced size by up to this much is read to its end, so that its hash can show the damage. A larger one is
- * refused at once, because it could have any size.
+ * A state that exceeds its announced size by up to this much is read to its end, so that its hash can show the damage.
+ * A larger one is refused at once, because it could have any size.
  */
 const damagedBytes = 1024 * 1024;
 
@@ -36,8 +36,9 @@ export async function verifyArchive(
 }
 
 /**
- * Yields the bytes of `state.bin` and returns what the archive is. The bytes are tentative: hashes, sizes, the tar's end,
- * the end of what is compressed and anything after it (NS-08..NS-11) are checked by the time it returns. Holds one chunk at a time.
+ * Yields the bytes of `state.bin` and returns what the archive is. The bytes are tentative: hashes, sizes, the tar's
+ * end, the end of what is compressed and anything after it (NS-08..NS-11) are checked by the time it returns. Holds one
+ * chunk at a time.
  */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
 export async function* readArchive(

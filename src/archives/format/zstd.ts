@@ -1,6 +1,7 @@
 /**
- * Archives in zstd. Each block is a frame of its own, so that several are compressed, or unpacked, at once. The last frame holds a checksum
- * of all others, since zstd itself does not notice every changed bit. Other programs skip that frame, and read the rest as one stream.
+ * Archives in zstd. Each block is a frame of its own, so that several are compressed, or unpacked, at once. The last
+ * frame holds a checksum of all others, since zstd itself does not notice every changed bit. Other programs skip that
+ * frame, and read the rest as one stream.
  */
 import { promisify } from 'node:util';
 import { constants, crc32, createZstdCompress, type ZstdCompress, type ZstdOptions, zstdDecompress } from 'node:zlib';
@@ -26,8 +27,8 @@ const params = {
 /** Most bytes that a frame may hold. It is more than we write, so that later versions can write larger frames. */
 const largestFrame = 8 * 1024 * 1024;
 /**
- * Size of a packer's output buffer, which holds several small frames in a row. While it has room for a whole block, zstd makes no extra
- * copy of the block.
+ * Size of a packer's output buffer, which holds several small frames in a row. While it has room for a whole block,
+ * zstd makes no extra copy of the block.
  */
 const packerBytes = 4 * blockBytes;
 
@@ -71,8 +72,8 @@ export async function* zstd(source: AsyncIterable<Uint8Array>): AsyncGenerator<U
 }
 
 /**
- * Packs blocks one after the other, each into a frame of its own. A call of `zstdCompress` for each would need so much new memory that V8
- * spends a fifth of all processor time on collecting garbage.
+ * Packs blocks one after the other, each into a frame of its own. A call of `zstdCompress` for each would need so much
+ * new memory that V8 spends a fifth of all processor time on collecting garbage.
  */
 class Packer {
   readonly #stream: ZstdCompress;
@@ -145,8 +146,8 @@ async function unpack({ bytes, room, start, size }: Frame, spent: Buffer[]): Pro
 }
 
 /**
- * Reads one frame (RFC 8878), whose end follows from the sizes of its blocks. Undefined after the last one, if `checksum` is that of all
- * frames.
+ * Reads one frame (RFC 8878), whose end follows from the sizes of its blocks. Undefined after the last one, if
+ * `checksum` is that of all frames.
  */
 async function nextFrame(input: ByteReader, checksum: number, spent: Buffer[]): Promise<Frame | undefined> {
   const start = input.offset;

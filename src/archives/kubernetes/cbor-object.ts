@@ -1,4 +1,4 @@
-/** Kubernetes' CBOR, in which kube-apiserver stores custom resources if its feature CBORServingAndStorage is on. Pure. */
+/** Kubernetes' CBOR, in which kube-apiserver stores custom resources if its feature CBORServingAndStorage is on. */
 import { type DecodeOptions, decode, decodeFirst, encode, Tokenizer, Type } from 'cborg';
 import type { Json } from './object-json.ts';
 
@@ -17,11 +17,14 @@ export const decodeCbor = (item: Uint8Array): Json => toJson(decode(item, option
 function toJson(item: unknown): Json {
   if (ArrayBuffer.isView(item)) return Buffer.from(item as Uint8Array).toString();
   if (Array.isArray(item)) return item.map(toJson);
-  if (item instanceof Map) return Object.fromEntries([...item].map(([name, one]) => [toJson(name), toJson(one)]));
+  if (item instanceof Map) return Object.fromEntries([...item].map(([name, entry]) => [toJson(name), toJson(entry)]));
   return item as Json;
 }
 
-/** Cuts the entry at this path out of a map. All other bytes stay: encoding again would turn the float 1.0 into an integer. */
+/**
+ * Cuts the entry at this path out of a map. All other bytes stay: encoding again would turn the float 1.0 into an
+ * integer.
+ */
 export function cutCborEntry(map: Uint8Array, [wanted, ...below]: readonly string[]): Uint8Array {
   const tokens = new Tokenizer(map, options);
   const head = tokens.next();

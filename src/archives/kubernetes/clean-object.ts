@@ -1,4 +1,4 @@
-/** Makes a manifest of a stored object, for `kubectl apply`: without what the cluster has given to this one object. Pure. */
+/** Makes a manifest of a stored object, for `kubectl apply`: without what the cluster has given to this one object. */
 import { ArchiveError } from '../format/types.ts';
 import { coveredVersions, isUnserved } from './kind-table.ts';
 import { fieldAt, isJsonObject, type Json, type JsonObject, type KubernetesObject, parseJson } from './object-json.ts';
@@ -14,7 +14,9 @@ const givenMetadata = [
 /** The garbage collector adds these to an object that is being deleted. */
 const deletionFinalizers = ['foregroundDeletion', 'orphan'];
 
-/** What the control plane allocates, binds or counts, by `apiVersion` and `kind`. Each changes the object that it gets. */
+/**
+ * What the control plane allocates, binds or counts, by `apiVersion` and `kind`. Each changes the object that it gets.
+ */
 const cleaners: Readonly<Record<string, (object: JsonObject, stored: KubernetesObject) => void>> = {
   'v1 Service'({ spec }, stored) {
     // `None` is the user's word for a headless Service.
@@ -32,7 +34,8 @@ const cleaners: Readonly<Record<string, (object: JsonObject, stored: KubernetesO
     // Admission computes the first three, and refuses a pod that has other values.
     drop(spec, 'priority', 'preemptionPolicy', 'overhead', 'nodeName', 'ephemeralContainers');
   },
-  // The volume stays reserved for a claim of that name. A claim keeps `volumeName`: without it, it would get a new and empty volume.
+  // The volume stays reserved for a claim of that name. A claim keeps `volumeName`: without it, it would get a new and
+  // empty volume.
   'v1 PersistentVolume': ({ spec }) => drop(fieldAt(spec, 'claimRef'), 'uid', 'resourceVersion'),
   'v1 Secret'({ type, data }) {
     // The token names the uids of its account and its Secret. Kubernetes fills in a new one.
@@ -65,7 +68,10 @@ const givenAnnotations: Readonly<Record<string, readonly string[]>> = {
   'apps/v1 DaemonSet': ['deprecated.daemonset.template.generation'],
 };
 
-/** Without what Kubernetes and kubectl keep up to date beside each change. It shares the other fields with the given object. */
+/**
+ * Without what Kubernetes and kubectl keep up to date beside each change. It shares the other fields with the given
+ * object.
+ */
 export function withoutUpkeep({ status: _, ...object }: KubernetesObject): KubernetesObject {
   const { managedFields: _fields, generation: _generation, annotations: all = {}, ...metadata } = object.metadata;
   const given = [LAST_APPLIED, ...(givenAnnotations[`${object.apiVersion} ${object.kind}`] ?? [])];
@@ -105,7 +111,7 @@ export function cleanObject(decoded: DecodedObject): KubernetesObject {
   const object = structuredClone(withoutUpkeep(decoded.object)) as JsonObject;
   const metadata = object.metadata as JsonObject;
   drop(metadata, ...givenMetadata, 'uid', 'ownerReferences');
-  metadata.finalizers = (stored.finalizers ?? []).filter((one) => !deletionFinalizers.includes(one));
+  metadata.finalizers = (stored.finalizers ?? []).filter((finalizer) => !deletionFinalizers.includes(finalizer));
   cleaners[`${apiVersion} ${kind}`]?.(object, decoded.object);
   for (const name of ['labels', 'finalizers']) if (Object.keys(metadata[name] ?? {}).length === 0) drop(metadata, name);
   return object as KubernetesObject;

@@ -33,8 +33,9 @@ export interface Decryption {
 }
 
 /**
- * For `kms`, `keyName` is the name of the provider. Undefined if the value does not begin as an encrypted one does.
- * A name may have colons, and so may the random bytes after it. This takes the longest name possible: compare it with `isUnderKey`.
+ * For `kms`, `keyName` is the name of the provider. Undefined if the value does not begin as an encrypted one does. A
+ * name may have colons, and so may the random bytes after it. This takes the longest name possible: compare it with
+ * `isUnderKey`.
  */
 export function readEncryptionHead(value: Buffer): { readonly provider: string; readonly keyName: string } | undefined {
   const [text, mark, provider] = /^(k8s:enc:(\w+):v\d+:)[^\p{Cc}\ufffd]*:/u.exec(value.toString('utf8', 0, 1024)) ?? [];
@@ -49,7 +50,10 @@ export function readEncryptionHead(value: Buffer): { readonly provider: string; 
 /** Random bytes read as a longer text with a colon after it in fewer than one of ten million values. */
 const MAX_BY_CHANCE = 12;
 
-/** Both are `provider:keyName`. With aesgcm and secretbox, about one value in 400 seems to have a longer name than its key has. */
+/**
+ * Both are `provider:keyName`. With aesgcm and secretbox, about one value in 400 seems to have a longer name than its
+ * key has.
+ */
 export function isUnderKey(ofValue: string, key: string): boolean {
   if (ofValue === key) return true;
   const mayBeLonger = /^(aesgcm|secretbox):/.test(key);

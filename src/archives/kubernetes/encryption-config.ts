@@ -49,7 +49,7 @@ const joinKeys = (rules: readonly Rule[]): Decryption => ({ keys: rules.flatMap(
 export async function readEncryptionRules(file: string): Promise<{ all: Providers; secrets: SecretsRule }> {
   const rules = parseRules(await readBytes(file), file);
   const covering = (...names: string[]) =>
-    rules.filter(({ resources }) => names.some((one) => resources.includes(one)));
+    rules.filter(({ resources }) => names.some((name) => resources.includes(name)));
   const named = covering('secrets', 'secrets.');
   const used = named.length > 0 ? named : covering('*.', '*.*').slice(0, 1);
   const readsPlain = used.length === 0 || used.some((rule) => rule.readsPlain);
@@ -59,13 +59,13 @@ export async function readEncryptionRules(file: string): Promise<{ all: Provider
 
 function parseRules(bytes: Buffer, file: string): Rule[] {
   const documents = parseDocuments(bytes, file);
-  const configurations = documents.flatMap((one) =>
-    fieldAt(one, 'kind') === 'Secret' ? readSecret(one, file) : [one],
+  const configurations = documents.flatMap((document) =>
+    fieldAt(document, 'kind') === 'Secret' ? readSecret(document, file) : [document],
   );
   const found = configurations.filter(isConfiguration);
   if (found.length === 0) throw invalid(file, 'has no EncryptionConfiguration');
   return found
-    .flatMap((one) => listAt(file, one, 'resources', ''))
+    .flatMap((document) => listAt(file, document, 'resources', ''))
     .map(([rule, path]) => {
       const providers = listAt(file, rule, 'providers', `${path}.`);
       const isIdentity = (entry: Json) => !isNull(fieldAt(entry, 'identity') ?? null);
@@ -82,7 +82,7 @@ function parseRules(bytes: Buffer, file: string): Rule[] {
 function listAt(file: string, value: Json, name: string, path: string) {
   const list = fieldAt(value, name);
   if (!Array.isArray(list)) throw invalid(file, `has no list at ${path}${name}`);
-  return list.map((one, index) => [one, `${path}${name}[${index}]`] as const);
+  return list.map((item, index) => [item, `${path}${name}[${index}]`] as const);
 }
 
 function readProvider(entry: Json, path: string, file: string): EncryptionKey[] {
@@ -100,7 +100,7 @@ function readProvider(entry: Json, path: string, file: string): EncryptionKey[] 
   });
 }
 
-const isNull = (value: Json | undefined) => ['', '~', 'null', null].some((one) => one === value);
+const isNull = (value: Json | undefined) => ['', '~', 'null', null].some((empty) => empty === value);
 
 /** `EncryptionConfig` is its name before Kubernetes 1.13. */
 const isConfiguration = (document: Json) =>
@@ -128,8 +128,8 @@ function parseDocuments(bytes: Buffer, file: string): Json[] {
 
 function readSecret(secret: Json, file: string): Json[] {
   const entries = (name: string, encoding: BufferEncoding) =>
-    Object.values(fieldAt(secret, name) ?? {}).flatMap((one) =>
-      typeof one === 'string' ? [Buffer.from(one, encoding)] : [],
+    Object.values(fieldAt(secret, name) ?? {}).flatMap((entry) =>
+      typeof entry === 'string' ? [Buffer.from(entry, encoding)] : [],
     );
   return [...entries('data', 'base64'), ...entries('stringData', 'utf8')]
     .filter((bytes) => bytes.includes('EncryptionConfig'))

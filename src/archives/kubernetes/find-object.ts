@@ -123,7 +123,12 @@ function readKindNames(crd: Buffer): KindNames | undefined {
     fieldAt(stored.object, 'spec', 'names', name),
   );
   if (typeof group !== 'string' || typeof kind !== 'string' || typeof plural !== 'string') return undefined;
-  return { kind, plural, group, aliases: [singular, shortNames].flat().filter((one) => typeof one === 'string') };
+  return {
+    kind,
+    plural,
+    group,
+    aliases: [singular, shortNames].flat().filter((spelling) => typeof spelling === 'string'),
+  };
 }
 
 export interface FoundObject extends ObjectKey {
@@ -134,8 +139,8 @@ export interface FoundObject extends ObjectKey {
 }
 
 /**
- * `typed`: `KIND/NAME` or `NAME`. Without `namespace`, the object may be in any one. A cluster-wide object is found in spite of a
- * namespace, as kubectl finds it. Reads the history once, and once more to say what was meant.
+ * `typed`: `KIND/NAME` or `NAME`. Without `namespace`, the object may be in any one. A cluster-wide object is found in
+ * spite of a namespace, as kubectl finds it. Reads the history once, and once more to say what was meant.
  */
 export async function findObject(
   history: Changes,
@@ -155,7 +160,7 @@ export async function findObject(
     const parsed = parseObjectKey(prefix, key);
     return parsed?.name === name ? [{ ...parsed, prefix, key, kind: kindOfKey(parsed, { customKinds }) }] : [];
   });
-  const found = named.filter((one) => isKind(one) && isHere(one));
+  const found = named.filter((candidate) => isKind(candidate) && isHere(candidate));
   if (found.length === 1) return found[0]!;
   if (found.length > 1) {
     const isOneKind = found.every(({ resource }) => resource === found[0]!.resource);

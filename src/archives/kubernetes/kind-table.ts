@@ -1,6 +1,6 @@
 /**
- * Reads the generated table of Kubernetes' built-in kinds. A message is one text there, and is parsed when it is first needed. Each of its
- * fields is `NUMBER NAME TYPE [OMITTED]`.
+ * Reads the generated table of Kubernetes' built-in kinds. A message is one text there, and is parsed when it is first
+ * needed. Each of its fields is `NUMBER NAME TYPE [OMITTED]`.
  */
 import { kinds, messages, unserved, versions } from './gen/kinds.ts';
 
@@ -9,8 +9,8 @@ export interface TableField {
   /** In JSON. Undefined if its fields belong to the message around it. */
   readonly name: string | undefined;
   /**
-   * A scalar or the name of a message, after any of: `*` a pointer, `[]` a list, `{}` a map, `|` a message whose JSON is that of one of its
-   * fields.
+   * A scalar or the name of a message, after any of: `*` a pointer, `[]` a list, `{}` a map, `|` a message whose JSON
+   * is that of one of its fields.
    */
   readonly type: string;
   /** Go's `omitempty` and `omitzero`. */

@@ -1,4 +1,4 @@
-/** Tells which Kubernetes some data are of, and whether it was ever put to use. Pure. Keys are bytes as latin1. */
+/** Tells which Kubernetes some data are of, and whether it was ever put to use. Keys are bytes as latin1. */
 import { hash } from 'node:crypto';
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
@@ -28,8 +28,8 @@ export const readNotedTraits = (notes: unknown): KubernetesTraits | undefined =>
 const MAX_ID_LENGTH = 64;
 
 /**
- * `value`: of the namespace `kube-system`, whose uid is random and stays through every restore. If the value is encrypted, its hash
- * serves until the namespace is written again. Undefined for any other value.
+ * `value`: of the namespace `kube-system`, whose uid is random and stays through every restore. If the value is
+ * encrypted, its hash serves until the namespace is written again. Undefined for any other value.
  */
 export function identifyKubernetes(value: Buffer): string | undefined {
   const stored = decodeObject(value);
@@ -51,10 +51,14 @@ export class TraitCollector {
     if (!isDeletion && isLandmarkKey(key)) this.#ids.set(key, identifyKubernetes(readValue()));
   }
 
-  /** Undefined if the keys are of another program. An API server that outlives its data writes for a while without `kube-system`. */
+  /**
+   * Undefined if the keys are of another program. An API server that outlives its data writes for a while without
+   * `kube-system`.
+   */
   get traits(): KubernetesTraits | undefined {
     const found = findEtcdPrefixes(this.#ids.keys());
-    const prefix = usualPrefixes.find((one) => found.includes(one)) ?? (found.length === 1 ? found[0] : undefined);
+    const prefix =
+      usualPrefixes.find((prefix) => found.includes(prefix)) ?? (found.length === 1 ? found[0] : undefined);
     const id = prefix && this.#ids.get(formatLandmark(prefix));
     return id === undefined && this.#hasOtherKeys ? undefined : { id, hasDeployments: this.#hasDeployments };
   }

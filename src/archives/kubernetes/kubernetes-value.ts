@@ -1,12 +1,12 @@
-/** Reads from a value that kube-apiserver has stored whether its object is being deleted. Pure. */
+/** Reads from a value that kube-apiserver has stored whether its object is being deleted. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { decodeCbor } from './cbor-object.ts';
 import { fieldAt, type Json } from './object-json.ts';
 import { splitValue } from './value-form.ts';
 
 /**
- * `terminating`: an object with a `deletionTimestamp`, or a release that Helm uninstalls. `plain`: any other object, and any value that is none of Kubernetes. `encrypted`: an
- * object that cannot be read here.
+ * `terminating`: an object with a `deletionTimestamp`, or a release that Helm uninstalls. `plain`: any other object,
+ * and any value that is none of Kubernetes. `encrypted`: an object that cannot be read here.
  */
 export type ValueState = 'plain' | 'terminating' | 'encrypted';
 

@@ -61,5 +61,5 @@ export function parseJson(text: string): Json {
 /** `JSON.stringify`, for values that may hold a bigint. */
 export function formatJson(value: unknown, indent?: number): string {
   const { rawJSON = Number } = JSON as { rawJSON?: (text: string) => unknown };
-  return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? rawJSON(String(one)) : one), indent);
+  return JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? rawJSON(String(part)) : part), indent);
 }

@@ -1,4 +1,7 @@
-/** The keys under which kube-apiserver stores objects, and the words by which people select them. Pure. Keys are bytes as latin1. */
+/**
+ * The keys under which kube-apiserver stores objects, and the words by which people select them. Keys are bytes as
+ * latin1.
+ */
 import { builtInResources, type KindNames, pluralize } from './built-in-resources.ts';
 import { OPENSHIFT_MAIN_PREFIX, OPENSHIFT_PREFIX, openShiftResources } from './openshift-resources.ts';
 
@@ -62,8 +65,8 @@ export function findEtcdPrefixes(keys: Iterable<string>): string[] {
 }
 
 /**
- * Undefined for a key outside the prefix, or with too few or too many segments. `prefix` ends with a slash. kube-apiserver's own records
- * (`ranges/serviceips`, `masterleases/IP`) look like objects too.
+ * Undefined for a key outside the prefix, or with too few or too many segments. `prefix` ends with a slash.
+ * kube-apiserver's own records (`ranges/serviceips`, `masterleases/IP`) look like objects too.
  */
 export function parseObjectKey(prefix: string, key: string): ObjectKey | undefined {
   if (!isBelowPrefix(prefix, key)) return undefined;
@@ -114,7 +117,10 @@ function namesOf(resource: string, { kind, customKinds }: KindHints): KindNames 
   return { kind: kind ?? (group === '' ? plural : `${plural}.${group}`), plural, group, aliases: [] };
 }
 
-/** The kind of a key whose value cannot be read: `Secret`. If no kind is known, the resource as kubectl takes it: `widgets.shop.test`. */
+/**
+ * The kind of a key whose value cannot be read: `Secret`. If no kind is known, the resource as kubectl takes it:
+ * `widgets.shop.test`.
+ */
 export const kindOfKey = ({ resource }: Pick<ObjectKey, 'resource'>, hints: KindHints = {}): string =>
   namesOf(resource, hints).kind;
 

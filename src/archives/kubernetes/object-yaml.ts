@@ -1,7 +1,10 @@
-/** Writes an object as YAML that looks like kubectl's, and that kubectl reads back unchanged. Pure. */
+/** Writes an object as YAML that looks like kubectl's, and that kubectl reads back unchanged. */
 import { Document, visit } from 'yaml';
 
-/** Go's YAML refuses these characters, or takes them for the end of a line. The library would write some of them as they are. */
+/**
+ * Go's YAML refuses these characters, or takes them for the end of a line. The library would write some of them as they
+ * are.
+ */
 const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 /** Go's YAML takes more words for numbers than either version of YAML does: `0X1F`, `0o_7`, `1_e3`. */
 const numberInGo = /^[-+]?(0x[\da-f]+|0o[0-7]+|0b[-+]?[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i;
@@ -79,5 +82,5 @@ function formatByLibrary(content: unknown): string {
   });
   return document
     .toString({ lineWidth: 0, doubleQuotedAsJSON: true, blockQuote: 'literal' })
-    .replace(unprintable, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    .replace(unprintable, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

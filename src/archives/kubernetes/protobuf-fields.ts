@@ -1,4 +1,4 @@
-/** Splits a protobuf message into its fields, without a schema. Pure. */
+/** Splits a protobuf message into its fields, without a schema. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 
 /** The numbers of `Unknown.raw` in the envelope of every value, and of `metadata` in every kind. */

@@ -1,4 +1,4 @@
-/** Decodes an object from Kubernetes' protobuf into what Go's JSON of it would be. Pure. */
+/** Decodes an object from Kubernetes' protobuf into what Go's JSON of it would be. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { findMessageOfKind, listFields, metadataMessage, type TableField } from './kind-table.ts';
 import { isJsonObject, type Json, type JsonObject, MAX_LEVELS, parseJson } from './object-json.ts';
@@ -79,7 +79,7 @@ function isOmitted({ type, omitted }: TableField, value: Json): boolean {
 
 /** `found`: each occurrence of the field. */
 function readValue(type: string, found: readonly WireField[], place: Place): Json {
-  if (type.startsWith('[]')) return found.map((one) => readValue(type.slice(2), [one], place));
+  if (type.startsWith('[]')) return found.map((field) => readValue(type.slice(2), [field], place));
   if (type.startsWith('{}')) return Object.fromEntries(found.map((entry) => readEntry(type.slice(2), entry, place)));
   if (type.startsWith('*')) return readValue(type.slice(1), found, place);
   const field = found.at(-1);
@@ -97,7 +97,7 @@ function readValue(type: string, found: readonly WireField[], place: Place): Jso
   const part = (number: number, type: string) =>
     readValue(
       type,
-      fields.filter((one) => one.number === number),
+      fields.filter((candidate) => candidate.number === number),
       place,
     );
   switch (type) {
@@ -116,7 +116,7 @@ function readValue(type: string, found: readonly WireField[], place: Place): Jso
   }
   if (!type.startsWith('|')) return readMessage(listFields(type), fields, place);
   const choices = Object.values(readMessage(listFields(type.slice(1)), fields, place));
-  return choices.findLast((one) => one !== null) ?? null;
+  return choices.findLast((choice) => choice !== null) ?? null;
 }
 
 function readEntry(type: string, entry: WireField, place: Place): [string, Json] {

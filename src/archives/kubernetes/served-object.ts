@@ -1,4 +1,4 @@
-/** What kube-apiserver changes between reading one of its own objects and answering with it. Pure. */
+/** What kube-apiserver changes between reading one of its own objects and answering with it. */
 import { fieldAt, isJsonObject, type Json, type JsonObject } from './object-json.ts';
 
 /** By the stored `apiVersion` and `kind`. */
@@ -22,7 +22,11 @@ const dropUndefined = (object: JsonObject): JsonObject =>
 function nameClaimTemplates(stored: JsonObject): JsonObject {
   const templates = asObjects(fieldAt(stored, 'spec', 'volumeClaimTemplates'));
   if (templates.length === 0) return stored;
-  const volumeClaimTemplates = templates.map((one) => ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...one }));
+  const volumeClaimTemplates = templates.map((object) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    ...object,
+  }));
   return { ...stored, spec: { ...asObject(stored.spec), volumeClaimTemplates } };
 }
 
@@ -32,13 +36,13 @@ function convertCrd(stored: JsonObject): JsonObject {
     stored.spec,
   );
   const { versions, conversion, preserveUnknownFields, ...spec } = rest;
-  const listed = asObjects(versions ?? [{ name: version, served: true, storage: true }]).map((one) => {
-    const columns = asObjects(additionalPrinterColumns ?? one.additionalPrinterColumns);
+  const listed = asObjects(versions ?? [{ name: version, served: true, storage: true }]).map((object) => {
+    const columns = asObjects(additionalPrinterColumns ?? object.additionalPrinterColumns);
     return dropUndefined({
-      ...one,
-      schema: validation ?? one.schema,
-      subresources: subresources ?? one.subresources,
-      selectableFields: selectableFields ?? one.selectableFields,
+      ...object,
+      schema: validation ?? object.schema,
+      subresources: subresources ?? object.subresources,
+      selectableFields: selectableFields ?? object.selectableFields,
       additionalPrinterColumns:
         columns.length === 0
           ? undefined

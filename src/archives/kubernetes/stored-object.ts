@@ -109,4 +109,4 @@ const findWrongField = (metadata: JsonObject) =>
 const isDeeperThan = (value: Json | undefined, levels: number): boolean =>
   typeof value === 'object' &&
   value !== null &&
-  (levels === 0 || Object.values(value).some((one) => isDeeperThan(one, levels - 1)));
+  (levels === 0 || Object.values(value).some((part) => isDeeperThan(part, levels - 1)));

@@ -1,4 +1,4 @@
-/** Tells by its first bytes in which form kube-apiserver has stored a value. Pure. */
+/** Tells by its first bytes in which form kube-apiserver has stored a value. */
 import { inflateRawSync } from 'node:zlib';
 
 export type ValueForm = 'encrypted' | 'protobuf' | 'CBOR' | 'JSON';

@@ -1,4 +1,7 @@
-/** Cuts `metadata.ownerReferences` out of a stored value, and keeps all else: also fields that the table of kinds does not know. Pure. */
+/**
+ * Cuts `metadata.ownerReferences` out of a stored value, and keeps all else: also fields that the table of kinds does
+ * not know.
+ */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { cutCborEntry } from './cbor-object.ts';
 import { formatJson, type JsonObject, parseJson } from './object-json.ts';

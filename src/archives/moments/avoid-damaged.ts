@@ -23,7 +23,7 @@ export async function avoidDamaged<T>(
   attempt: (plan: MomentPlan) => Promise<T>,
 ): Promise<Served<T>> {
   const [key] = plan.objects;
-  if (!findHistoryOf(past, key)?.snapshots.some((one) => one.key === key && one.isDamaged))
+  if (!findHistoryOf(past, key)?.snapshots.some((snapshot) => snapshot.key === key && snapshot.isDamaged))
     return { found: await attempt(plan), notes: [], warnings: [] };
   const substitutes = listSubstitutes(past, plan, moment);
   // The planner throws if the sound archives cannot have the moment. That ends its list.

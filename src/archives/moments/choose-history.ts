@@ -1,4 +1,4 @@
-/** Chooses the history that a user means, before any moment is looked for in it. If two fit, it refuses. Pure. */
+/** Chooses the history that a user means, before any moment is looked for in it. If two fit, it refuses. */
 import { cureWords } from '../../base/cure-words.ts';
 import { givenUpBy, parseRestores, type Restores } from '../../base/given-up.ts';
 import { revisionStep } from '../../base/lineage.ts';
@@ -58,7 +58,7 @@ export function chooseHistory(all: Histories, wanted: Moment | NewestArchive, hi
   if (own.every(({ snapshots }) => snapshots.length === 0))
     throw ambiguous('the store has only snapshots of another cluster with this name', all);
   const passedOver = own.includes(all[0]!) ? undefined : all[0]!.id;
-  return chooseByData(own, wanted, hints).map((one) => ({ ...one, passedOver }));
+  return chooseByData(own, wanted, hints).map((history) => ({ ...history, passedOver }));
 }
 
 function chooseByData(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
@@ -66,7 +66,7 @@ function chooseByData(all: Histories, wanted: Moment | NewestArchive, hints: His
   return chooseAmong(withoutEmptyStarts(all), wanted, hints).map((chosen) => {
     const { id, kubernetes } = chosen.history;
     const before = listEarlier(all, chosen.history).find(
-      (one) => kubernetes?.id && one.kubernetes?.id === kubernetes.id,
+      (history) => kubernetes?.id && history.kubernetes?.id === kubernetes.id,
     );
     const continues = before ? [`history ${id} continues ${before.id}: both are of the same Kubernetes`] : [];
     const notes = [...describeEmptyStarts(all), ...continues];
@@ -98,7 +98,7 @@ function chooseAmong(all: Histories, wanted: Moment | NewestArchive, hints: Hist
 }
 
 export function findNamed(all: Histories, id: string | undefined): ClusterHistory | undefined {
-  const named = all.find((one) => one.id === id?.toLowerCase());
+  const named = all.find((history) => history.id === id?.toLowerCase());
   if (id === undefined || named !== undefined) return named;
   throw momentMissing(`the store has no history ${JSON.stringify(id)} of this cluster. ${describeHistories(all)}`);
 }
@@ -110,11 +110,16 @@ function pickOnly(fitting: Histories, what: string, { createdAt }: HistoryHints)
   return fitting[0];
 }
 
-/** For a time between two histories. The next one may have begun by then, which only the times in its snapshots tell. */
+/**
+ * For a time between two histories. The next one may have begun by then, which only the times in its snapshots tell.
+ */
 function findNext(all: Histories, time: number): ClusterHistory {
   const next = all.findLast(({ first }) => first.time > time) ?? all[0]!;
   // Under one ID, those times may be of either history.
-  if (next.first.time > time && all.some((one) => one.last.time < time && clusterIdIn(one) === clusterIdIn(next)))
+  if (
+    next.first.time > time &&
+    all.some((history) => history.last.time < time && clusterIdIn(history) === clusterIdIn(next))
+  )
     throw refuseBetween(all, time);
   return next;
 }
@@ -140,7 +145,7 @@ function chooseLast(all: Histories, named: ClusterHistory | undefined, hints: Hi
   for (const history of line) {
     const { snapshots, folder, origin, first, last } = history;
     const chosen = { history, restores: findRestores(all, history, hints) };
-    const isKept = (one: RevisionTime) => findGivingUp(chosen.restores, one) === undefined;
+    const isKept = (record: RevisionTime) => findGivingUp(chosen.restores, record) === undefined;
     if (snapshots.length > 0) {
       if (restored !== undefined) return { ...chosen, revision: restored };
       if (named !== undefined || history === line.at(-1) || snapshots.some(isKept)) return chosen;
@@ -165,7 +170,9 @@ function chooseLast(all: Histories, named: ClusterHistory | undefined, hints: Hi
 
 function listForNewest(all: Histories, { notAfter }: NewestArchive, hints: HistoryHints): Histories {
   const [newest] = all
-    .flatMap((history) => history.snapshots.flatMap((one) => (one.time <= notAfter ? [{ ...one, history }] : [])))
+    .flatMap((history) =>
+      history.snapshots.flatMap((snapshot) => (snapshot.time <= notAfter ? [{ ...snapshot, history }] : [])),
+    )
     .sort((a, b) => b.time - a.time);
   if (newest === undefined) return [];
   const restored = all.find(({ origin, snapshots }) => origin?.from && snapshots.length === 0);
@@ -176,18 +183,20 @@ function listForNewest(all: Histories, { notAfter }: NewestArchive, hints: Histo
 }
 
 const findPresent = (all: Histories): ClusterHistory | undefined =>
-  all.find((one) => one.snapshots.length > 0 || !isBlank(one));
+  all.find((history) => history.snapshots.length > 0 || !isBlank(history));
 
-const hasData = (one: ClusterHistory): boolean =>
-  !isBlank(one) && (one.snapshots.length > 0 || one.origin?.from !== undefined);
+const hasData = (history: ClusterHistory): boolean =>
+  !isBlank(history) && (history.snapshots.length > 0 || history.origin?.from !== undefined);
 
 const listEarlier = (all: Histories, history: ClusterHistory): Histories =>
   all.slice(all.indexOf(history) + 1).filter(hasData);
 
-/** The earlier histories with data that `newest` does not continue, unless a user has chosen between them by a restore. */
+/**
+ * The earlier histories with data that `newest` does not continue, unless a user has chosen between them by a restore.
+ */
 function listRivals(all: Histories, newest: ClusterHistory, hints: HistoryHints): Histories {
   const line = listAncestry(all, newest, hints);
-  if (line.some((one) => isRestored(one, hints))) return [];
+  if (line.some((history) => isRestored(history, hints))) return [];
   return withoutContinued(all, newest, listEarlier(all, line.at(-1)!));
 }
 
@@ -196,15 +205,18 @@ export function findUnexamined(all: Histories, examined: ReadonlySet<string>): C
   const newest = findPresent(withoutEmptyStarts(all));
   if (newest === undefined || isBlank(newest) || listRivals(all, newest, {}).length === 0) return undefined;
   if (!examined.has(newest.id)) return newest;
-  return newest.kubernetes && all.find((one) => !examined.has(one.id) && !isBlank(one));
+  return newest.kubernetes && all.find((history) => !examined.has(history.id) && !isBlank(history));
 }
 
-/** The histories of a Kubernetes that no screen may advise: those that `last` passes over, and those that a restore has left. */
+/**
+ * The histories of a Kubernetes that no screen may advise: those that `last` passes over, and those that a restore has
+ * left.
+ */
 export function listUnwanted(all: Histories): Histories {
   const newest = findPresent(withoutEmptyStarts(all));
   if (newest?.kubernetes === undefined) return [];
   const rivals = listRivals(all, newest, {});
-  return all.filter((one) => one !== newest && !rivals.includes(one));
+  return all.filter((history) => history !== newest && !rivals.includes(history));
 }
 
 /** The history that a user probably wants back, if the cluster was created again. */
@@ -223,7 +235,7 @@ function isRestored({ origin, snapshots, first, last }: ClusterHistory, { restor
 }
 
 function expectNoRival(all: Histories, newest: ClusterHistory, hints: HistoryHints): void {
-  const beside = all.filter((one) => !isBlank(one) && haveOverlapped(one, newest));
+  const beside = all.filter((history) => !isBlank(history) && haveOverlapped(history, newest));
   if (beside.length > 0)
     throw ambiguous('several clusters with this name have run at the same time', [newest, ...beside]);
   const [rival] = listRivals(all, newest, hints);
@@ -239,7 +251,9 @@ function listAncestry(all: Histories, history: ClusterHistory, hints: HistoryHin
   return [history, ...(parent ? listAncestry(all, parent, hints) : [])];
 }
 
-/** When the RaftCluster was created that had this history, if this or a later one of its histories has recorded that. */
+/**
+ * When the RaftCluster was created that had this history, if this or a later one of its histories has recorded that.
+ */
 function findCreation(all: Histories, history: ClusterHistory, hints: HistoryHints): number | undefined {
   const recorded = all
     .slice(0, all.indexOf(history) + 1)
@@ -250,7 +264,10 @@ function findCreation(all: Histories, history: ClusterHistory, hints: HistoryHin
   return [hints.restores?.since, ...recorded].findLast((since) => since !== undefined && since <= history.last.time);
 }
 
-/** The history that a restore took its data from. Without an origin: the one before it, if the same RaftCluster had both. */
+/**
+ * The history that a restore took its data from. Without an origin: the one before it, if the same RaftCluster had
+ * both.
+ */
 function findParent(all: Histories, history: ClusterHistory, hints: HistoryHints): ClusterHistory | undefined {
   const { from, restores } = history.origin ?? {};
   if (restores === undefined) {
@@ -276,19 +293,19 @@ function findRestores(all: Histories, { first, last }: ClusterHistory, hints: Hi
   const recorded = all.flatMap(({ origin }) =>
     origin?.restores !== undefined && first.time <= Date.parse(origin.time) ? [parseRestores(origin.restores)] : [],
   );
-  return [hints.restores, ...recorded].find((one) => one !== undefined && one.since <= last.time);
+  return [hints.restores, ...recorded].find((restores) => restores !== undefined && restores.since <= last.time);
 }
 
 /** The name of the restore that gave up the data of that revision. */
-export const findGivingUp = (restores: Restores | undefined, one: RevisionTime): string | undefined =>
-  givenUpBy(restores, { ...one, createdAt: new Date(one.time).toISOString() });
+export const findGivingUp = (restores: Restores | undefined, record: RevisionTime): string | undefined =>
+  givenUpBy(restores, { ...record, createdAt: new Date(record.time).toISOString() });
 
 const ambiguous = (why: string, fitting: Histories): ArchiveError =>
   new ArchiveError('ARCHIVE_HISTORY_AMBIGUOUS', `${why}. ${describeHistories(fitting)}`);
 
 /** Without its full stop. */
 export function describeHistories(all: Histories): string {
-  const listed = (all.length > MAX_LISTED ? all.filter((one, at) => at === 0 || hasData(one)) : all).slice(
+  const listed = (all.length > MAX_LISTED ? all.filter((history, at) => at === 0 || hasData(history)) : all).slice(
     0,
     MAX_LISTED,
   );

@@ -1,4 +1,7 @@
-/** Reads what a store has under one cluster's name: the facts of its snapshots, and where its folders of changes begin and end. */
+/**
+ * Reads what a store has under one cluster's name: the facts of its snapshots, and where its folders of changes begin
+ * and end.
+ */
 
 import type { RevisionTime } from '../../base/revision-times.ts';
 import { isMarker, toChangesPrefix } from '../changes/change-keys.ts';
@@ -78,8 +81,8 @@ export async function readPast(store: Store, prefix: string, options: PastOption
   const guessed = groupHistories(snapshots, folders, origins);
   if (guessed.length > 1)
     for (const [at, folder] of folders.entries()) {
-      const isAlone = folders.every((one) => one === folder || one.clusterId !== folder.clusterId);
-      const newest = isAlone ? guessed.find((one) => one.folder === folder)!.snapshots[0] : undefined;
+      const isAlone = folders.every((other) => other === folder || other.clusterId !== folder.clusterId);
+      const newest = isAlone ? guessed.find((history) => history.folder === folder)!.snapshots[0] : undefined;
       folders[at] = { ...folder, end: await readEnd(store, folder, newest?.revision, signal) };
     }
   return {
@@ -93,10 +96,11 @@ export async function readPast(store: Store, prefix: string, options: PastOption
 }
 
 export const findHistoryOf = ({ histories }: ClusterPast, key: string): ClusterHistory | undefined =>
-  histories.find(({ snapshots }) => snapshots.some((one) => one.key === key));
+  histories.find(({ snapshots }) => snapshots.some((snapshot) => snapshot.key === key));
 
 /**
- * For a user who wants the newest data up to `notAfter`. Throws `STORE_KEY_COLD` if an object in cold storage may have newer ones than the plan.
+ * For a user who wants the newest data up to `notAfter`. Throws `STORE_KEY_COLD` if an object in cold storage may have
+ * newer ones than the plan.
  * `clusterId`: the history that the user has named.
  */
 export function expectNoNewerCold(
@@ -105,9 +109,9 @@ export function expectNoNewerCold(
   clusterId: string | undefined,
   notAfter = Number.POSITIVE_INFINITY,
 ): void {
-  const base = findHistoryOf(past, key)?.snapshots.find((one) => one.key === key);
+  const base = findHistoryOf(past, key)?.snapshots.find((snapshot) => snapshot.key === key);
   if (base === undefined) return;
-  const reached = (changes?.objects ?? []).reduce((latest, one) => Math.max(latest, one.safeUntil), base.time);
+  const reached = (changes?.objects ?? []).reduce((latest, object) => Math.max(latest, object.safeUntil), base.time);
   const successors = clusterId === undefined ? [] : past.histories.filter(({ first }) => first.time > reached);
   const end = Math.min(notAfter, ...successors.map(({ first }) => first.time));
   const newer = past.cold?.find(({ time }) => reached < time && time <= end);
@@ -122,7 +126,7 @@ async function readFolders(
 ): Promise<Folder[]> {
   const folders: Folder[] = [];
   for (const { folder, clusterId } of await listFolders(store, prefix, { signal })) {
-    const newest = snapshots.find((one) => one.clusterId === clusterId);
+    const newest = snapshots.find((snapshot) => snapshot.clusterId === clusterId);
     // A folder that begins with many deleted objects seems empty on a server that ends its lists early.
     const found =
       (await readOpening(store, folder, 0, signal)) ??

@@ -1,4 +1,7 @@
-/** Reads a cluster's past for a user who wants its newest data. Where the records leave a doubt between histories, their data are compared. */
+/**
+ * Reads a cluster's past for a user who wants its newest data. Where the records leave a doubt between histories, their
+ * data are compared.
+ */
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { findUnexamined, type HistoryHints } from './choose-history.ts';
@@ -23,7 +26,9 @@ export async function readExaminedPast(
   return { ...past, histories };
 }
 
-/** Data that cannot be read leave the doubt as it is. A store that is away is an error, since another try may succeed. */
+/**
+ * Data that cannot be read leave the doubt as it is. A store that is away is an error, since another try may succeed.
+ */
 async function examine(store: Store, history: ClusterHistory, options: PastOptions): Promise<ClusterHistory> {
   try {
     return { ...history, kubernetes: await readTraits(store, history, options) };

@@ -19,7 +19,10 @@ const MAX_OFFERED = 3;
 const MAX_SPANS = 8;
 const MAX_WHY = 1500;
 
-/** Like `findBackups`, but a missing right to list is an answer, and a store without backups says which other names it has. */
+/**
+ * Like `findBackups`, but a missing right to list is an answer, and a store without backups says which other names it
+ * has.
+ */
 export async function askForBackups(store: Store, prefix: string, options: PastOptions): Promise<FoundBackups> {
   try {
     const found = await findBackups(store, prefix, options);
@@ -69,9 +72,9 @@ export async function findBackups(store: Store, prefix: string, options: PastOpt
   const [newest] = histories;
   const { writtenAt, ...end } = await readEnd(store, newest, signal);
   const spans = histories
-    .filter((one) => one === newest || !isBlank(one))
+    .filter((history) => history === newest || !isBlank(history))
     .slice(0, MAX_SPANS)
-    .map((one) => ({ ...toSpan(one), ...(one === newest && end) }));
+    .map((history) => ({ ...toSpan(history), ...(history === newest && end) }));
   const why = explainUnclearBackup(past);
   if (why === undefined) {
     const times = {
@@ -142,7 +145,7 @@ function explainUnclearBackup(past: ClusterPast): string | undefined {
     const { history } = chooseHistory(histories, { kind: 'last' }, {})[0]!;
     if (history.snapshots.length > 0 && history.snapshots.every(({ isDamaged }) => isDamaged))
       return `a verification has found each snapshot of its newest history damaged, such as ${history.snapshots[0]!.key}`;
-    const beside = histories.filter((one) => !isBlank(one) && haveOverlapped(one, history));
+    const beside = histories.filter((other) => !isBlank(other) && haveOverlapped(other, history));
     if (beside.length === 0) return undefined;
     return `several clusters with this name have run at the same time. ${describeHistories([history, ...beside])}`;
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * Sorts what a store has under one cluster's name into histories. A restore, a recovery and a cluster that is created
- * again each begin another one. Times and revisions count only within their history. Pure.
+ * again each begin another one. Times and revisions count only within their history.
  */
 import { revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
@@ -22,7 +22,9 @@ export interface Candidate extends RevisionTime {
   /** Of Raft's log. */
   readonly index?: number | undefined;
   readonly isCold?: boolean | undefined;
-  /** As its notes say. It still tells of its history, but is a restore's last resort, and no moment is offered on it. */
+  /**
+   * As its notes say. It still tells of its history, but is a restore's last resort, and no moment is offered on it.
+   */
   readonly isDamaged?: true;
 }
 
@@ -77,18 +79,18 @@ export function groupHistories(
   const found = new Map<string, ClusterHistory>();
   const add = (id: string, own: readonly Candidate[], folder?: Folder) =>
     found.set(id, toHistory(id, own.toReversed(), folder, origins.get(id)));
-  for (const clusterId of new Set([...snapshots, ...folders].map((one) => one.clusterId))) {
-    const own = folders.filter((one) => one.clusterId === clusterId);
-    const taken = oldestFirst.filter((one) => one.clusterId === clusterId);
-    const places = taken.map((one) => findPlace(one, own, origins));
+  for (const clusterId of new Set([...snapshots, ...folders].map((archive) => archive.clusterId))) {
+    const own = folders.filter((folder) => folder.clusterId === clusterId);
+    const taken = oldestFirst.filter((archive) => archive.clusterId === clusterId);
+    const places = taken.map((archive) => findPlace(archive, own, origins));
     for (const place of new Set([...own.keys(), ...places])) {
       const folder = own[place];
       const placed = taken.filter((_, at) => places[at] === place);
       // Between two folders, the etcd was restored after any of these.
-      const runs = place > 0 && !folder ? placed.map((one) => [one]) : splitWhereRevisionsFall(placed);
+      const runs = place > 0 && !folder ? placed.map((archive) => [archive]) : splitWhereRevisionsFall(placed);
       const followed = folder && findFollowed(runs, folder);
       if (folder) add(idOfFolder(folder.folder), followed ?? [], folder);
-      for (const run of runs.filter((one) => one !== followed)) {
+      for (const run of runs.filter((other) => other !== followed)) {
         const stamp = new Date(run[0]!.time).toISOString().replaceAll(/\D/g, '').slice(0, 14);
         add(`${clusterId ?? 'unknown'}${own.length === 0 && run === runs[0] ? '' : `-${stamp}`}`, run);
       }
@@ -120,12 +122,13 @@ function findPlace(
 /** Without archived changes, only a falling revision shows that an etcd has begun again under its ID. */
 function splitWhereRevisionsFall(oldestFirst: readonly Candidate[]): Candidate[][] {
   const runs: Candidate[][] = [];
-  for (const [at, one] of oldestFirst.entries()) {
+  for (const [at, entry] of oldestFirst.entries()) {
     const before = oldestFirst[at - 1];
     const later =
-      before && (oldestFirst.find(({ time }) => time > before.time + TOGETHER_MS) ?? (one.revision <= 1 && one));
-    if (before === undefined || (later && Math.max(one.revision, later.revision) < before.revision)) runs.push([one]);
-    else runs.at(-1)!.push(one);
+      before && (oldestFirst.find(({ time }) => time > before.time + TOGETHER_MS) ?? (entry.revision <= 1 && entry));
+    if (before === undefined || (later && Math.max(entry.revision, later.revision) < before.revision))
+      runs.push([entry]);
+    else runs.at(-1)!.push(entry);
   }
   return runs;
 }
@@ -147,7 +150,10 @@ function toHistory(
   origin: HistoryOrigin | undefined,
 ): ClusterHistory {
   const points: RevisionTime[] = [
-    ...snapshots.flatMap((one) => [one, { time: one.time, revision: one.oldest ?? one.revision }]),
+    ...snapshots.flatMap((snapshot) => [
+      snapshot,
+      { time: snapshot.time, revision: snapshot.oldest ?? snapshot.revision },
+    ]),
     ...(folder ? [folder.opening, folder.end ?? folder.opening] : []),
     ...(origin ? [{ time: Date.parse(origin.time), revision: origin.revision }] : []),
   ];

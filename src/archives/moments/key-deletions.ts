@@ -1,6 +1,7 @@
 /**
- * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes all that is in it, and
- * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
+ * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes
+ * all that is in it, and deletes its key last. So a deletion begins with the first value that has a
+ * `deletionTimestamp`.
  */
 import { classifyValue } from '../kubernetes/kubernetes-value.ts';
 import { runYielding } from '../state/digest/digest-file.ts';
@@ -8,7 +9,10 @@ import type { IsWanted } from '../state/records-at.ts';
 import type { ChangeHistory, OnChange } from '../state/state-history.ts';
 
 export interface Deletion {
-  /** The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have begun earlier. */
+  /**
+   * The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have
+   * begun earlier.
+   */
   readonly began: number;
   /** The revision that deleted the key. Undefined while the object is still `Terminating`. */
   readonly ended: number | undefined;
@@ -70,8 +74,8 @@ export class KeyDeletions {
 }
 
 /**
- * For each wanted key, its deletions that had not ended by the revision `after`, the newest last. Keys without one are left out. The first may
- * have begun by then, and the last may not have ended.
+ * For each wanted key, its deletions that had not ended by the revision `after`, the newest last. Keys without one are
+ * left out. The first may have begun by then, and the last may not have ended.
  */
 export async function findDeletions(
   history: ChangeHistory,

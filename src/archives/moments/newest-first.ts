@@ -1,4 +1,7 @@
-/** Goes through the archives of a cluster from the newest on, and tells which errors let a search continue with the next one. */
+/**
+ * Goes through the archives of a cluster from the newest on, and tells which errors let a search continue with the next
+ * one.
+ */
 import { ArchiveError } from '../format/types.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../stores/store.ts';
 import { type KnownArchive, type StoredArchive, withFacts } from '../stores/survey-archives.ts';
@@ -7,16 +10,16 @@ import { type KnownArchive, type StoredArchive, withFacts } from '../stores/surv
 export const MAX_SEEN = 1000;
 export const MAX_READ = 5;
 /**
- * How far two times of an archive may be apart: its name has the scheduled time, and the list has the time of writing, by the
- * store's clock.
+ * How far two times of an archive may be apart: its name has the scheduled time, and the list has the time of writing,
+ * by the store's clock.
  */
 export const MARGIN_MS = 3_600_000;
 /** For how many archives the facts beside them are read at once. */
 const step = 8;
 
 /**
- * The archives from the newest on, each with the facts beside it, which say when it was taken. No archive was taken after it
- * was written. So those that were written long before the newest known one need not be looked at yet.
+ * The archives from the newest on, each with the facts beside it, which say when it was taken. No archive was taken
+ * after it was written. So those that were written long before the newest known one need not be looked at yet.
  */
 export async function* newestFirst(
   store: Store,
@@ -32,15 +35,15 @@ export async function* newestFirst(
     const newest = known[0];
     if (newest && (!next || newest.held.takenAt.getTime() > latest(next))) yield known.shift() as KnownArchive;
     else if (next) {
-      for await (const one of withFacts(store, left.splice(0, step), options)) known.push(one);
+      for await (const archive of withFacts(store, left.splice(0, step), options)) known.push(archive);
       known.sort((a, b) => b.held.takenAt.getTime() - a.held.takenAt.getTime());
     } else return;
   }
 }
 
 /**
- * Whether the error is about the archive, and not about the moment or the keys. If a key is missing, an older archive would
- * hide that. An archive that is gone meanwhile was deleted with its RaftSnapshot.
+ * Whether the error is about the archive, and not about the moment or the keys. If a key is missing, an older archive
+ * would hide that. An archive that is gone meanwhile was deleted with its RaftSnapshot.
  */
 export function isBadArchive(error: unknown): error is ArchiveError | StoreError {
   if (error instanceof StoreError) return error.code === 'STORE_KEY_MISSING';

@@ -11,7 +11,10 @@ import type { Candidate, ClusterHistory, Folder } from './histories.ts';
 import { MAX_READ } from './newest-first.ts';
 import { findEnd, type Plans, planBehind, type SafePoint, withReport } from './plans.ts';
 
-/** Refuses if later changes are known that no snapshot leads to: the user then names the revision before the gap, and knows what is lost. */
+/**
+ * Refuses if later changes are known that no snapshot leads to: the user then names the revision before the gap, and
+ * knows what is lost.
+ */
 export async function* planLast(
   past: ClusterPast,
   { snapshots: samples, folder }: ClusterHistory,
@@ -19,14 +22,14 @@ export async function* planLast(
   noOlder = false,
   reported?: SafePoint,
 ): Plans {
-  const isKept = (one: Candidate) => findGivingUp(restores, one) === undefined;
+  const isKept = (archive: Candidate) => findGivingUp(restores, archive) === undefined;
   const kept = samples.filter(isKept).slice(0, MAX_READ);
-  const givenUp = samples.filter((one) => !isKept(one));
+  const givenUp = samples.filter((sample) => !isKept(sample));
   const [base] = kept;
   const notes = givenUp
     .filter(({ time }) => time >= (base?.time ?? 0))
     .slice(0, 1)
-    .map((one) => `${one.key} has a state that RaftRestore "${findGivingUp(restores, one)}" gave up`);
+    .map((archive) => `${archive.key} has a state that RaftRestore "${findGivingUp(restores, archive)}" gave up`);
   if (base === undefined) throw momentMissing(`${notes[0]}, and so have all other archives. Name a revision or a time`);
   const reach = folder && (await past.reach(folder, base));
   const end = findProvenEnd(base, folder, reach && withReport(reach, reported));
@@ -48,7 +51,7 @@ export async function* planLast(
   yield { ...planBehind(base, reach, until), notes, end };
   // The changes may be of an earlier history under the same ID, which only their records show.
   if (!noOlder && until > base.revision && base.time > reach.safeUntil) yield alone[0]!;
-  for (const older of kept.filter((one) => one !== base && one.revision <= base.revision)) {
+  for (const older of kept.filter((archive) => archive !== base && archive.revision <= base.revision)) {
     const its = await past.reach(folder, older, ({ last }) => last >= until);
     if (its.last >= until) yield { ...planBehind(older, its, until), notes, end };
   }
@@ -56,7 +59,10 @@ export async function* planLast(
   return undefined;
 }
 
-/** A quiet cluster has its last revision long after its last write, and people take the time of their data for the start of their loss. */
+/**
+ * A quiet cluster has its last revision long after its last write, and people take the time of their data for the start
+ * of their loss.
+ */
 function findProvenEnd(base: Candidate, folder: Folder | undefined, reach: Reach | undefined): RevisionTime {
   const own = { revision: base.revision, time: base.time };
   if (folder === undefined || reach === undefined) return own;
@@ -65,7 +71,10 @@ function findProvenEnd(base: Candidate, folder: Folder | undefined, reach: Reach
   return findEnd(base, { ...reach, safeUntil: reach.safeUntil - findLead(reach.objects) });
 }
 
-/** False if nothing was archived since the snapshot, or if the changes ended long before it, and their revisions were used again. */
+/**
+ * False if nothing was archived since the snapshot, or if the changes ended long before it, and their revisions were
+ * used again.
+ */
 function continuesAfter(base: Candidate, { objects, beyond }: Reach): boolean {
   const { safeUntil } = beyond.at(-1) ?? {};
   return objects.length > 0 || safeUntil === 0 || (safeUntil ?? 0) >= base.time - CLOCKS_APART_MS;

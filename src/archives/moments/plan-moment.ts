@@ -1,4 +1,7 @@
-/** Chooses the objects of one history that lead to a moment: a snapshot, and the changes behind it. `openHistory` reads them. */
+/**
+ * Chooses the objects of one history that lead to a moment: a snapshot, and the changes behind it. `openHistory` reads
+ * them.
+ */
 
 import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Reach } from '../changes/find-reach.ts';
@@ -17,8 +20,8 @@ import { findEnd, type Plans, planBehind, type SafePoint, type Shortfall, withRe
 const MAX_BASES = 3;
 
 /**
- * Only its records show whether a plan has the moment, or whether that was compacted. So each plan is made when the one before it has failed.
- * Throws `ARCHIVE_MOMENT_MISSING` if no archive can have the moment.
+ * Only its records show whether a plan has the moment, or whether that was compacted. So each plan is made when the one
+ * before it has failed. Throws `ARCHIVE_MOMENT_MISSING` if no archive can have the moment.
  */
 export function planMoment(
   past: ClusterPast,
@@ -43,8 +46,8 @@ const planAlone = (archives: readonly Candidate[], samples: MomentPlan['samples'
 
 async function* planRevision(past: ClusterPast, { snapshots, folder }: ClusterHistory, revision: number): Plans {
   // The older an archive is, the less was compacted after the moment.
-  const containing = snapshots.filter((one) => one.revision >= revision).toReversed();
-  const bases = snapshots.filter((one) => one.revision < revision).slice(0, MAX_BASES);
+  const containing = snapshots.filter((snapshot) => snapshot.revision >= revision).toReversed();
+  const bases = snapshots.filter((snapshot) => snapshot.revision < revision).slice(0, MAX_BASES);
   const after = findBeginning(containing[0], revision);
   if (folder === undefined || revision <= folder.after) {
     if (containing.length === 0) return refuseTooNew(past, snapshots[0]!, `revision ${revision}`);
@@ -52,7 +55,7 @@ async function* planRevision(past: ClusterPast, { snapshots, folder }: ClusterHi
     return folder && { reason: `revision ${revision} is before the archived changes begin`, before: bases[0], after };
   }
   const uncompacted = containing.filter(({ oldest = 0 }) => oldest <= revision);
-  const exact = uncompacted.filter((one) => one.revision === revision).slice(-1);
+  const exact = uncompacted.filter((archive) => archive.revision === revision).slice(-1);
   yield* planAlone(exact, snapshots);
   let before: NearMoment | undefined;
   let isReached = false;
@@ -67,7 +70,7 @@ async function* planRevision(past: ClusterPast, { snapshots, folder }: ClusterHi
     yield planBehind(base, reach, revision);
   }
   yield* planAlone(
-    uncompacted.filter((one) => one !== exact[0]),
+    uncompacted.filter((archive) => archive !== exact[0]),
     snapshots,
   );
   return isReached ? { after } : describeShortfall(`revision ${revision}`, before, after);
@@ -79,13 +82,13 @@ async function* planTime(
   time: number,
   reported?: SafePoint,
 ): Plans {
-  const later = snapshots.filter((one) => one.time > time).toReversed();
-  const earlier = snapshots.filter((one) => one.time <= time).slice(0, MAX_BASES);
+  const later = snapshots.filter((snapshot) => snapshot.time > time).toReversed();
+  const earlier = snapshots.filter((snapshot) => snapshot.time <= time).slice(0, MAX_BASES);
   const what = new Date(time).toISOString();
   let end: RevisionTime | undefined;
   let isReached = false;
   // A refusal offers the times of snapshots as the nearest moments.
-  for (const one of earlier) if (one.time === time) yield { objects: [one.key], samples: [one] };
+  for (const archive of earlier) if (archive.time === time) yield { objects: [archive.key], samples: [archive] };
   if (folder !== undefined)
     for (const base of earlier) {
       const isEnough = (some: Reach) => some.safeUntil >= time + findLead(some.objects);
@@ -116,7 +119,8 @@ async function* planTime(
     yield* planAlone([first, ...earlier.slice(0, 1), ...newer], snapshots);
     return folder && describeShortfall(what, earlier[0], first);
   }
-  // Where the archived changes fall short, only the own history of a later snapshot has the moment. The end of the changes must not stand in for it.
+  // Where the archived changes fall short, only the own history of a later snapshot has the moment. The end of the
+  // changes must not stand in for it.
   yield* planAlone(later, []).map((plan) => ({ ...plan, time }));
   const after = findBeginning(later[0], end?.revision ?? Number.POSITIVE_INFINITY);
   return isReached ? { after } : describeShortfall(what, end, after);
@@ -140,7 +144,10 @@ async function* planDeletion(past: ClusterPast, { snapshots, folder }: ClusterHi
   return undefined;
 }
 
-/** The first moment of a snapshot after a revision. Its own history goes back to its compaction, whose time is not known here. */
+/**
+ * The first moment of a snapshot after a revision. Its own history goes back to its compaction, whose time is not known
+ * here.
+ */
 function findBeginning(snapshot: Candidate | undefined, revision: number): NearMoment | undefined {
   const { oldest = 0, revision: newest = 0 } = snapshot ?? {};
   return oldest > revision && oldest < newest ? { revision: oldest } : snapshot;

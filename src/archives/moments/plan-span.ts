@@ -1,4 +1,7 @@
-/** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip no writes, and take the newest history if two fit. */
+/**
+ * Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip no writes,
+ * and take the newest history if two fit.
+ */
 
 import { coverRevisions } from '../changes/change-chain.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
@@ -24,13 +27,13 @@ export interface Span {
   readonly until?: Bound | undefined;
 }
 
-const isBefore = (one: Candidate, bound: Bound): boolean =>
-  'time' in bound ? one.time <= bound.time : one.revision < bound.revision;
+const isBefore = (archive: Candidate, bound: Bound): boolean =>
+  'time' in bound ? archive.time <= bound.time : archive.revision < bound.revision;
 
 /**
- * One unbroken history that ends at `until`, or with the newest change, and goes back to `since` if it can. Without archived changes it is
- * the newest archive in the store's list, unless that is outvoted: a user has to learn that it is bad, and can read one that another program has written. Undefined if
- * there is no archive.
+ * One unbroken history that ends at `until`, or with the newest change, and goes back to `since` if it can. Without
+ * archived changes it is the newest archive in the store's list, unless that is outvoted: a user has to learn that it
+ * is bad, and can read one that another program has written. Undefined if there is no archive.
  */
 export async function planSpan(
   store: Store,
@@ -46,10 +49,10 @@ export async function planSpan(
   const history =
     named ??
     findHistory(
-      own.filter((one) => kept.includes(one)),
+      own.filter((history) => kept.includes(history)),
       until,
     );
-  const others = readable.filter((one) => one !== history).map(({ id }) => id);
+  const others = readable.filter((other) => other !== history).map(({ id }) => id);
   const notes = [...past.notes, ...describeEmptyStarts(past.histories)];
   if (history && !named && others.length > 0)
     notes.push(
@@ -60,7 +63,7 @@ export async function planSpan(
     notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
   const { signal } = options;
   const { newestArchive: newest } = past;
-  const isAlone = history === undefined || (others.length === 0 && past.histories.every((one) => !one.folder));
+  const isAlone = history === undefined || (others.length === 0 && past.histories.every((known) => !known.folder));
   if (isAlone && newest && judgeUse({ facts: await readFacts(store, newest, { signal }) }).moments !== 'No')
     return preferSound(past, { objects: [newest.key], notes });
   if (history === undefined) return undefined;
@@ -70,11 +73,14 @@ export async function planSpan(
 }
 
 async function preferSound(past: ClusterPast, plan: MomentPlan): Promise<MomentPlan> {
-  const { found, notes, warnings } = await avoidDamaged(past, plan, { kind: 'last' }, async (one) => one);
+  const { found, notes, warnings } = await avoidDamaged(past, plan, { kind: 'last' }, async (opened) => opened);
   return { ...found, notes: [...(plan.notes ?? []), ...notes, ...warnings] };
 }
 
-/** The plan of a moment, with the archived changes after it as far as they are unbroken, up to `until`. Undefined if there are none. */
+/**
+ * The plan of a moment, with the archived changes after it as far as they are unbroken, up to `until`. Undefined if
+ * there are none.
+ */
 export async function extendPlan(
   store: Store,
   prefix: string,
@@ -84,7 +90,7 @@ export async function extendPlan(
 ): Promise<MomentPlan | undefined> {
   const past = await readPast(store, prefix, options);
   const { folder, snapshots = [] } = findHistoryOf(past, key) ?? {};
-  const base = snapshots.find((one) => one.key === key);
+  const base = snapshots.find((snapshot) => snapshot.key === key);
   if (!folder || !base) return undefined;
   const reach = await past.reach(folder, base, ({ last, safeUntil }) =>
     'time' in until ? safeUntil >= until.time : last >= until.revision,
@@ -107,10 +113,16 @@ async function planWithin(
   selectCold: (objects: readonly StoredChanges[]) => Promise<StoredChanges[]>,
 ): Promise<MomentPlan> {
   if (folder === undefined)
-    return { objects: [(snapshots.findLast((one) => until && !isBefore(one, until)) ?? snapshots[0]!).key], notes };
+    return {
+      objects: [(snapshots.findLast((snapshot) => until && !isBefore(snapshot, until)) ?? snapshots[0]!).key],
+      notes,
+    };
   /** The newest snapshots, down to the first one before the bound. */
   const downTo = (bound: Bound | undefined) =>
-    snapshots.slice(0, snapshots.findIndex((one) => bound === undefined || isBefore(one, bound)) + 1 || undefined);
+    snapshots.slice(
+      0,
+      snapshots.findIndex((snapshot) => bound === undefined || isBefore(snapshot, bound)) + 1 || undefined,
+    );
   const known = downTo(until);
   let base = known.at(-1)!;
   const isEnough = ({ last, safeUntil }: { last: number; safeUntil: number }) =>
@@ -125,7 +137,7 @@ async function planWithin(
   if (since !== undefined && !isBefore(base, since)) {
     const all = downTo(since);
     const { revision } = base;
-    const older = all.slice(known.length).filter((one) => one.revision <= revision);
+    const older = all.slice(known.length).filter((archive) => archive.revision <= revision);
     let coldKey: string | undefined;
     // From the oldest on, and past each gap and each cold object.
     for (let from = 0; older.length > 0; ) {

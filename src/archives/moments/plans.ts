@@ -5,7 +5,10 @@ import type { Nearest } from '../changes/nearest-moments.ts';
 import type { MomentPlan } from '../state/open-history.ts';
 import type { Candidate } from './histories.ts';
 
-/** What the pod that archives changes has last reported. The store learns that of a quiet cluster only every few minutes. */
+/**
+ * What the pod that archives changes has last reported. The store learns that of a quiet cluster only every few
+ * minutes.
+ */
 export interface SafePoint extends RevisionTime {
   readonly folder: string;
 }
@@ -16,7 +19,10 @@ export interface Shortfall extends Nearest {
   readonly reason?: string;
 }
 
-/** The likeliest plan first. It ends with what a user is told if none has served, unless the cluster has no archived changes. */
+/**
+ * The likeliest plan first. It ends with what a user is told if none has served, unless the cluster has no archived
+ * changes.
+ */
 export type Plans = AsyncGenerator<MomentPlan, Shortfall | undefined, undefined>;
 
 /** The base, and the changes behind it up to a revision. */

@@ -1,6 +1,7 @@
 /**
- * The revision at which an etcd begins that its owner restores. A client that has seen a higher one waits for changes without a word, so it
- * has to be above all that any history of the cluster has reached, also where the store does not know that.
+ * The revision at which an etcd begins that its owner restores. A client that has seen a higher one waits for changes
+ * without a word, so it has to be above all that any history of the cluster has reached, also where the store does not
+ * know that.
  */
 import { indexAt, revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
@@ -9,7 +10,9 @@ import { ArchiveError } from '../format/types.ts';
 import type { Store } from '../stores/store.ts';
 import { type PastOptions, readPast } from './cluster-past.ts';
 
-/** Revisions are typed with up to 15 digits. The clock reaches this in the year 2286, and 2^53 is nine times as much. */
+/**
+ * Revisions are typed with up to 15 digits. The clock reaches this in the year 2286, and 2^53 is nine times as much.
+ */
 const MAX_REVISION = 1e15;
 /** Each restore gains one step on the clock. A larger lead comes from a point whose time is wrong. */
 const MAX_LEAD = 1000 * revisionStep;
@@ -22,21 +25,22 @@ export async function readKnownRevisions(store: Store, prefix: string, options: 
     if (folder === undefined) continue;
     let end = last;
     const objects = eachChangeObject(store, folder.folder, { reaching: last.revision, signal: options.signal });
-    for await (const one of objects) if (one.last > end.revision) end = { revision: one.last, time: one.safeUntil };
+    for await (const object of objects)
+      if (object.last > end.revision) end = { revision: object.last, time: object.safeUntil };
     points.push(end);
   }
   return points;
 }
 
 /**
- * Pure. The result grows with `nowMs` faster than any etcd writes, so a later restore is higher even if nothing was archived in between.
- * An earlier restore may have begun ahead of the clock. Then this one stays ahead of that one.
+ * The result grows with `nowMs` faster than any etcd writes, so a later restore is higher even if nothing was archived
+ * in between. An earlier restore may have begun ahead of the clock. Then this one stays ahead of that one.
  */
 export function chooseRaisedRevision(known: readonly RevisionTime[], nowMs: number): number {
   const highest = known.reduce((most, { revision }) => Math.max(most, revision), 0);
   const lead = known
     .map(({ revision, time }) => revision + revisionStep - indexAt(time))
-    .reduce((most, one) => (one <= MAX_LEAD ? Math.max(most, one) : most), 0);
+    .reduce((most, index) => (index <= MAX_LEAD ? Math.max(most, index) : most), 0);
   const revision = Math.max(highest + revisionStep, indexAt(nowMs) + lead);
   if (revision < MAX_REVISION) return revision;
   throw new ArchiveError(

@@ -1,4 +1,7 @@
-/** Reads from a store which Kubernetes a history is of. The facts beside its newest snapshot mostly tell. If not, its data are read. */
+/**
+ * Reads from a store which Kubernetes a history is of. The facts beside its newest snapshot mostly tell. If not, its
+ * data are read.
+ */
 import { eachChangeObject } from '../changes/list-changes.ts';
 import { ChangeRange, openChanges } from '../changes/read-range.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
@@ -22,15 +25,15 @@ export async function readTraits(
   options: PastOptions,
 ): Promise<KubernetesTraits | undefined> {
   const [newest, ...older] = snapshots.filter(({ isDamaged }) => !isDamaged);
-  const read = (one: Candidate) => readSnapshot(store, one, options);
+  const read = (archive: Candidate) => readSnapshot(store, archive, options);
   const found = newest ? await read(newest) : folder && (await readBeginning(store, folder, options));
   if (found === undefined || found.hasDeployments) return found;
   const changed = folder ? await readChanges(store, folder, options) : found;
   if (changed === undefined || older.length >= MAX_SNAPSHOTS) return undefined;
   const traits = { id: found.id ?? changed.id, hasDeployments: changed.hasDeployments };
-  for (const one of older) {
+  for (const archive of older) {
     if (traits.hasDeployments) break;
-    const earlier = await read(one);
+    const earlier = await read(archive);
     // Without archived changes, the snapshots of two Kubernetes can seem to be one history.
     if (earlier === undefined || (earlier.id ?? traits.id) !== traits.id) return undefined;
     traits.hasDeployments = earlier.hasDeployments;

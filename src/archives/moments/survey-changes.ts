@@ -1,4 +1,7 @@
-/** Tells which moments the archived changes of a store give, by the names of their objects and the facts beside the snapshots. */
+/**
+ * Tells which moments the archived changes of a store give, by the names of their objects and the facts beside the
+ * snapshots.
+ */
 
 import type { RevisionTime } from '../../base/revision-times.ts';
 import { findGaps, findRuns, type Gap } from '../changes/change-chain.ts';
@@ -43,7 +46,9 @@ export async function* surveyChanges(
 ): AsyncGenerator<SurveyedFolder> {
   const { signal } = options;
   const roots = wanted.namespace === undefined ? await listNames(store, '', { signal }) : [];
-  const found = roots.map((name) => name.split('.')[0]!).filter((one, at) => changesRoot(one) === `${roots[at]}/`);
+  const found = roots
+    .map((name) => name.split('.')[0]!)
+    .filter((folder, at) => changesRoot(folder) === `${roots[at]}/`);
   for (const namespace of wanted.namespace === undefined ? found : [wanted.namespace])
     for (const cluster of await listNames(store, changesRoot(namespace), { signal })) {
       if (wanted.cluster !== undefined && cluster !== wanted.cluster) continue;
@@ -53,7 +58,7 @@ export async function* surveyChanges(
         const bases = snapshots.filter(({ isCold, isDamaged }) => !isCold && !isDamaged).reverse();
         const listed = await listChanges(store, folder.folder, { signal });
         const cold = new Set(await findCold(store, listed, { signal }));
-        const runs = findRuns(listed.filter((one) => !cold.has(one)));
+        const runs = findRuns(listed.filter((object) => !cold.has(object)));
         const gaps = findGaps(runs).map((gap) => ({
           ...gap,
           isClosed: bases.some(

@@ -33,9 +33,10 @@ export interface ClusterArchives extends PastOptions, HistoryHints {
 type Attempt<T> = (plan: MomentPlan, moment: Moment) => Promise<T>;
 
 /**
- * `attempt` opens the history of a plan, and looks for the moment that it is given. If it finds that the archive is bad or lacks the moment, the
- * next plan is tried. `refusals` says why, for the plans before the one that served, and what else is in doubt. `warnings`: the data may be wrong.
- * Throws `ARCHIVE_MOMENT_MISSING` if none serves, and `ARCHIVE_HISTORY_AMBIGUOUS` if the moment may be in two histories. Throws `STORE_KEY_COLD` if it needs a cold object.
+ * `attempt` opens the history of a plan, and looks for the moment that it is given. If it finds that the archive is bad
+ * or lacks the moment, the next plan is tried. `refusals` says why, for the plans before the one that served, and what
+ * else is in doubt. `warnings`: the data may be wrong. Throws `ARCHIVE_MOMENT_MISSING` if none serves, and
+ * `ARCHIVE_HISTORY_AMBIGUOUS` if the moment may be in two histories. Throws `STORE_KEY_COLD` if it needs a cold object.
  */
 export async function tryPlans<T>(
   archives: ClusterArchives,
@@ -61,7 +62,9 @@ export async function tryPlans<T>(
 function markTooEarly(refusal: ArchiveError, { histories }: ClusterPast, { clusterId }: HistoryHints, time: number) {
   const snapshots = histories
     .filter(({ id }) => clusterId === undefined || id === clusterId.toLowerCase())
-    .flatMap(({ id, snapshots }) => snapshots.map((one) => ({ ...one, ...(histories.length > 1 && { history: id }) })))
+    .flatMap(({ id, snapshots }) =>
+      snapshots.map((snapshot) => ({ ...snapshot, ...(histories.length > 1 && { history: id }) })),
+    )
     .sort((a, b) => a.time - b.time);
   const [first] = snapshots;
   if (first === undefined || first.isDamaged || first.time <= time) return refusal;
@@ -83,7 +86,7 @@ async function tryHistories<T>(past: ClusterPast, archives: ClusterArchives, mom
   try {
     const tried = await tryInTurn(planEach(past, chosen, wanted, archives), wanted, (plan, narrowed) => {
       if (wanted.kind === 'last') expectNoNewerCold(past, plan, archives.clusterId);
-      return avoidDamaged(past, plan, narrowed, (one) => attempt(one, narrowed));
+      return avoidDamaged(past, plan, narrowed, (tried) => attempt(tried, narrowed));
     });
     const { found, notes, warnings } = tried.found;
     return { found, refusals: [...tried.refusals, ...notes], warnings };
@@ -101,7 +104,7 @@ async function tryHistories<T>(past: ClusterPast, archives: ClusterArchives, mom
 async function expectListed(past: ClusterPast, safe: SafePoint, named: string | undefined): Promise<void> {
   const id = idOfFolder(safe.folder);
   if (named !== undefined && named.toLowerCase() !== id) return;
-  const { snapshots: [base] = [], folder, origin } = past.histories.find((one) => one.id === id) ?? {};
+  const { snapshots: [base] = [], folder, origin } = past.histories.find((history) => history.id === id) ?? {};
   const reach = folder && (await past.reach(folder, base ?? folder.opening));
   const listed = reach?.beyond.at(-1)?.last ?? reach?.last ?? (base ?? origin)?.revision ?? 1;
   if (listed >= safe.revision) return;
@@ -118,14 +121,14 @@ async function* planEach(
   { safe, clusterId }: ClusterArchives,
 ): Plans {
   let shortfall: Shortfall | undefined;
-  for (const one of chosen) {
-    const { history, revision, passedOver } = one;
-    const notes = [...past.notes, ...(one.notes ?? [])];
+  for (const choice of chosen) {
+    const { history, revision, passedOver } = choice;
+    const notes = [...past.notes, ...(choice.notes ?? [])];
     if (revision !== undefined) notes.push(`a restore has given up all changes after revision ${revision}`);
     else if (passedOver) notes.push(`another cluster with this name has written later, in history ${passedOver}`);
     else if (clusterId === undefined && history !== past.histories[0])
       notes.push(`these data are of an earlier history of this cluster, ${history.id}`);
-    const plans = planMoment(past, one, moment, safe);
+    const plans = planMoment(past, choice, moment, safe);
     let next = await plans.next();
     for (; next.done !== true; next = await plans.next())
       yield { ...next.value, notes: [...notes, ...(next.value.notes ?? [])] };
@@ -177,6 +180,6 @@ function explainMissing(
   if (shortfall?.reason === undefined && missing === undefined)
     return momentMissing(`${refusals.join('; ')}. ${cureWords().listBackups}`);
   const { reason = missing?.reason, before = missing?.before, after }: Shortfall = shortfall ?? {};
-  const others = refusals.filter((one) => one !== reason);
+  const others = refusals.filter((refusal) => refusal !== reason);
   return momentMissing([`${reason}. ${describeNearest({ before, after })}`, ...others].join('; '));
 }

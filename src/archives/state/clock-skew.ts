@@ -1,4 +1,4 @@
-/** Notices that the clock of the pod that archived changes was wrong. Their times are by that clock. Pure. */
+/** Notices that the clock of the pod that archived changes was wrong. Their times are by that clock. */
 
 import { type RevisionTime, type RevisionTimes, reachedAt } from '../../base/revision-times.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
@@ -11,19 +11,28 @@ const TOLERATED_MS = 60_000;
 /** By how many milliseconds the pod's clock was at least ahead, or 0: an object is written after its safe time. */
 export function findLead(objects: readonly StoredChanges[]): number {
   const lead = objects.reduce(
-    (max, one) => Math.max(max, one.safeUntil - (one.modifiedAt?.getTime() ?? one.safeUntil)),
+    (max, object) => Math.max(max, object.safeUntil - (object.modifiedAt?.getTime() ?? object.safeUntil)),
     0,
   );
   return lead > TOLERATED_MS ? lead : 0;
 }
 
-/** By how many milliseconds it was at least behind, or 0: a change that a snapshot lacks is received after the snapshot began. */
+/**
+ * By how many milliseconds it was at least behind, or 0: a change that a snapshot lacks is received after the snapshot
+ * began.
+ */
 export function findLag(base: RevisionTime, times: readonly RevisionTime[]): number {
-  const lag = times.reduce((max, one) => (one.revision > base.revision ? Math.max(max, base.time - one.time) : max), 0);
+  const lag = times.reduce(
+    (max, record) => (record.revision > base.revision ? Math.max(max, base.time - record.time) : max),
+    0,
+  );
   return lag > TOLERATED_MS ? lag : 0;
 }
 
-/** Throws `ARCHIVE_MOMENT_MISSING` unless a time means the same revision by both clocks. `skewMs`: how far the pod's clock, which gave `times`, was ahead. */
+/**
+ * Throws `ARCHIVE_MOMENT_MISSING` unless a time means the same revision by both clocks. `skewMs`: how far the pod's
+ * clock, which gave `times`, was ahead.
+ */
 export function expectOneRevision(times: RevisionTimes, time: number, skewMs: number): void {
   if (skewMs === 0) return;
   const early = Math.min(time, time + skewMs);

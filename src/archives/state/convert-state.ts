@@ -11,8 +11,8 @@ export interface StateChange {
 }
 
 /**
- * Undefined when members of this engine read the state as it is; those of the embedded engine also read an etcd's. Without `file` nothing
- * is written, and `end` only tells the size.
+ * Undefined when members of this engine read the state as it is; those of the embedded engine also read an etcd's.
+ * Without `file` nothing is written, and `end` only tells the size.
  */
 export function changeFor(engine: string | undefined, meta: ArchiveMeta, file?: FileHandle): StateChange | undefined {
   const { raftsman: facts } = meta;

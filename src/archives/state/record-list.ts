@@ -50,8 +50,8 @@ export class RecordList {
   }
 
   /**
-   * Empties the file, and then yields the records as `Piles.take` does. The file shrinks as the temporary one grows. So a
-   * caller can write them back without room for a second copy.
+   * Empties the file, and then yields the records as `Piles.take` does. The file shrinks as the temporary one grows. So
+   * a caller can write them back without room for a second copy.
    */
   async *takeFrom(file: FileHandle, { folder, signal }: RecordListOptions): AsyncGenerator<Buffer[], void, undefined> {
     await using piles = new Piles(this.#lengths.subarray(0, this.#count), folder);

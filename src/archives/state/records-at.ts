@@ -46,8 +46,9 @@ export const listKeysAt = (
 ): Promise<Map<string, ListedKey>> => mapKeysAt(history, revision, isWanted, (listed) => listed, signal);
 
 /**
- * The same with what `take` makes of each key. `take` also gets values that were replaced by that revision, and a value is valid only until
- * it returns. A key for which it returns undefined is left out. `kept`: how many keys are held so far.
+ * The same with what `take` makes of each key. `take` also gets values that were replaced by that revision, and a value
+ * is valid only until it returns. A key for which it returns undefined is left out. `kept`: how many keys are held so
+ * far.
  */
 export async function mapKeysAt<T>(
   history: ChangeHistory,

@@ -1,4 +1,7 @@
-/** Tells whether archived changes are of the same history as a state. An etcd that its owner restores may keep its ID, and use revisions again. */
+/**
+ * Tells whether archived changes are of the same history as a state. An etcd that its owner restores may keep its ID,
+ * and use revisions again.
+ */
 import type { ChangeEntry } from '../changes/change-object.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
 import type { RevisionSpan } from '../format/moment.ts';
@@ -33,7 +36,9 @@ export function compareHistories(
   const isCompared = overlap.length > 0 && newest > oldest;
   const expected = new Map(overlap.map((change) => [readKey(change), change]));
   // An equal revision is proof enough, and saves a look at each key of the state.
-  const versions = new Map<string, Numbers | undefined>(isCompared ? [] : next.map((one) => [readKey(one), undefined]));
+  const versions = new Map<string, Numbers | undefined>(
+    isCompared ? [] : next.map((change) => [readKey(change), undefined]),
+  );
   let count = 0;
   let isEqual = true;
   const note: OnChange = (buffer, record, revision, isDeletion, readValue) => {

@@ -1,4 +1,6 @@
-/** Finds out from an archive's state what its metadata do not tell: the past, and facts that the earliest archives lack. */
+/**
+ * Finds out from an archive's state what its metadata do not tell: the past, and facts that the earliest archives lack.
+ */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../api/cluster.ts';
 import type { ReadAt } from '../format/etcd/bolt.ts';

@@ -1,4 +1,4 @@
-/** A pod that catches up after a pause dates all changes of that pause with its end. Only the operator knows more. Pure. */
+/** A pod that catches up after a pause dates all changes of that pause with its end. Only the operator knows more. */
 
 import { POLL_MS, type RevisionTimes, resolveTime } from '../../base/revision-times.ts';
 import { describeNearest } from '../changes/nearest-moments.ts';
@@ -14,15 +14,18 @@ export function findUndated(times: RevisionTimes, time: number) {
   return after.time - before.time > MAX_APART_MS && time - before.time > POLL_MS ? { before, after } : undefined;
 }
 
-/** Adds other samples to the undated stretch around a time. Throws `ARCHIVE_MOMENT_MISSING` if they do not date it either. */
+/**
+ * Adds other samples to the undated stretch around a time. Throws `ARCHIVE_MOMENT_MISSING` if they do not date it
+ * either.
+ */
 export function fillUndated(times: RevisionTimes, time: number, others: RevisionTimes): RevisionTimes {
   const { before, after } = findUndated(times, time)!;
   let reached = 0;
-  const filled = [...times, ...others.filter((one) => before.time < one.time && one.time < after.time)]
+  const filled = [...times, ...others.filter((record) => before.time < record.time && record.time < after.time)]
     .sort((a, b) => a.time - b.time)
-    .map((one) => {
-      reached = Math.max(reached, one.revision);
-      return { time: one.time, revision: reached };
+    .map((record) => {
+      reached = Math.max(reached, record.revision);
+      return { time: record.time, revision: reached };
     });
   const left = findUndated(filled, time);
   if (left === undefined) return filled;

@@ -1,4 +1,7 @@
-/** Verifies snapshots that other tools have saved in the same way as Raftsman's own archives. Their first bytes tell what they are. */
+/**
+ * Verifies snapshots that other tools have saved in the same way as Raftsman's own archives. Their first bytes tell
+ * what they are.
+ */
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { EngineType } from '../../api/cluster.ts';
@@ -11,8 +14,8 @@ import { formOf, headBytes } from './foreign/foreign-form.ts';
 
 export interface AnyFormOptions extends VerifyOptions {
   /**
-   * Returns an empty file for the state of a foreign snapshot of this engine. The state stays there, unpacked and with its seal (the SHA-256
-   * at its end), and `onState` is not called for it. Default: a nameless file in `folder`.
+   * Returns an empty file for the state of a foreign snapshot of this engine. The state stays there, unpacked and with
+   * its seal (the SHA-256 at its end), and `onState` is not called for it. Default: a nameless file in `folder`.
    */
   readonly spool?: (engine: EngineType) => FileHandle | undefined;
   /** For temporary files. Default: the system's folder for them. */
@@ -20,8 +23,9 @@ export interface AnyFormOptions extends VerifyOptions {
 }
 
 /**
- * Like `verifyArchive`, and also reads snapshots that other tools have saved, compressed or not. For these, `meta` is made from the
- * content, `onMeta` is called before `onState`, and the state ends with its seal even if the snapshot had none.
+ * Like `verifyArchive`, and also reads snapshots that other tools have saved, compressed or not. For these, `meta` is
+ * made from the content, `onMeta` is called before `onState`, and the state ends with its seal even if the snapshot had
+ * none.
  */
 export async function verifyAnyForm(
   source: AsyncIterable<Uint8Array>,
@@ -67,8 +71,8 @@ function unknownFormError(head: Buffer): ArchiveError {
 }
 
 /**
- * Reads as much of the source as it takes to recognise its form, which is undefined for an archive. `whole` yields the source from its
- * beginning, and throws the source's error if there was one.
+ * Reads as much of the source as it takes to recognise its form, which is undefined for an archive. `whole` yields the
+ * source from its beginning, and throws the source's error if there was one.
  */
 export async function detectForm(source: AsyncIterable<Uint8Array>) {
   const input = source[Symbol.asyncIterator]();

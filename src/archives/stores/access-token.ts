@@ -111,7 +111,10 @@ export function tokenIn(answer: HttpAnswer, why: string): Token {
   throw refusalError(answer, why);
 }
 
-/** Shows only the error of a JSON answer, and never what may be half a token: the message appears in the status of a store. */
+/**
+ * Shows only the error of a JSON answer, and never what may be half a token: the message appears in the status of a
+ * store.
+ */
 export function refusalError({ status, body }: HttpAnswer, why: string): StoreError {
   if (status === 200)
     return new StoreError(

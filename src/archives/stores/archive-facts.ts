@@ -1,6 +1,7 @@
 /**
- * What is known of an archive, in a small file beside it: `nightly-29400870-1f3c9a20.json` for `nightly-29400870-1f3c9a20.snap`. This file
- * makes lists quick. The archive counts if they differ: restores read only that. An archive without the file is just as good.
+ * What is known of an archive, in a small file beside it: `nightly-29400870-1f3c9a20.json` for
+ * `nightly-29400870-1f3c9a20.snap`. This file makes lists quick. The archive counts if they differ: restores read only
+ * that. An archive without the file is just as good.
  */
 
 import * as Type from 'typebox';
@@ -13,12 +14,18 @@ import { listWarnings } from './judge-use.ts';
 import { recordNote } from './record-note.ts';
 import { isColdError, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
-/** Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave it out. */
+/**
+ * Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave
+ * it out.
+ */
 const version = 1;
 /** In bytes. Ours have less than a thousand, but another program's file of that name can have any size. */
 const MAX_BYTES = 16 * 1024;
 
-/** A failed restore and a recovery raise the revision too. So only this tells whether the data continue an earlier history. */
+/**
+ * A failed restore and a recovery raise the revision too. So only this tells whether the data continue an earlier
+ * history.
+ */
 const descent = Type.Object({
   since: time('When the RaftCluster was created.'),
   isRestored: flag('Whether a restore has given it data.'),
@@ -60,7 +67,10 @@ export type ArchiveFacts = Omit<Type.Static<typeof schema>, 'version'>;
 const archive = /-[0-9a-f]{8}\.snap$/;
 const beside = /-[0-9a-f]{8}\.json$/;
 
-/** The key of an archive's facts. Undefined if no RaftSnapshot has written the archive: then no facts are stored beside it. */
+/**
+ * The key of an archive's facts. Undefined if no RaftSnapshot has written the archive: then no facts are stored beside
+ * it.
+ */
 export function keyOfFacts(key: string): string | undefined {
   return archive.test(key) ? key.replace(/snap$/, 'json') : undefined;
 }

@@ -4,7 +4,10 @@ import { StoreError } from './store.ts';
 const pattern = /^[A-Za-z0-9_-][A-Za-z0-9._=+-]*(\/[A-Za-z0-9_-][A-Za-z0-9._=+-]*)*$/;
 const limit = 1024;
 
-/** What the keys of a namespace's changes begin with. No namespace has a dot in its name, so no archive's key begins like this. */
+/**
+ * What the keys of a namespace's changes begin with. No namespace has a dot in its name, so no archive's key begins
+ * like this.
+ */
 export const changesRoot = (namespace: string): string => `${namespace}.changes/`;
 
 /** Whether a key, or its last name, looks like that of an object of changes. `archives/changes` has the exact form. */
@@ -42,8 +45,9 @@ export function checkPrefix(prefix: string): string {
 }
 
 /**
- * The possible meanings of a key to read. The first one that has an object counts. The key can be the store's own, below `prefix`. Or it
- * begins with the prefix, as the bucket or the volume lists it. With a namespace, only its archives and changes are returned.
+ * The possible meanings of a key to read. The first one that has an object counts. The key can be the store's own,
+ * below `prefix`. Or it begins with the prefix, as the bucket or the volume lists it. With a namespace, only its
+ * archives and changes are returned.
  */
 export function readingsOf(key: string, prefix?: string, namespace?: string): readonly string[] {
   checkReadable(key);
@@ -54,12 +58,14 @@ export function readingsOf(key: string, prefix?: string, namespace?: string): re
       : []),
   ];
   if (namespace === undefined) return readings;
-  return readings.filter((one) => one.startsWith(`${namespace}/`) || one.startsWith(changesRoot(namespace)));
+  return readings.filter(
+    (reading) => reading.startsWith(`${namespace}/`) || reading.startsWith(changesRoot(namespace)),
+  );
 }
 
 /**
- * Reads the first of `readings` that exists. A refused one may be missing too: S3 refuses a missing object if the credentials may not list.
- * Any other error is thrown, since it does not tell whether there is an object.
+ * Reads the first of `readings` that exists. A refused one may be missing too: S3 refuses a missing object if the
+ * credentials may not list. Any other error is thrown, since it does not tell whether there is an object.
  */
 export async function readFirst<T>(
   key: string,

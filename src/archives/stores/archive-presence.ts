@@ -25,8 +25,8 @@ export const isDenied = (error: unknown): boolean =>
   error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED';
 
 /**
- * The presence of each archive, in the same order. A list can end early, call a thawed object cold, or give its size on disk. So only the answer for the
- * object itself counts against an archive. Throws if the store gives no answer.
+ * The presence of each archive, in the same order. A list can end early, call a thawed object cold, or give its size on
+ * disk. So only the answer for the object itself counts against an archive. Throws if the store gives no answer.
  */
 export async function confirmPresence(
   store: Pick<Store, 'head'>,

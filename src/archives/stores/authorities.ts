@@ -1,6 +1,6 @@
 /**
- * Reads the CA certificates for a store's server, which users put into a ConfigMap or Secret. Explains what is wrong with them: TLS would
- * only say that a certificate does not match.
+ * Reads the CA certificates for a store's server, which users put into a ConfigMap or Secret. Explains what is wrong
+ * with them: TLS would only say that a certificate does not match.
  */
 import { X509Certificate } from 'node:crypto';
 import { getCACertificates, type SecureContext } from 'node:tls';

@@ -30,7 +30,7 @@ export async function findCold<T extends Listed>(
   const cold: T[] = [];
   while (left.length > 0) {
     const some = left.splice(0, atOnce);
-    const answers = await Promise.all(some.map((one) => confirmCold(store, one, options)));
+    const answers = await Promise.all(some.map((object) => confirmCold(store, object, options)));
     cold.push(...some.filter((_, at) => answers[at]));
   }
   return cold;

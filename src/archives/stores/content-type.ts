@@ -1,4 +1,7 @@
-/** First bytes of files with their content types. The consoles and tools of the clouds use the type that is stored with a file. */
+/**
+ * First bytes of files with their content types. The consoles and tools of the clouds use the type that is stored with
+ * a file.
+ */
 const types = [
   ['application/gzip', Buffer.from('1f8b', 'hex')],
   ['application/zstd', Buffer.from('28b52ffd', 'hex')],

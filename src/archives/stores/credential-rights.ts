@@ -2,8 +2,8 @@
 import { type CheckOptions, type StoredObject, StoreError } from './store.ts';
 
 /**
- * Requests for objects that do not exist. Credentials without the right are refused. With the right, the server says that the object is
- * missing.
+ * Requests for objects that do not exist. Credentials without the right are refused. With the right, the server says
+ * that the object is missing.
  */
 export interface Probes {
   /** Lists one object at most. */
@@ -23,8 +23,9 @@ export interface Probes {
 }
 
 /**
- * Throws unless the credentials may list the store or write to it. Resolves to messages about what will not work. If listing works, only
- * `thorough` looks for more. `within`: what the caller's keys begin with, since rights can be limited to that.
+ * Throws unless the credentials may list the store or write to it. Resolves to messages about what will not work. If
+ * listing works, only `thorough` looks for more. `within`: what the caller's keys begin with, since rights can be
+ * limited to that.
  */
 export async function checkRights(
   probes: Probes,
@@ -85,8 +86,8 @@ async function refusalOf(request: Promise<unknown>): Promise<StoreError | undefi
 }
 
 /**
- * Whether the credentials have the right. The server has answered before and knows them, so any error but a missing right means yes: some
- * servers have errors of their own for a missing object, and slow ones exceed the caller's time.
+ * Whether the credentials have the right. The server has answered before and knows them, so any error but a missing
+ * right means yes: some servers have errors of their own for a missing object, and slow ones exceed the caller's time.
  */
 async function isAllowed(request: Promise<unknown>): Promise<boolean> {
   try {

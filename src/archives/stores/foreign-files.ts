@@ -3,16 +3,20 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isKeyOfChanges } from './archive-key.ts';
 
-/** Names that file systems and storage servers create in every volume. Names that begin with a dot are ignored as well. */
+/**
+ * Names that file systems and storage servers create in every volume. Names that begin with a dot are ignored as well.
+ */
 const furniture = new Set(['lost+found', '@eaDir', '#recycle', '#snapshot', 'System Volume Information']);
-/** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive. */
+/**
+ * The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive.
+ */
 const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$/;
 /** How many folders are searched for an archive. Beyond that, the files count as another program's. */
 const MAX_FOLDERS = 2000;
 
 /**
- * The names in a folder that holds files but no archive, and so belongs to another program. Undefined if it has no files, or holds an
- * archive. `within`: the subfolder for the caller's archives.
+ * The names in a folder that holds files but no archive, and so belongs to another program. Undefined if it has no
+ * files, or holds an archive. `within`: the subfolder for the caller's archives.
  */
 export async function listForeignFiles(folder: string, within = ''): Promise<readonly string[] | undefined> {
   // Searched first, so that an archive there is found however many files lie beside it.

@@ -67,5 +67,5 @@ export async function readOrigins(
     const origin = parseOrigin((await readNote(store, key, { ...options, onCold: noteCold })) ?? '');
     if (origin !== undefined) origins.push(origin);
   }
-  return new Map(origins.sort((a, b) => Date.parse(a.time) - Date.parse(b.time)).map((one) => [one.id, one]));
+  return new Map(origins.sort((a, b) => Date.parse(a.time) - Date.parse(b.time)).map((origin) => [origin.id, origin]));
 }

@@ -53,7 +53,10 @@ export interface ExchangeOptions extends RetryLimits {
 }
 
 export class Exchange {
-  /** Called when the server refuses the credentials, before one more try. It discards them, so that the next try can use newer ones. */
+  /**
+   * Called when the server refuses the credentials, before one more try. It discards them, so that the next try can use
+   * newer ones.
+   */
   onRefused: (() => void) | undefined;
   /** Whether the answer is such a refusal. */
   isRefusal = ({ status }: HttpAnswer): boolean => status === 401;
@@ -82,7 +85,8 @@ export class Exchange {
     return this.#try(make, signal, async (answer) => {
       const { statusCode: status = 0, headers } = answer;
       if (status >= 300) return this.#read(answer);
-      // The reader of an archive may pause, so the socket gets no timeout: `readArchive` watches the server from here on.
+      // The reader of an archive may pause, so the socket gets no timeout: `readArchive` watches the server from here
+      // on.
       answer.socket.setTimeout(0);
       return { status, headers, body: Buffer.alloc(0), stream: answer };
     });

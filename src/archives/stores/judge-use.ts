@@ -1,6 +1,6 @@
 /**
- * Whether a restore may use an archive, and why not: the one answer for all that read a store. `restorable.ts` says the same of a
- * RaftSnapshot. Pure.
+ * Whether a restore may use an archive, and why not: the one answer for all that read a store. `restorable.ts` says the
+ * same of a RaftSnapshot.
  */
 
 /** `LastResort`: only if nothing else has the same data, and with a warning. A user can name an archive in any case. */
@@ -27,7 +27,10 @@ interface Evidence {
 export const OUTVOTED_WORDS = "comes from a member whose data differed from the majority's";
 export const DAMAGED_WORDS = 'is noted as damaged: its last verification could not restore it';
 
-/** Neither cold storage nor a missing key is a fault. An older archive would hide them, so a restore stops at such an archive. */
+/**
+ * Neither cold storage nor a missing key is a fault. An older archive would hide them, so a restore stops at such an
+ * archive.
+ */
 export function judgeUse({ facts = {}, stranger }: Evidence): UseVerdict {
   const { outvoted, damaged, givenUpBy } = facts;
   if (stranger) return { whole: 'No', moments: 'No', fault: 'Foreign', why: `is bad: ${stranger}` };

@@ -4,7 +4,10 @@ import { listKeys } from '../format/keys.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
 import { isUnanswered, type Store, type StoreCallOptions, StoreError } from './store.ts';
 
-/** `true`: it opens, or is not encrypted. A text: the id of the key that it lacks. `null`: it is missing, cold, refused or damaged. */
+/**
+ * `true`: it opens, or is not encrypted. A text: the id of the key that it lacks. `null`: it is missing, cold, refused
+ * or damaged.
+ */
 export type KeyResult = true | string | null;
 
 export interface KeyTrial {

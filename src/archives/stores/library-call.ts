@@ -1,4 +1,7 @@
-/** Puts our own exchange between a cloud's library and the network, so that a store's proxies, time limits and size limits apply. */
+/**
+ * Puts our own exchange between a cloud's library and the network, so that a store's proxies, time limits and size
+ * limits apply.
+ */
 import type { HttpAnswer, StoreRequest } from './http-exchange.ts';
 
 export type Send = (request: StoreRequest) => Promise<HttpAnswer>;
@@ -7,8 +10,8 @@ export type Send = (request: StoreRequest) => Promise<HttpAnswer>;
 export type LibraryCall<T> = (send: Send) => Promise<T>;
 
 /**
- * Throws the error of `send` as it is. If the library itself fails, `explain` gets the first line of its message and the last answer.
- * The library's error never leaves here, because it carries the request with its credentials.
+ * Throws the error of `send` as it is. If the library itself fails, `explain` gets the first line of its message and
+ * the last answer. The library's error never leaves here, because it carries the request with its credentials.
  */
 export async function callLibrary<T>(
   call: LibraryCall<T>,
@@ -35,7 +38,10 @@ export async function callLibrary<T>(
   }
 }
 
-/** The request that the call would send. For downloads, whose bytes `resume-reading.ts` reads and continues for all stores alike. */
+/**
+ * The request that the call would send. For downloads, whose bytes `resume-reading.ts` reads and continues for all
+ * stores alike.
+ */
 export function requestOf(call: LibraryCall<unknown>, explain: (message: string) => Error): Promise<StoreRequest> {
   return new Promise((resolve, reject) => {
     const take: Send = async (request) => {

@@ -1,4 +1,7 @@
-/** Counts the archives and changes of one namespace in a store, and finds the archives that were taken before a given time. */
+/**
+ * Counts the archives and changes of one namespace in a store, and finds the archives that were taken before a given
+ * time.
+ */
 
 import { changesRoot } from './archive-key.ts';
 import { confirmPresence, type ExpectedArchive, isDenied, type Presence, readPresence } from './archive-presence.ts';
@@ -14,7 +17,10 @@ import {
 } from './survey-archives.ts';
 import { type Unrecorded, UnrecordedArchives } from './unrecorded-archives.ts';
 
-/** How many earlier archives are returned at most: of one cluster, and of all clusters together. Each cluster gets at least one. */
+/**
+ * How many earlier archives are returned at most: of one cluster, and of all clusters together. Each cluster gets at
+ * least one.
+ */
 const MAX_OF_EACH = 500;
 const MAX_OF_ALL = 2000;
 
@@ -32,7 +38,10 @@ export interface Contents {
   readonly newest?: Date;
   /** Pages of the list: what another look costs. */
   readonly pages: number;
-  /** The newest archives of each cluster from before `before`, in the order of their age, oldest first. Absent without `before`. */
+  /**
+   * The newest archives of each cluster from before `before`, in the order of their age, oldest first. Absent without
+   * `before`.
+   */
   readonly earlier?: readonly Earlier[];
   /** How many of the oldest of these had no room in the result of a Job. */
   readonly earlierLeft?: number;

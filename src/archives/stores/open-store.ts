@@ -15,7 +15,10 @@ export interface OpenOptions {
   readonly environment?: Environment;
   /** For Azure and Google: replaces the identity of this process. */
   readonly tokens?: TokenSource;
-  /** Reads the certificates that `spec.s3.ca` names. Undefined if they do not exist. Without this option, only public CAs are trusted. */
+  /**
+   * Reads the certificates that `spec.s3.ca` names. Undefined if they do not exist. Without this option, only public
+   * CAs are trusted.
+   */
   readonly authorities?: () => Promise<Uint8Array | undefined>;
   /** Where the volume of a `volume` store is mounted. Default `/store`. */
   readonly volumeMount?: string;
@@ -45,7 +48,9 @@ function openPlace(spec: StoreSpec, options: OpenOptions): Store {
   });
 }
 
-/** `RAFTSMAN_STORE_PATIENCE`: for how many seconds to wait for a server that has answered before, or that is overloaded. */
+/**
+ * `RAFTSMAN_STORE_PATIENCE`: for how many seconds to wait for a server that has answered before, or that is overloaded.
+ */
 function patienceIn({ RAFTSMAN_STORE_PATIENCE: seconds }: Environment): number | undefined {
   if (seconds === undefined) return undefined;
   if (/^\d{1,6}$/.test(seconds)) return Number(seconds) * 1000;
@@ -70,7 +75,10 @@ export function credentialsFrom(env: Environment): S3Credentials | undefined {
   return { accessKeyId, secretAccessKey, sessionToken: sessionToken || undefined };
 }
 
-/** Refuses values that contain more than a key. A server would only say that it does not know them, and some cannot be sent at all. */
+/**
+ * Refuses values that contain more than a key. A server would only say that it does not know them, and some cannot be
+ * sent at all.
+ */
 function refuseExtras(name: string, value: string, extra: RegExp): void {
   if (value.includes('\ufffd'))
     throw new StoreError(

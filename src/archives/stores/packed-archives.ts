@@ -118,7 +118,8 @@ export const packSizes = (sizes: readonly (number | undefined)[]): string => def
 
 export const unpackSizes = (text: string): number[] => inflate(text).map((size) => (isCount(size) ? size : 0));
 
-export const packPresence = (all: readonly Presence[]): string => deflate(all.map((one) => presences.indexOf(one)));
+export const packPresence = (all: readonly Presence[]): string =>
+  deflate(all.map((presence) => presences.indexOf(presence)));
 
 export const unpackPresence = (text: string): Presence[] =>
   inflate(text).map((at) => (isCount(at) && presences[at]) || 'Unknown');
@@ -150,13 +151,13 @@ export function unpackKeyTrial(text: string): KeyTrial | undefined {
   if (entries !== null && !Array.isArray(entries)) return undefined;
   return {
     entries: entries?.filter(isId),
-    results: results.map((one): KeyResult => (one === true || isId(one) ? one : null)),
+    results: results.map((result): KeyResult => (result === true || isId(result) ? result : null)),
   };
 }
 
 /**
- * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is in the archive
- * itself.
+ * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is
+ * in the archive itself.
  */
 export function pack(archives: readonly Earlier[], maxLength: number): string {
   for (let kept = archives; ; kept = kept.slice(Math.ceil(kept.length / 10))) {

@@ -4,7 +4,10 @@ export function timeOf(text: string | undefined): Date | undefined {
   return Number.isNaN(time.getTime()) ? undefined : time;
 }
 
-/** Whether an answer is a web page, which comes from a proxy or a login instead of the store. `start`: its first characters. */
+/**
+ * Whether an answer is a web page, which comes from a proxy or a login instead of the store. `start`: its first
+ * characters.
+ */
 export function isPage(start: string): boolean {
   return /^\s*<(!doctype html|html)/i.test(start);
 }

@@ -1,4 +1,7 @@
-/** `spec.readOnly`. Every program opens its stores through this guard, so a caller that forgets the field still changes nothing. */
+/**
+ * `spec.readOnly`. Every program opens its stores through this guard, so a caller that forgets the field still changes
+ * nothing.
+ */
 import { type Store, StoreError } from './store.ts';
 
 export function forbidChanges(store: Store): Store {

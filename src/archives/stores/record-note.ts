@@ -1,4 +1,6 @@
-/** What the facts beside an archive say of the RaftSnapshot that wrote it. A restore of Kubernetes can lose that object. */
+/**
+ * What the facts beside an archive say of the RaftSnapshot that wrote it. A restore of Kubernetes can lose that object.
+ */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { flag, text, time } from '../../api/schema.ts';

@@ -1,6 +1,6 @@
 /**
- * What all stores in the network share: the possible meanings of a key, missing objects, checks of the credentials' rights, aborts, and
- * waiting for a server that is away for a while.
+ * What all stores in the network share: the possible meanings of a key, missing objects, checks of the credentials'
+ * rights, aborts, and waiting for a server that is away for a while.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -43,7 +43,10 @@ export type Headers = Readonly<Record<string, string>>;
 export interface RetryLimits {
   /** For a server that has answered before, or that asked to be called later. Milliseconds. */
   readonly awayMs?: number | undefined;
-  /** Also waits for a server that has never answered: see `NEW_POD_MS`. Without this, a wrong address is reported at once. */
+  /**
+   * Also waits for a server that has never answered: see `NEW_POD_MS`. Without this, a wrong address is reported at
+   * once.
+   */
   readonly isNewPod?: boolean | undefined;
 }
 
@@ -98,7 +101,8 @@ export abstract class RemoteStore implements Store {
     options: UploadOptions,
   ): Promise<StoredObject>;
   /**
-   * These three concern the object of `operation.key`, whose full name `nameOf` returns. Each throws the server's refusal as a StoreError.
+   * These three concern the object of `operation.key`, whose full name `nameOf` returns. Each throws the server's
+   * refusal as a StoreError.
    */
   protected abstract read(operation: StoreOperation, headers: Headers): Promise<Read>;
   protected abstract readHead(operation: StoreOperation): Promise<ObjectHead>;
@@ -132,9 +136,9 @@ export abstract class RemoteStore implements Store {
   }
 
   /**
-   * Called after an upload with `isNew` has failed, to find out whether another program wrote the object first. Servers report that in many
-   * ways, and completing the other upload may also drop the parts of this one. The object can also be our own: then the answer to our first
-   * request was lost.
+   * Called after an upload with `isNew` has failed, to find out whether another program wrote the object first. Servers
+   * report that in many ways, and completing the other upload may also drop the parts of this one. The object can also
+   * be our own: then the answer to our first request was lost.
    */
   async #whatIsThere(key: string, id: string, options: PutOptions, error: StoreError): Promise<StoredObject> {
     const { signal, lockUntil } = options;
@@ -246,7 +250,10 @@ export abstract class RemoteStore implements Store {
     return `${this.root}${key}`;
   }
 
-  /** Finds out whether "not found" means the object or the bucket. If the credentials may not list the bucket, it means the object. */
+  /**
+   * Finds out whether "not found" means the object or the bucket. If the credentials may not list the bucket, it means
+   * the object.
+   */
   protected async objectOrBucket({ signal, now }: StoreOperation, error: unknown): Promise<unknown> {
     if (!isMissing(error)) return error;
     return this.lookInto({ verb: 'reach', key: '', signal, now }, '').then(
@@ -256,8 +263,8 @@ export abstract class RemoteStore implements Store {
   }
 
   /**
-   * Tries again while the server is away. Each action has its own quick tries, too. A nested attempt does not wait longer, since the outer
-   * one began before it.
+   * Tries again while the server is away. Each action has its own quick tries, too. A nested attempt does not wait
+   * longer, since the outer one began before it.
    */
   protected async attempt<T>(operation: StoreOperation, action: () => Promise<T>): Promise<T> {
     const until = performance.now() + (operation.now === true ? 0 : this.#awayMs);
@@ -293,7 +300,10 @@ export abstract class RemoteStore implements Store {
     });
   }
 
-  /** Until when to try again after this error. `until` holds for a server that has answered before, or that asked to be called later. */
+  /**
+   * Until when to try again after this error. `until` holds for a server that has answered before, or that asked to be
+   * called later.
+   */
   #patienceFor(error: unknown, until: number): number {
     if (!(error instanceof StoreError) || error.code !== 'STORE_UNREACHABLE') return 0;
     if (this.#hasServed) return until;

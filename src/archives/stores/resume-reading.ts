@@ -1,5 +1,6 @@
 /**
- * Reads an archive from a server. After an interruption, it continues where it stopped. It refuses anything that is not the same archive.
+ * Reads an archive from a server. After an interruption, it continues where it stopped. It refuses anything that is not
+ * the same archive.
  */
 
 import { isPage } from './parse-answers.ts';

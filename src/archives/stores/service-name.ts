@@ -1,2 +1,2 @@
-/** `NAME.NAMESPACE`, if only the DNS of a Kubernetes knows this host. Pure. */
+/** `NAME.NAMESPACE`, if only the DNS of a Kubernetes knows this host. */
 export const findServiceIn = (host: string): string | undefined => /([^.]+\.[^.]+)\.svc(\.|$)/.exec(host)?.[1];

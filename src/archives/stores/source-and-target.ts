@@ -1,10 +1,14 @@
 /**
- * Two stores in one process. Both use the same names for their credentials, so in the environment each name begins with the store's part.
- * No server gets the credentials of the other store, and an SDK that searches the environment does not find them.
+ * Two stores in one process. Both use the same names for their credentials, so in the environment each name begins with
+ * the store's part. No server gets the credentials of the other store, and an SDK that searches the environment does
+ * not find them.
  */
 import type { Environment } from './store.ts';
 
-/** `source`: archives are read there. `target`: archives are written there. `copy1`, `copy2`: further stores of `job follow`. */
+/**
+ * `source`: archives are read there. `target`: archives are written there. `copy1`, `copy2`: further stores of
+ * `job follow`.
+ */
 export type StorePart = 'source' | 'target' | `copy${number}`;
 
 const ofAnyPart = /^(SOURCE|TARGET|COPY\d+)_/;

@@ -6,7 +6,8 @@ import type { S3Spec } from '../../api/store.ts';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * The proxy of the spec, or else of the environment. The latter is never used for this machine's own addresses. Undefined if there is none.
+ * The proxy of the spec, or else of the environment. The latter is never used for this machine's own addresses.
+ * Undefined if there is none.
  * `server`: the URL of the store's server.
  */
 export function proxyFrom(
@@ -26,7 +27,10 @@ export function proxyFrom(
   return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: parseExceptions(none, host) };
 }
 
-/** Reads exceptions as Go's programs do, which users know from Kubernetes: a domain includes its hosts, and networks are allowed. */
+/**
+ * Reads exceptions as Go's programs do, which users know from Kubernetes: a domain includes its hosts, and networks are
+ * allowed.
+ */
 function parseExceptions(entries: readonly string[], host: string): string {
   return entries
     .map((entry) => entry.trim())

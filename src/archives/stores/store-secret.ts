@@ -1,4 +1,4 @@
-/** The Secret that a store names, and the variables through which a process that opens the store gets its content. Pure. */
+/** The Secret that a store names, and the variables through which a process that opens the store gets its content. */
 import { byPlace, type RaftSnapshotStoreSpec } from '../../api/store.ts';
 import { type Environment, StoreError } from './store.ts';
 
@@ -8,11 +8,14 @@ export interface StoreSecret {
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** For each variable, the field of the spec in which users can name another key of the Secret. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** One of these keys is enough, and all others may be missing. Without this list, the Secret must have every key that is named. */
+  /**
+   * One of these keys is enough, and all others may be missing. Without this list, the Secret must have every key that
+   * is named.
+   */
   readonly oneOf?: readonly string[];
   /**
-   * No server that the store's spec names gets the credentials, or a token made with them. So the Secret needs no label, whatever its keys
-   * are called.
+   * No server that the store's spec names gets the credentials, or a token made with them. So the Secret needs no
+   * label, whatever its keys are called.
    */
   readonly sealed?: boolean;
 }
@@ -54,7 +57,10 @@ export function secretOf(spec: RaftSnapshotStoreSpec): StoreSecret | undefined {
 /** The names that Azure's own tools know. */
 export const azureKeys = ['AZURE_STORAGE_KEY', 'AZURE_STORAGE_SAS_TOKEN', 'AZURE_STORAGE_CONNECTION_STRING'] as const;
 
-/** What a Secret or a variable holds, without the blanks, the newline and the quotes that an editor or a shell left around it. */
+/**
+ * What a Secret or a variable holds, without the blanks, the newline and the quotes that an editor or a shell left
+ * around it.
+ */
 export function bareText(value: string | undefined): string | undefined {
   return value
     ?.trim()
@@ -63,8 +69,8 @@ export function bareText(value: string | undefined): string | undefined {
 }
 
 /**
- * The values of these variables. If all that are set are empty, that is a mistake in a Secret. Then this throws, and the identity of this
- * process is not used instead.
+ * The values of these variables. If all that are set are empty, that is a mistake in a Secret. Then this throws, and
+ * the identity of this process is not used instead.
  */
 export function credentialsIn<Name extends string>(
   environment: Environment,

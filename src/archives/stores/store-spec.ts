@@ -1,4 +1,7 @@
-/** The spec of a RaftSnapshotStore as it reaches the process that opens the store: in an environment variable, or in a user's file. */
+/**
+ * The spec of a RaftSnapshotStore as it reaches the process that opens the store: in an environment variable, or in a
+ * user's file.
+ */
 import * as Type from 'typebox';
 import { faultIn } from '../../api/check-schema.ts';
 import { type PlaceKind, placeOf, places, storeSpec } from '../../api/store.ts';
@@ -9,8 +12,9 @@ import { StoreError, type StoreSpec } from './store.ts';
 export const KEYS_FOLDER = '/store-keys';
 
 /**
- * The part of a spec that is needed to open a store. Credentials are passed separately. `podTemplate`, `inheritedMetadata` and
- * `earlierArchives` concern only Kubernetes. `archives` limits only the pods of a namespace, through `namespace`: a user who has the manifest has the keys as well.
+ * The part of a spec that is needed to open a store. Credentials are passed separately. `podTemplate`,
+ * `inheritedMetadata` and `earlierArchives` concern only Kubernetes. `archives` limits only the pods of a namespace,
+ * through `namespace`: a user who has the manifest has the keys as well.
  */
 export function plainSpec({
   archives: _,

@@ -13,8 +13,8 @@ export const silence = 'no byte came or went for too long';
 export const sliceSize = 64 * 1024;
 
 /**
- * Splits a body into slices. Over TLS, a buffer counts as sent only when all of it has gone, so a slow connection would look like a dead
- * one.
+ * Splits a body into slices. Over TLS, a buffer counts as sent only when all of it has gone, so a slow connection would
+ * look like a dead one.
  */
 export function* slices(body: readonly Uint8Array[]): Generator<Uint8Array> {
   for (const bytes of body)

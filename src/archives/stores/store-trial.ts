@@ -1,6 +1,6 @@
 /**
- * Finds out how a server behaves, with every kind of request that a save makes. Some servers are only nearly S3, and say nothing of it.
- * Locks are not tried, since a locked object could not be removed.
+ * Finds out how a server behaves, with every kind of request that a save makes. Some servers are only nearly S3, and
+ * say nothing of it. Locks are not tried, since a locked object could not be removed.
  */
 import { addAbortListener } from 'node:events';
 import { Readable } from 'node:stream';

@@ -1,10 +1,10 @@
 /**
- * A store for archives. A key is a path of names that are separated by `/`. An object is there whole or not at all: a put that fails or is
- * aborted changes nothing under the key.
+ * A store for archives. A key is a path of names that are separated by `/`. An object is there whole or not at all: a
+ * put that fails or is aborted changes nothing under the key.
  *
- * `get` and `head` also accept a key as the bucket or the volume lists it, with the store's own prefix or folder in front. They return the
- * store's key. If both meanings have an object, the store's key wins. `put` and `delete` accept only the store's key: otherwise, a repeated
- * deletion could delete another object.
+ * `get` and `head` also accept a key as the bucket or the volume lists it, with the store's own prefix or folder in
+ * front. They return the store's key. If both meanings have an object, the store's key wins. `put` and `delete` accept
+ * only the store's key: otherwise, a repeated deletion could delete another object.
  */
 
 import type { AsWritten } from '../../api/schema.ts';
@@ -18,8 +18,8 @@ export interface StoredObject {
   /** When it was written, by the store's clock. Only `list` says it. */
   readonly modifiedAt?: Date;
   /**
-   * It cannot be read until it is thawed, as in Glacier. `head` knows that. `list` also says it of objects that only may be cold, so ask
-   * `head` or read the object before you pass over it.
+   * It cannot be read until it is thawed, as in Glacier. `head` knows that. `list` also says it of objects that only
+   * may be cold, so ask `head` or read the object before you pass over it.
    */
   readonly isCold?: boolean;
 }
@@ -31,7 +31,9 @@ export interface StoreCallOptions {
 export interface PutOptions extends StoreCallOptions {
   /** Bytes, an upper estimate: lets a store choose its part size. */
   readonly sizeHint?: number;
-  /** The object cannot be deleted or replaced before this time. Throws `STORE_NOT_LOCKABLE` if the store has no locks. */
+  /**
+   * The object cannot be deleted or replaced before this time. Throws `STORE_NOT_LOCKABLE` if the store has no locks.
+   */
   readonly lockUntil?: Date;
   /** Throws `STORE_KEY_TAKEN` if there is an object. Servers that do not know this condition replace it. */
   readonly isNew?: boolean;
@@ -41,12 +43,18 @@ export interface PutOptions extends StoreCallOptions {
 export interface ListOptions extends StoreCallOptions {
   /** Keys up to this one are not needed. */
   readonly after?: string | undefined;
-  /** Of each folder right below the prefix, only the name is needed. It comes as a key that ends with a slash, in no particular order. */
+  /**
+   * Of each folder right below the prefix, only the name is needed. It comes as a key that ends with a slash, in no
+   * particular order.
+   */
   readonly isShallow?: boolean;
 }
 
 export interface CheckOptions extends StoreCallOptions {
-  /** For callers that are about to write archives: a volume must be empty or hold archives, so that other programs' data stay alone. */
+  /**
+   * For callers that are about to write archives: a volume must be empty or hold archives, so that other programs' data
+   * stay alone.
+   */
   readonly first?: boolean;
   /** Also writes a test file to a volume: only that shows whether it is writable. */
   readonly write?: boolean;
@@ -66,7 +74,8 @@ export interface Store {
   /** Replaces what is under `key`, unless it is to be new. */
   put(key: string, source: AsyncIterable<Uint8Array>, options?: PutOptions): Promise<StoredObject>;
   /**
-   * Throws `STORE_KEY_MISSING` if there is no object. `range` is in bytes, `end` inclusive as in HTTP. The returned `key` is the store's.
+   * Throws `STORE_KEY_MISSING` if there is no object. `range` is in bytes, `end` inclusive as in HTTP. The returned
+   * `key` is the store's.
    */
   get(
     key: string,
@@ -76,18 +85,22 @@ export interface Store {
   readings(key: string): readonly string[];
   /** Undefined if there is no such object. To delete an object that a user named, get the store's key here first. */
   head(key: string, options?: StoreCallOptions): Promise<StoredObject | undefined>;
-  /** Every object whose key begins with `prefix`, in the order of the keys' bytes. Directory buckets of S3 have no order. */
+  /**
+   * Every object whose key begins with `prefix`, in the order of the keys' bytes. Directory buckets of S3 have no
+   * order.
+   */
   list(prefix: string, options?: ListOptions): AsyncIterable<StoredObject>;
   /** No error when there is none. */
   delete(key: string, options?: StoreCallOptions): Promise<void>;
   /**
-   * Call it after a `put` with `lockUntil` whose result was lost. If the store says that it does not lock the archive, this deletes it and
-   * throws `STORE_NOT_LOCKABLE`. If the credentials may not ask, the archive counts as locked, as after a `put`.
+   * Call it after a `put` with `lockUntil` whose result was lost. If the store says that it does not lock the archive,
+   * this deletes it and throws `STORE_NOT_LOCKABLE`. If the credentials may not ask, the archive counts as locked, as
+   * after a `put`.
    */
   confirmLock(key: string, options?: StoreCallOptions): Promise<void>;
   /**
-   * Throws a StoreError unless the bucket or folder exists and can be used. Its message says what to do. Resolves to messages about what
-   * will not work in spite of that.
+   * Throws a StoreError unless the bucket or folder exists and can be used. Its message says what to do. Resolves to
+   * messages about what will not work in spite of that.
    */
   check(options?: CheckOptions): Promise<readonly string[]>;
   /** Why the server is silent, if that is the lookup, the connection or TLS. A volume has no server. */
@@ -151,7 +164,10 @@ export interface StoreErrorOptions {
   readonly lacksRight?: boolean;
   /** The server asked to be left alone for at least this long, which may be zero. */
   readonly retryAfterMs?: number | undefined;
-  /** Of `STORE_UNREACHABLE`: waiting does not help, as with a name that does not exist or a certificate that is not trusted. */
+  /**
+   * Of `STORE_UNREACHABLE`: waiting does not help, as with a name that does not exist or a certificate that is not
+   * trusted.
+   */
   readonly lasting?: boolean;
   /** The server's own code and text. The error's message also has names that users chose. */
   readonly serverMessage?: string;

@@ -1,4 +1,7 @@
-/** Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow with their number. */
+/**
+ * Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow
+ * with their number.
+ */
 
 import { DAY_MS } from '../../base/time-units.ts';
 import { type ArchiveFacts, isKeyOfFacts, readFactsOfKey } from './archive-facts.ts';
@@ -117,8 +120,8 @@ export function parseStoredArchive(object: StoredObject): StoredArchive | undefi
 const first = Date.parse('2020-01-01T00:00:00Z');
 
 /**
- * The time in the name of a policy's snapshot, in minutes. Undefined if there is none. It is better than the store's own time: after a
- * store was copied or restored from a backup, all its archives seem to be of that day.
+ * The time in the name of a policy's snapshot, in minutes. Undefined if there is none. It is better than the store's
+ * own time: after a store was copied or restored from a backup, all its archives seem to be of that day.
  */
 export function dueAt(snapshot: string, modifiedAt = new Date()): Date | undefined {
   const minutes = /-(\d{8,9})$/.exec(snapshot)?.[1];
@@ -140,7 +143,9 @@ export interface KnownArchive {
   readonly writtenBytes?: number | undefined;
 }
 
-/** Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed. */
+/**
+ * Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed.
+ */
 export async function* withFacts(
   store: Store,
   archives: readonly StoredArchive[],

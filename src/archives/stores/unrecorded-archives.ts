@@ -1,4 +1,6 @@
-/** Sums up the archives that have no RaftSnapshot: it was deleted, or an earlier or another Kubernetes cluster has it. */
+/**
+ * Sums up the archives that have no RaftSnapshot: it was deleted, or an earlier or another Kubernetes cluster has it.
+ */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { count, text, time } from '../../api/schema.ts';

@@ -10,9 +10,9 @@ export interface Part {
 }
 
 /**
- * Calls `send` for each part of `size` bytes, at most `underWay` at once. Resolves with the number of all bytes when all parts are sent.
- * The last part may be shorter, or empty. If the source or a part fails, the signal that `send` got ends the other parts, and then the
- * error is thrown.
+ * Calls `send` for each part of `size` bytes, at most `underWay` at once. Resolves with the number of all bytes when
+ * all parts are sent. The last part may be shorter, or empty. If the source or a part fails, the signal that `send` got
+ * ends the other parts, and then the error is thrown.
  */
 export async function sendInParts(
   source: AsyncIterable<Uint8Array>,

@@ -8,7 +8,9 @@ const steps = 16;
 const table = new Int32Array(steps * 256);
 let isFilled = false;
 
-/** Called at the first use: a member at rest never needs the table, and V8 would spend effort on optimising these loops. */
+/**
+ * Called at the first use: a member at rest never needs the table, and V8 would spend effort on optimising these loops.
+ */
 function fillTable(): void {
   isFilled = true;
   for (let byte = 0; byte < 256; byte++) {
@@ -79,7 +81,10 @@ function product(a: number, b: number): number {
   return sum;
 }
 
-/** Joins checksums without reading the bytes again: that of `a` followed by `b` is `followed(crc32c(0, a), b.length) ^ crc32c(0, b)`. */
+/**
+ * Joins checksums without reading the bytes again: that of `a` followed by `b` is
+ * `followed(crc32c(0, a), b.length) ^ crc32c(0, b)`.
+ */
 export function followed(crc: number, bytes: number): number {
   let result = crc;
   // x to the power of 8, squared for each further bit of the length.

@@ -1,6 +1,6 @@
 /**
- * CRC-64 with the ECMA-182 polynomial, reflected, as in Go's `crc64.ECMA` and XZ. The description of a stored snapshot has
- * this checksum (HR-34).
+ * CRC-64 with the ECMA-182 polynomial, reflected, as in Go's `crc64.ECMA` and XZ. The description of a stored snapshot
+ * has this checksum (HR-34).
  */
 import { foldBy, foldedFrom } from './fold.ts';
 

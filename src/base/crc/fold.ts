@@ -1,9 +1,9 @@
 /**
  * Shortens bytes to two kilobytes that have the same CRC, several times faster than a table reads them.
  *
- * A CRC is the remainder of a division by a polynomial. Dividing by a multiple of that polynomial first does not change the remainder. If the
- * multiple has few terms, that division takes only a few XORs for each bit. A polynomial's square has the same terms with doubled exponents.
- * So after six squarings, the same XORs work on 64 bits at once.
+ * A CRC is the remainder of a division by a polynomial. Dividing by a multiple of that polynomial first does not change
+ * the remainder. If the multiple has few terms, that division takes only a few XORs for each bit. A polynomial's square
+ * has the same terms with doubled exponents. So after six squarings, the same XORs work on 64 bits at once.
  */
 
 /** Node's types leave it out, since browsers have it as well. */
@@ -19,14 +19,17 @@ const pieceBytes = 16_384;
 export const foldedFrom = 8_192;
 
 /**
- * Gets at least `foldedFrom` bytes, and the register of a reflected CRC before them. From a register of zero, the result leads to the same
- * one as these bytes. It is valid until the next call.
+ * Gets at least `foldedFrom` bytes, and the register of a reflected CRC before them. From a register of zero, the
+ * result leads to the same one as these bytes. It is valid until the next call.
  */
 export type Fold = (register: bigint, bytes: Uint8Array) => Uint8Array;
 
 /** `exponents`: the terms of a multiple of the CRC's polynomial, the highest first. */
 export function foldBy([degree, ...others]: readonly [number, ...number[]]): Fold {
-  /** How far a word reaches: it changes words up to this many bytes after it. The memory begins with the last words that were eliminated. */
+  /**
+   * How far a word reaches: it changes words up to this many bytes after it. The memory begins with the last words that
+   * were eliminated.
+   */
   const reach = degree * wordBytes;
   /** Made when it is first needed, which in most processes is never. */
   let made: Machine | undefined;

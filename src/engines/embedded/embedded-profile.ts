@@ -104,8 +104,8 @@ const logBytes = 3 << 20;
 const reserveBytes = 81 << 20;
 
 /**
- * The new data are one snapshot. A member takes writes only while it has room for another one, and for its reserve. Before that, the archive
- * is on the volume too, and so is the database in it, if it is one of etcd.
+ * The new data are one snapshot. A member takes writes only while it has room for another one, and for its reserve.
+ * Before that, the archive is on the volume too, and so is the database in it, if it is one of etcd.
  */
 function bytesToRenew(sizeBytes: number, fromArchive: boolean): number {
   return logBytes + Math.max(2 * sizeBytes + reserveBytes, fromArchive ? 3 * sizeBytes : 0);
@@ -132,7 +132,8 @@ function member(input: MemberInput): MemberParts {
         podName,
         fromConfig('RAFTSMAN_INITIAL_CLUSTER', config, 'initial-cluster'),
         fromConfig('RAFTSMAN_INITIAL_CLUSTER_STATE', config, 'initial-cluster-state'),
-        // The log is written on these threads. Node's usual 4 are enough, but a changed template would replace every member.
+        // The log is written on these threads. Node's usual 4 are enough, but a changed template would replace every
+        // member.
         { name: 'UV_THREADPOOL_SIZE', value: '8' },
         ...hashedLineageEnv(input),
       ],

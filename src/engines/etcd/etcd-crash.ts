@@ -1,4 +1,4 @@
-/** Reads why etcd, or a container that runs before it, ended. Pure. */
+/** Reads why etcd, or a container that runs before it, ended. */
 import { lastLine } from '../last-log-line.ts';
 import type { Crash } from '../profile.ts';
 import { blameMount } from '../read-only-crash.ts';
@@ -16,10 +16,16 @@ const removed = new Set([
 ]);
 /** A member without a log wants to begin the cluster, and the others know that it has run before. */
 const startedBefore = /^discovery failed: member [0-9a-f]+ has already been bootstrapped$/;
-/** Messages about a log or a database that cannot be read. They count only where they are the reason why the process ended. */
+/**
+ * Messages about a log or a database that cannot be read. They count only where they are the reason why the process
+ * ended.
+ */
 const corrupt =
   /crc mismatch|was the raft log corrupted|failed to (open|read|load) (the )?WAL|cannot be repaired|\bwal: |\bwalpb: |\bsnap: |failed to recover (v3 )?(backend|database)|invalid (database|freelist page)|checksum error|file size too small|version mismatch|failed to get all reachable pages|page \d+ already freed|self identifies as|data inconsistency|cannot use none as id|failed to unmarshal mvccpb\.KeyValue/i;
-/** Lines of Go's stack traces. A trace is longer than what the kubelet keeps of a log, so the reason above it may be missing. */
+/**
+ * Lines of Go's stack traces. A trace is longer than what the kubelet keeps of a log, so the reason above it may be
+ * missing.
+ */
 const stack = /^\t\S+\.go:\d+|^created by |^goroutine \d+ /;
 /** Reasons why the same calls fail although the data are good. */
 const passing =
@@ -27,7 +33,8 @@ const passing =
 
 export function crash(message: string | undefined, exitCode?: number): Crash {
   const found = blameMount(readCrash(message));
-  // A removed member logs so much while it stops that the kubelet keeps no word of the removal. Its status is 0, unless a listener fails first.
+  // A removed member logs so much while it stops that the kubelet keeps no word of the removal. Its status is 0, unless
+  // a listener fails first.
   const hasStopped = exitCode === 0 || found.text.startsWith('listener failed: ');
   return hasStopped && found.verdict === undefined ? { ...found, mayBeRemoved: true } : found;
 }
@@ -55,8 +62,8 @@ function readCrash(message: string | undefined): Crash {
 }
 
 /**
- * The message without what etcd quotes. etcd puts values of flags in quotation marks, and paths and addresses between the call that failed
- * and the system's reason: `open /path: no such file or directory`.
+ * The message without what etcd quotes. etcd puts values of flags in quotation marks, and paths and addresses between
+ * the call that failed and the system's reason: `open /path: no such file or directory`.
  */
 function withoutQuotes(text: string): string {
   return text

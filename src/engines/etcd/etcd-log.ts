@@ -1,4 +1,4 @@
-/** How much log an etcd member keeps. etcd limits it by the number of entries, whatever their size. Pure. */
+/** How much log an etcd member keeps. etcd limits it by the number of entries, whatever their size. */
 import { defaultLog, type NewClusterSpec, quotaOf } from '../../api/cluster.ts';
 
 type Spec = Pick<NewClusterSpec, 'engine' | 'log'>;

@@ -1,11 +1,14 @@
-/** Which flags `etcd --help` lists, by minor version. Pure. */
+/** Which flags `etcd --help` lists, by minor version. */
 import { nearest } from '../../base/did-you-mean.ts';
 import { compareVersions, parseVersion, type Version } from '../versions.ts';
 import { isBefore, minorOf, newestOf } from './releases.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
-/** Flags of all minor versions from 3.5 to 3.7. Those that the operator sets itself are missing: they are refused earlier. */
+/**
+ * Flags of all minor versions from 3.5 to 3.7. Those that the operator sets itself are missing: they are refused
+ * earlier.
+ */
 const always = new Set(
   words(`
     auth-token auth-token-ttl auto-compaction-mode auto-compaction-retention backend-batch-interval backend-batch-limit
@@ -118,7 +121,10 @@ function nameIn(name: string, value: string, version: Version, given = ''): Targ
   return same;
 }
 
-/** One sentence for each flag and feature that etcd's own build of this version does not know. Its members would not start. */
+/**
+ * One sentence for each flag and feature that etcd's own build of this version does not know. Its members would not
+ * start.
+ */
 export function unknownIn(flags: EtcdFlags, version: Version): string[] {
   const newest = newestOf(version);
   // A later release may have flags that this table cannot know of.

@@ -1,4 +1,4 @@
-/** What is known of etcd's releases. All code that depends on a version looks it up here. Pure. */
+/** What is known of etcd's releases. All code that depends on a version looks it up here. */
 import type { VersionChange } from '../profile.ts';
 import { compareVersions, invalidVersion, parseVersion, type Version, versionText } from '../versions.ts';
 
@@ -13,10 +13,10 @@ interface Minor {
 const minors: readonly Minor[] = [
   { newest: '3.5.37', after: '3.4.0' },
   /**
-   * 3.5.26 is the first release whose member list 3.6 can take over. Every member here was a learner once, and members are removed. Where
-   * 3.6 reads the list, a promotion may be missing up to 3.5.19, and a removal up to 3.5.25: voters come back as learners, and removed
-   * members come back at all (etcd issues 19557 and 20793; etcd's blog of 2025-12-21, "Avoiding Zombie Cluster Members"). Since 3.5.26 etcd
-   * repairs the list when it starts.
+   * 3.5.26 is the first release whose member list 3.6 can take over. Every member here was a learner once, and members
+   * are removed. Where 3.6 reads the list, a promotion may be missing up to 3.5.19, and a removal up to 3.5.25: voters
+   * come back as learners, and removed members come back at all (etcd issues 19557 and 20793; etcd's blog of
+   * 2025-12-21, "Avoiding Zombie Cluster Members"). Since 3.5.26 etcd repairs the list when it starts.
    */
   { newest: '3.6.18', after: '3.5.26' },
   // By etcd's upgrade guide for 3.7.
@@ -24,8 +24,8 @@ const minors: readonly Minor[] = [
 ];
 
 /**
- * The oldest release that members may run. It also has every flag and page that the operator uses. By CHANGELOG-3.5: etcdutl's
- * --bump-revision since 3.5.10 (PR 16165), /livez and /readyz since 3.5.11 (PR 17039). By its source alone:
+ * The oldest release that members may run. It also has every flag and page that the operator uses. By CHANGELOG-3.5:
+ * etcdutl's --bump-revision since 3.5.10 (PR 16165), /livez and /readyz since 3.5.11 (PR 17039). By its source alone:
  * --experimental-snapshot-catchup-entries since 3.5.14 (PR 17808).
  */
 const oldest = minors[1]!.after;
@@ -41,8 +41,8 @@ interface KnownFault {
   /** For each minor version with the fault, the first release that fixes it. Older minor versions are never fixed. */
   readonly mended: readonly [string, ...string[]];
   /**
-   * stops: a member may never start again, so that no member is updated to such a release. damages: it may damage data. users: it matters
-   * only where users are on.
+   * stops: a member may never start again, so that no member is updated to such a release. damages: it may damage data.
+   * users: it matters only where users are on.
    */
   readonly kind: 'stops' | 'damages' | 'users';
 }
@@ -87,7 +87,8 @@ const faults: readonly KnownFault[] = [
     kind: 'users',
   },
   {
-    // By the sources (mkGteRange): an empty range_end in a request counted as one key for permissions, and as an open range for the read.
+    // By the sources (mkGteRange): an empty range_end in a request counted as one key for permissions, and as an open
+    // range for the read.
     what: 'where users are on, one who may read a single key can read all keys after it',
     mended: ['3.5.37', '3.6.18', '3.7.5'],
     kind: 'users',
@@ -128,7 +129,10 @@ export function newestOf(version: Version): string | undefined {
   return minors.find(({ newest }) => compareMinors(parseVersion(newest)!, version) === 0)?.newest;
 }
 
-/** The first release from which members can be updated to this minor version. Undefined for an unknown one: any release may be. */
+/**
+ * The first release from which members can be updated to this minor version. Undefined for an unknown one: any release
+ * may be.
+ */
 function firstBefore(version: Version): string | undefined {
   return minors.find(({ newest }) => compareMinors(parseVersion(newest)!, version) === 0)?.after;
 }
@@ -158,10 +162,10 @@ export function restoredVersion(archived: string): string | undefined {
 }
 
 /**
- * Why members of version `target` cannot use data of members of version `archived`. By etcd's source (storage/schema), each version since
- * 3.6 can convert the data of all older versions, but of no newer one. 3.5 does not check this, and the version after it does. An update
- * must not skip a minor version: members of both versions run together, and the new one reads the old one's log. Neither is so after a
- * restore, which may skip one.
+ * Why members of version `target` cannot use data of members of version `archived`. By etcd's source (storage/schema),
+ * each version since 3.6 can convert the data of all older versions, but of no newer one. 3.5 does not check this, and
+ * the version after it does. An update must not skip a minor version: members of both versions run together, and the
+ * new one reads the old one's log. Neither is so after a restore, which may skip one.
  */
 export function cannotRestore(archived: string, target: string): string | undefined {
   const from = parseVersion(archived);
@@ -178,10 +182,15 @@ export function cannotRestore(archived: string, target: string): string | undefi
   return `the archive is of etcd ${archived}, and ${why}: set engine.version to ${readable}, or restore an archive of etcd ${minorOf(to)}`;
 }
 
-/** Since this version, members can convert their data to the format of the previous minor version: `etcdctl downgrade`. */
+/**
+ * Since this version, members can convert their data to the format of the previous minor version: `etcdctl downgrade`.
+ */
 const firstThatGoesBack = '3.6.0';
 
-/** Whether members can change from one version to another, by etcd's own rules. `running`: the versions that members run now. */
+/**
+ * Whether members can change from one version to another, by etcd's own rules. `running`: the versions that members run
+ * now.
+ */
 export function versionChange(from: string, to: string, running: readonly string[] = [from]): VersionChange {
   const refuse = (reason: string): VersionChange => ({ kind: 'refused', reason });
   const wrong = invalidVersion(to);

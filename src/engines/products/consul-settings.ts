@@ -1,4 +1,7 @@
-/** Settings that only newer versions of Consul have. It refuses to start with one that it does not know, so it is asked first. */
+/**
+ * Settings that only newer versions of Consul have. It refuses to start with one that it does not know, so it is asked
+ * first.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { EngineError } from '../../base/engine-error.ts';

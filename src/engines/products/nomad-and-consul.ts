@@ -10,7 +10,7 @@ const both: Pick<Dialect, 'stateOf' | 'autopilot' | 'knows'> = {
     return {
       role: 'Follower',
       leader,
-      peers: Array.isArray(peers) ? peers.flatMap((one) => textIn(one, 253) ?? []) : [],
+      peers: Array.isArray(peers) ? peers.flatMap((peer) => textIn(peer, 253) ?? []) : [],
     };
   },
 

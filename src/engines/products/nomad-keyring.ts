@@ -1,4 +1,6 @@
-/** Whether Nomad can use the root keys of an archive that it has taken. It takes one without a word even if it cannot. */
+/**
+ * Whether Nomad can use the root keys of an archive that it has taken. It takes one without a word even if it cannot.
+ */
 import type { Keyring } from '../../archives/format/types.ts';
 import { type Connections, objectIn } from './connections.ts';
 
@@ -24,4 +26,6 @@ export async function askAboutKeyring(
 
 /** As in a configuration, such as `keyring "awskms"`. */
 export const describeKms = (kms: readonly string[]): string =>
-  kms.map((one) => one.replace(/^([^.]*)/, 'keyring "$1"').replace(/\.(.+)/, ' with name = "$1"')).join(' and ');
+  kms
+    .map((provider) => provider.replace(/^([^.]*)/, 'keyring "$1"').replace(/\.(.+)/, ' with name = "$1"'))
+    .join(' and ');

@@ -1,6 +1,6 @@
 /**
- * Vault, Nomad and Consul are products: engines whose servers the operator never runs, and which send and take whole archives over HTTP.
- * This is what has to be known about one of them. `servers.ts` does all that they have in common.
+ * Vault, Nomad and Consul are products: engines whose servers the operator never runs, and which send and take whole
+ * archives over HTTP. This is what has to be known about one of them. `servers.ts` does all that they have in common.
  */
 import type { Reply } from './connections.ts';
 
@@ -42,7 +42,10 @@ interface Standbys {
 
 /** What any client can find out from one server. */
 export interface ServerState {
-  /** Leader, Follower: it serves. Nomad and Consul pass every request on to their leader, so all their servers count as followers. */
+  /**
+   * Leader, Follower: it serves. Nomad and Consul pass every request on to their leader, so all their servers count as
+   * followers.
+   */
   readonly role: 'Leader' | 'Follower' | 'Sealed' | 'Uninitialized' | 'NoLeader';
   /** Of a sealed Vault: it has noted on its disk that it is no member any more. */
   readonly isRemoved?: boolean;

@@ -1,4 +1,6 @@
-/** The archive that the leader of a product sends. It counts only if it is whole, and as new as the cluster has said. */
+/**
+ * The archive that the leader of a product sends. It counts only if it is whole, and as new as the cluster has said.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type PassingOptions, passArchive } from '../../archives/format/passing.ts';
 import { ArchiveError, type ArchiveSummary, type ArchiveWriting } from '../../archives/format/types.ts';

@@ -1,4 +1,6 @@
-/** The servers of one cluster of Vault, Nomad or Consul: how they are, and the requests that only their leader answers. */
+/**
+ * The servers of one cluster of Vault, Nomad or Consul: how they are, and the requests that only their leader answers.
+ */
 import { isIP } from 'node:net';
 import type { Product } from '../../api/external.ts';
 import type { EngineError, NotAllowedError } from '../../base/engine-error.ts';
@@ -153,7 +155,9 @@ export class Servers {
     return new Visit(this.#named, url, this.#connections, signal);
   }
 
-  /** A visit with one connection, which is its own. The caller closes it. `from`: the address that has named this one. */
+  /**
+   * A visit with one connection, which is its own. The caller closes it. `from`: the address that has named this one.
+   */
   #alone(url: string, from: string | undefined, signal: AbortSignal | undefined): Visit {
     // The Helm chart lets servers name each other by the addresses of their pods, which their certificates do not have.
     const known = hostOf(new URL(from ?? url));
@@ -161,7 +165,10 @@ export class Servers {
     return new Visit(this.#named, url, new Connections(tls, { ...this.#named, keepAlive: true }), signal);
   }
 
-  /** Why the address that a standby names is not used. The token must not travel in the clear, nor to a program beside this one. */
+  /**
+   * Why the address that a standby names is not used. The token must not travel in the clear, nor to a program beside
+   * this one.
+   */
   #forbid(from: string, to: string): string | undefined {
     const { redirectsDisabledBy: variable } = this.#named;
     if (variable !== undefined) return `${variable} forbids it`;

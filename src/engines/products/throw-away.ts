@@ -1,9 +1,9 @@
 /**
- * Starts a server of a product that takes an archive, to prove that it can be restored. The server listens on the loopback address only,
- * and ends with this process.
+ * Starts a server of a product that takes an archive, to prove that it can be restored. The server listens on the
+ * loopback address only, and ends with this process.
  *
- * A Vault that leads with real data acts on them: it revokes leases, and rotates the passwords of real databases. So this one never leads
- * once it is unsealed. It is told that there is a second server, which does not exist.
+ * A Vault that leads with real data acts on them: it revokes leases, and rotates the passwords of real databases. So
+ * this one never leads once it is unsealed. It is told that there is a second server, which does not exist.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,11 +34,17 @@ export interface Trial {
   readonly archive: NonNullable<ProductRequest['archive']>;
   /** A server that the archive names. Vault seals itself if its data do not know it. */
   readonly serverId: string;
-  /** For Vault: its unseal keys, or the file with the `seal` block of its auto-unseal. For Nomad: the file with its `keyring` blocks. */
+  /**
+   * For Vault: its unseal keys, or the file with the `seal` block of its auto-unseal. For Nomad: the file with its
+   * `keyring` blocks.
+   */
   readonly unseal?: { readonly keys: readonly string[] } | { readonly sealFile: string } | undefined;
   /** For Nomad: the root keys in the archive. */
   readonly keyring?: Keyring | undefined;
-  /** Returns the function that gets each entry that the server has afterwards. It is called again if they are read again. */
+  /**
+   * Returns the function that gets each entry that the server has afterwards. It is called again if they are read
+   * again.
+   */
   reading(): (entry: ProductEntry) => void;
   readonly signal: AbortSignal;
 }
@@ -113,7 +119,7 @@ async function tryPlain(trial: Trial, server: ThrowAway): Promise<RestoreTestRes
   const kms = unseal && 'sealFile' in unseal ? [unseal.sealFile] : [];
   const further = product === 'Nomad' ? kms : await writeNewerSettings(trial, server, file);
   const flag = product === 'Nomad' ? '-config' : '-config-file';
-  await server.start(['agent', ...[file, ...further].flatMap((one) => [flag, one])]);
+  await server.start(['agent', ...[file, ...further].flatMap((path) => [flag, path])]);
   const state = await server.as([], async (servers) => {
     await server.until('to lead', START_MS, async () => serves((await servers.states(signal))[0]?.state));
     await servers.restore(archive, false, signal);

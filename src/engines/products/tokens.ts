@@ -27,8 +27,8 @@ export class Tokens {
   }
 
   /**
-   * That of the first identity that the servers accept. A restore changes which one that is: it brings back the tokens of the archive's
-   * day, and no others. Undefined without an identity.
+   * That of the first identity that the servers accept. A restore changes which one that is: it brings back the tokens
+   * of the archive's day, and no others. Undefined without an identity.
    */
   async get(calls: Calls): Promise<string | undefined> {
     for (const identity of this.#cached ? [] : this.#identities) {

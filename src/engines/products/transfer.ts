@@ -1,8 +1,8 @@
 /**
  * Sends one request for an archive, or with one, to the leader. Nomad and Consul pass it on to their leader themselves.
  *
- * A standby of OpenBao answers such a request itself: it sends its own data, however old, and seals itself on a restore. So only a server
- * that has just said `is_self` gets the request, over the connection on which it said so.
+ * A standby of OpenBao answers such a request itself: it sends its own data, however old, and seals itself on a
+ * restore. So only a server that has just said `is_self` gets the request, over the connection on which it said so.
  */
 import type { IncomingMessage } from 'node:http';
 import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
@@ -50,11 +50,17 @@ export interface TransferRequest extends Pick<ProductRequest, 'method' | 'archiv
 
 /** Nomad and Consul write the whole archive to their disk before they send a byte, and apply one before they answer. */
 const ARCHIVE_MS = 900_000;
-/** Behind a load balancer, each try may reach another server. One of five is missed in all of them once in a thousand times. */
+/**
+ * Behind a load balancer, each try may reach another server. One of five is missed in all of them once in a thousand
+ * times.
+ */
 const ROUNDS = 31;
 /** Nomad without a leader takes five seconds to say so, in each round. */
 const ELECTION_MS = 15_000;
-/** A proxy may pick a server for each request of one connection. With two servers, one answers all 20 once in a million times. */
+/**
+ * A proxy may pick a server for each request of one connection. With two servers, one answers all 20 once in a million
+ * times.
+ */
 const QUESTIONS = 20;
 
 export class Transfer {
@@ -141,8 +147,8 @@ export class Transfer {
   }
 
   /**
-   * A proxy that takes its servers in turn never gives the question and the request to the same one. Where standbys are seen to redirect,
-   * the request does no harm at any of them.
+   * A proxy that takes its servers in turn never gives the question and the request to the same one. Where standbys are
+   * seen to redirect, the request does no harm at any of them.
    */
   async #tryUntilActive(visit: Visit, state: ServerState): Promise<FromLeader | undefined> {
     const { standbys } = dialects[this.#way.named.product];

@@ -1,4 +1,4 @@
-/** What keeps the servers of a product from serving us, and what helps. Pure. */
+/** What keeps the servers of a product from serving us, and what helps. */
 import type { Product } from '../../api/external.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import {

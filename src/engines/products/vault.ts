@@ -33,7 +33,8 @@ export const vault: Dialect = {
     if (health['replication_dr_mode'] === 'secondary') return { role: 'NoLeader', unfit: secondary };
     const answer = await askLeader(call);
     const isActive = answer['is_self'] === true;
-    // A listener with redact_addresses leaves the addresses out here, but not in a redirect. OpenBao has no such setting.
+    // A listener with redact_addresses leaves the addresses out here, but not in a redirect. OpenBao has no such
+    // setting.
     const leaderUrl =
       textIn(answer['leader_address'], 512) ?? (isActive || known.isOpenBao ? undefined : await findRedirect(call));
     const leader = textIn(answer['leader_cluster_address'], 512) ?? leaderUrl;
@@ -67,7 +68,9 @@ export const vault: Dialect = {
   async may(call, right) {
     const [path, capability] = rights[right];
     const { capabilities } = objectIn((await call('POST', 'sys/capabilities-self', { paths: [path] })).json);
-    return Array.isArray(capabilities) ? capabilities.some((one) => one === 'root' || one === capability) : undefined;
+    return Array.isArray(capabilities)
+      ? capabilities.some((other) => other === 'root' || other === capability)
+      : undefined;
   },
 };
 

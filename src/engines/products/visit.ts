@@ -1,4 +1,7 @@
-/** Requests to one address of a product, one after the other. They share a connection for as long as the other side keeps it. */
+/**
+ * Requests to one address of a product, one after the other. They share a connection for as long as the other side
+ * keeps it.
+ */
 import type { IncomingMessage } from 'node:http';
 import type { Product } from '../../api/external.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -50,7 +53,7 @@ export class Visit {
 
   constructor(named: ServersNamed, url: string, connections: Connections, signal: AbortSignal | undefined) {
     // Callers may know only the origin of an address that was given with a path.
-    this.url = named.urls.includes(url) ? url : (named.urls.find((one) => new URL(one).origin === url) ?? url);
+    this.url = named.urls.includes(url) ? url : (named.urls.find((other) => new URL(other).origin === url) ?? url);
     this.connections = connections;
     this.#named = named;
     this.#signal = signal;

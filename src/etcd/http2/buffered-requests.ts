@@ -1,6 +1,7 @@
 /**
- * Limits the memory for requests that are incomplete or wait for their turn, over all connections. Beyond the limit, the requests that have
- * waited longest are ended. If new ones were refused instead, a few stalled clients would keep all others out.
+ * Limits the memory for requests that are incomplete or wait for their turn, over all connections. Beyond the limit,
+ * the requests that have waited longest are ended. If new ones were refused instead, a few stalled clients would keep
+ * all others out.
  */
 
 export interface Holder {

@@ -1,7 +1,7 @@
 /**
- * Keeps large messages from causing one garbage collection after the other. They make few objects, so V8 plans for a heap that hardly
- * grows. But it counts their buffers as growth, and then walks all keys for every 8 MiB. So the heap may grow more while they last.
- * V8 still collects after 64 MiB of new buffers, which bounds the memory.
+ * Keeps large messages from causing one garbage collection after the other. They make few objects, so V8 plans for a
+ * heap that hardly grows. But it counts their buffers as growth, and then walks all keys for every 8 MiB. So the heap
+ * may grow more while they last. V8 still collects after 64 MiB of new buffers, which bounds the memory.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
@@ -10,7 +10,10 @@ const LARGE_BYTES = 262_144;
 const BULK_BYTES = 8 << 20;
 const PERIOD_MS = 2_000;
 const BULK_BUFFER_BYTES = 64 << 20;
-/** A large heap would get less room than V8 gives it under writes, so it is left alone. V8 itself never allows more than the upper bound. */
+/**
+ * A large heap would get less room than V8 gives it under writes, so it is left alone. V8 itself never allows more than
+ * the upper bound.
+ */
 const MIN_PERCENT = 50;
 const MAX_PERCENT = 300;
 

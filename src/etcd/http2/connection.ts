@@ -1,4 +1,7 @@
-/** The server's side of an HTTP/2 connection (RFC 9113). Turns frames into requests, and closes connections that break the protocol. */
+/**
+ * The server's side of an HTTP/2 connection (RFC 9113). Turns frames into requests, and closes connections that break
+ * the protocol.
+ */
 import type { Socket } from 'node:net';
 import { FrameWriter } from './frame-writer.ts';
 import {
@@ -29,11 +32,13 @@ const maxHeaderListSize = 64 * 1024;
 const minStreamWindow = 256 * 1024;
 const minConnectionWindow = 8 * 1024 * 1024;
 /**
- * How many cancelled requests may still be running on the member, together with answers that wait because the client does not read. Beyond
- * that, new streams get REFUSED_STREAM, and the client can send them to another member.
+ * How many cancelled requests may still be running on the member, together with answers that wait because the client
+ * does not read. Beyond that, new streams get REFUSED_STREAM, and the client can send them to another member.
  */
 const maxAbandoned = 10_000;
-/** How many useless frames in a row a client may send. While it does not read, frames that need an answer count as well. */
+/**
+ * How many useless frames in a row a client may send. While it does not read, frames that need an answer count as well.
+ */
 const maxFlood = 10_000;
 /** How many closed streams the connection remembers. Late frames for them are no errors. */
 const closedStreamsKept = 256;
@@ -76,13 +81,16 @@ export class Http2Connection implements StreamConnection {
   readonly #decoder = new RequestDecoder(maxHeaderListSize);
   readonly #streams = new Map<number, Http2Stream>();
   /**
-   * The ids of the last streams that were closed. A negative one was closed before the client had finished its request, so more frames may
-   * come.
+   * The ids of the last streams that were closed. A negative one was closed before the client had finished its request,
+   * so more frames may come.
    */
   readonly #closedStreams = new Int32Array(closedStreamsKept);
   #closedCount = 0;
   #lastStreamId = 0;
-  /** GOAWAY tells the client this id. Requests with a higher one were not processed, and the client can repeat them elsewhere. */
+  /**
+   * GOAWAY tells the client this id. Requests with a higher one were not processed, and the client can repeat them
+   * elsewhere.
+   */
   #lastProcessedStreamId = 0;
   #headerBlock: HeaderBlock | undefined;
   readonly #fullReceiveWindow: number;
@@ -157,8 +165,8 @@ export class Http2Connection implements StreamConnection {
   destroy(code: ErrorCode, reason: string): void {
     this.#sendGoaway(code, reason);
     this.writer.buffer.flush();
-    // Bytes that still arrive are read and discarded. If they were left unread, the kernel would reset the connection, and the client might
-    // lose the GOAWAY frame.
+    // Bytes that still arrive are read and discarded. If they were left unread, the kernel would reset the connection,
+    // and the client might lose the GOAWAY frame.
     this.socket.end();
     setTimeout(() => this.socket.destroy(), lingerMs).unref();
     this.#abortStreams();

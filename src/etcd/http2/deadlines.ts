@@ -1,4 +1,7 @@
-/** The deadlines of calls. Most calls are answered long before, so they share a timer: one for each would cost more than the call. */
+/**
+ * The deadlines of calls. Most calls are answered long before, so they share a timer: one for each would cost more than
+ * the call.
+ */
 
 const tickMs = 50;
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };

@@ -133,7 +133,8 @@ export class FrameReader {
       const missing = this.#wantedBytes - this.#bufferedBytes;
       this.#buffered.push(chunk);
       this.#bufferedBytes += chunk.length;
-      // Joined only when there is enough to read. Otherwise a client that sends single bytes would cause a copy for each.
+      // Joined only when there is enough to read. Otherwise a client that sends single bytes would cause a copy for
+      // each.
       if (chunk.length < missing) return;
       const joined = Buffer.concat(this.#buffered, this.#wantedBytes);
       this.#buffered = [];

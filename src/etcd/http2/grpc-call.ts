@@ -160,7 +160,10 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
     this.hold();
   }
 
-  /** Counts the bytes of requests that are incomplete or wait for their turn. The call fails when its connection holds too many. */
+  /**
+   * Counts the bytes of requests that are incomplete or wait for their turn. The call fails when its connection holds
+   * too many.
+   */
   protected hold(): void {
     const bytes = this.reader.bufferedBytes + this.waitingBytes;
     if (this.#isEnded || bytes === this.#bufferedBytes) return;

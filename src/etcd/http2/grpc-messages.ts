@@ -43,7 +43,10 @@ export class MessageReader {
     return this.#bufferedBytes;
   }
 
-  /** Calls `onMessage` for each message that is complete now. Throws an EtcdError for one that is malformed or too large. */
+  /**
+   * Calls `onMessage` for each message that is complete now. Throws an EtcdError for one that is malformed or too
+   * large.
+   */
   push(bytes: Buffer, onMessage: (message: Buffer) => void): void {
     this.#buffered.push(bytes);
     this.#bufferedBytes += bytes.length;

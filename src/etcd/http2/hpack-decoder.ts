@@ -25,7 +25,9 @@ export class HpackDecoder {
     return this.#table.changes;
   }
 
-  /** Undefined when the headers are too large together. The block is decoded all the same, since later ones refer to it. */
+  /**
+   * Undefined when the headers are too large together. The block is decoded all the same, since later ones refer to it.
+   */
   decode(block: Buffer): readonly Header[] | undefined {
     this.#block = block;
     this.#at = 0;

@@ -1,6 +1,6 @@
 /**
- * Encodes header blocks (HPACK, RFC 7541). The headers that every gRPC response has are added to the client's table once. From then on each
- * takes one byte.
+ * Encodes header blocks (HPACK, RFC 7541). The headers that every gRPC response has are added to the client's table
+ * once. From then on each takes one byte.
  */
 import { firstDynamicIndex as newestIndex } from './hpack-table.ts';
 
@@ -54,7 +54,7 @@ export class HpackEncoder {
   encode(fields: Fields, code?: number): Buffer {
     const status =
       code === undefined ? [] : [code === 200 ? Buffer.of(status200) : field([':status', String(code)], false)];
-    return this.#withSizeUpdate(Buffer.concat([...status, ...fields.map((one) => field(one, false))]));
+    return this.#withSizeUpdate(Buffer.concat([...status, ...fields.map((header) => field(header, false))]));
   }
 
   #withSizeUpdate(block: Buffer): Buffer {

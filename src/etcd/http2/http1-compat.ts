@@ -1,4 +1,7 @@
-/** Passes requests of browsers, curl and the like to a listener for Node's HTTP/1. Requests and responses look the same to it. */
+/**
+ * Passes requests of browsers, curl and the like to a listener for Node's HTTP/1. Requests and responses look the same
+ * to it.
+ */
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener, ServerResponse } from 'node:http';
 import { Readable, Writable } from 'node:stream';
 import type { BufferedRequests } from './buffered-requests.ts';

@@ -1,4 +1,6 @@
-/** Serves the HTTP/2 connections that server.ts has accepted: gRPC calls, and all other requests as HTTP/1 serves them. */
+/**
+ * Serves the HTTP/2 connections that server.ts has accepted: gRPC calls, and all other requests as HTTP/1 serves them.
+ */
 import type { RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Keepalive, KeepaliveMonitor, pingLimitFor } from '../keepalive.ts';

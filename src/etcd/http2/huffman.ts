@@ -1,8 +1,8 @@
 /** HPACK’s Huffman code, in which most clients write the values of headers (RFC 7541 §5.2, appendix B). */
 
 /**
- * The length in bits of each byte's code; the last one is for the end of a text. The codes follow from their lengths: shorter ones come
- * first, and those of one length are in the order of their bytes.
+ * The length in bits of each byte's code; the last one is for the end of a text. The codes follow from their lengths:
+ * shorter ones come first, and those of one length are in the order of their bytes.
  */
 const lengths = [
   [13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28],

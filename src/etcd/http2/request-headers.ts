@@ -19,7 +19,10 @@ const maxCachedBytes = 512;
 const pseudoHeaders = new Set([':method', ':scheme', ':authority', ':path']);
 /** Headers that belong to a connection of HTTP/1. HTTP/2 forbids them. */
 const connectionSpecific = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
-/** etcd reads only the first value of these. Some libraries send them twice, as Python's `etcd3` does with its token over TLS. */
+/**
+ * etcd reads only the first value of these. Some libraries send them twice, as Python's `etcd3` does with its token
+ * over TLS.
+ */
 const singleValued = new Set(['token', 'authorization', 'hasleader', 'grpc-metadata-token', 'grpc-metadata-hasleader']);
 const validName = /^[a-z0-9!#$%&'*+.^_`|~-]+$/;
 const invalidValue = /[\0\r\n]/;

@@ -22,7 +22,10 @@ export interface StreamHandler {
   onEnd(): void;
   /** The client accepts more, after `write` returned false. */
   onDrain(): void;
-  /** The client has cancelled the request, or the connection is gone, before everything was sent. Called once at most, and last. */
+  /**
+   * The client has cancelled the request, or the connection is gone, before everything was sent. Called once at most,
+   * and last.
+   */
   onAborted(): void;
 }
 
@@ -102,7 +105,10 @@ export class Http2Stream implements SendingStream {
     );
   }
 
-  /** Sends a successful gRPC response with its one message, in most cases as three frames at once. `onSent`: as for `write`. */
+  /**
+   * Sends a successful gRPC response with its one message, in most cases as three frames at once. `onSent`: as for
+   * `write`.
+   */
   sendGrpcResponse(message: Uint8Array, onSent?: () => void): void {
     if (this.#isClosed) return;
     const { writer } = this.#connection;
@@ -143,7 +149,10 @@ export class Http2Stream implements SendingStream {
     this.#writeHeaders(this.#connection.writer.hpack.grpcHeaders(), false);
   }
 
-  /** False: the bytes wait until the client accepts them, and `onDrain` is called then. `onSent` is called when they were sent. */
+  /**
+   * False: the bytes wait until the client accepts them, and `onDrain` is called then. `onSent` is called when they
+   * were sent.
+   */
   write(parts: readonly Buffer[], onSent?: () => void): boolean {
     if (this.#isClosed) return false;
     for (const [at, bytes] of parts.entries()) {

@@ -8,7 +8,10 @@ export interface StatusCall {
   readonly token: string | undefined;
   /** Called once. */
   readonly end: (outcome: Buffer | CallError) => void;
-  /** Called instead of `end` when the connection broke, or the server has not processed the call. Another connection may succeed. */
+  /**
+   * Called instead of `end` when the connection broke, or the server has not processed the call. Another connection may
+   * succeed.
+   */
   readonly retry: (error: CallError) => void;
 }
 

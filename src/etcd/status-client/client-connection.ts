@@ -109,9 +109,9 @@ export class ClientConnection {
   }
 
   cancel(call: StatusCall): void {
-    this.#pending = this.#pending?.filter((one) => one !== call);
-    for (const [id, one] of this.#calls) {
-      if (one.call !== call) continue;
+    this.#pending = this.#pending?.filter((other) => other !== call);
+    for (const [id, other] of this.#calls) {
+      if (other.call !== call) continue;
       this.#calls.delete(id);
       this.#socket.write(encodeFrame(frameType.rstStream, 0, id, uint32(errorCode.cancel)));
     }
@@ -232,12 +232,12 @@ export class ClientConnection {
       this.#socket.write(encodeFrame(frameType.windowUpdate, 0, 0, uint32(this.#consumedBytes)));
       this.#consumedBytes = 0;
     }
-    const one = this.#calls.get(id);
-    if (one === undefined) return;
-    const error = one.response.add(withoutPadding(flags, payload));
+    const pending = this.#calls.get(id);
+    if (pending === undefined) return;
+    const error = pending.response.add(withoutPadding(flags, payload));
     if (error) {
-      this.cancel(one.call);
-      one.call.end(error);
+      this.cancel(pending.call);
+      pending.call.end(error);
     } else if ((flags & flag.endStream) !== 0) this.#onEndStream(id);
   }
 
@@ -254,21 +254,21 @@ export class ClientConnection {
   }
 
   #onEndStream(id: number): void {
-    const one = this.#calls.get(id);
-    if (one) this.#finish(id, one.response.message());
+    const pending = this.#calls.get(id);
+    if (pending) this.#finish(id, pending.response.message());
   }
 
   #finish(id: number, outcome: Buffer | CallError): void {
-    const one = this.#calls.get(id);
+    const pending = this.#calls.get(id);
     this.#calls.delete(id);
-    one?.call.end(outcome);
+    pending?.call.end(outcome);
     this.#closeIfDone();
   }
 
   #retry(id: number): void {
-    const one = this.#calls.get(id);
+    const pending = this.#calls.get(id);
     this.#calls.delete(id);
-    one?.call.retry(new CallError(status.UNAVAILABLE, 'Connection dropped'));
+    pending?.call.retry(new CallError(status.UNAVAILABLE, 'Connection dropped'));
   }
 
   #onClose(): void {

@@ -5,7 +5,9 @@ import type { Header } from '../http2/hpack-table.ts';
 import { status } from '../status.ts';
 import { CallError } from './call.ts';
 
-/** The largest response that the client accepts, since the server is not trusted. Usual ones have a few hundred bytes. */
+/**
+ * The largest response that the client accepts, since the server is not trusted. Usual ones have a few hundred bytes.
+ */
 export const maxMessageBytes = 4 * 1024 * 1024;
 
 /** gRPC's status for an HTTP status. A proxy may answer instead of a gRPC server. */

@@ -1,6 +1,7 @@
 /**
- * A small gRPC client for one server, for reads that are repeated again and again, such as a member's status. gRPC's library takes 0.4 MB
- * for a connection, and several times the processor time for a call. That matters to an operator with hundreds of members.
+ * A small gRPC client for one server, for reads that are repeated again and again, such as a member's status. gRPC's
+ * library takes 0.4 MB for a connection, and several times the processor time for a call. That matters to an operator
+ * with hundreds of members.
  */
 import { connect } from 'node:net';
 import { connect as connectSecurely, type SecureContext } from 'node:tls';
@@ -18,8 +19,8 @@ export interface StatusClientOptions {
   /** The name that the server's certificate must have, if it is not the address's host. */
   readonly serverName?: string | undefined;
   /**
-   * Closes the connection when a response is late and the server has been silent for this many milliseconds. The next call then makes a new
-   * one, since a broken network path gives no sign. Default: 5000.
+   * Closes the connection when a response is late and the server has been silent for this many milliseconds. The next
+   * call then makes a new one, since a broken network path gives no sign. Default: 5000.
    */
   readonly silentMs?: number | undefined;
 }
@@ -31,8 +32,8 @@ export interface StatusCallOptions {
 }
 
 /**
- * The ALPN protocols as bytes. For a list of names, Node would give each connection a slice of a large buffer, which stays in memory as
- * long as the connection.
+ * The ALPN protocols as bytes. For a list of names, Node would give each connection a slice of a large buffer, which
+ * stays in memory as long as the connection.
  */
 const protocols = new DataView(Uint8Array.of(2, ...Buffer.from('h2')).buffer);
 
@@ -51,7 +52,10 @@ export class StatusClient {
     this.#options = options;
   }
 
-  /** Returns the same object again while the server's response stays the same. Rejects with the errors of gRPC's library. */
+  /**
+   * Returns the same object again while the server's response stays the same. Rejects with the errors of gRPC's
+   * library.
+   */
   call<Q, R>(method: MethodDefinition<Q, R>, request: Q, { deadlineMs, signal, token }: StatusCallOptions): Promise<R> {
     if (this.#isClosed) return Promise.reject(closed());
     const { silentMs = 5_000 } = this.#options;

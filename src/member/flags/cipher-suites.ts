@@ -1,4 +1,4 @@
-/** Cipher suites by their names in Go, and so in etcd. Pure. */
+/** Cipher suites by their names in Go, and so in etcd. */
 
 import { nearest } from '../../base/did-you-mean.ts';
 import { knownSuites, newestSuites } from '../../base/embedded-limits.ts';

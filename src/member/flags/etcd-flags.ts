@@ -1,6 +1,7 @@
 /**
- * Flags of etcd 3.5 to 3.7 that a member here does not need. They are known so that manifests and scripts written for etcd can start it.
- * Most are accepted, and the log says why they have no effect. A few would change what is promised: those are refused.
+ * Flags of etcd 3.5 to 3.7 that a member here does not need. They are known so that manifests and scripts written for
+ * etcd can start it. Most are accepted, and the log says why they have no effect. A few would change what is promised:
+ * those are refused.
  */
 import { switchOf } from './flag-values.ts';
 
@@ -123,7 +124,7 @@ export const foreignFlags: ReadonlyMap<string, Foreign> = new Map(
 
 /** False if the value asks only for what is so anyway. */
 export const asks = ({ silent = [] }: Foreign, value: string): boolean =>
-  !silent.some((one) => one === value || (switchOf(one) !== undefined && switchOf(one) === switchOf(value)));
+  !silent.some((usual) => usual === value || (switchOf(usual) !== undefined && switchOf(usual) === switchOf(value)));
 
 function taken(why: string, ...silent: string[]): Foreign {
   return { answer: 'taken', why, silent };

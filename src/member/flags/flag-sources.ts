@@ -72,8 +72,8 @@ const knownNames = (): string[] => [...Object.keys(flags), ...foreignFlags.keys(
 const variableOf = (prefix: string, name: string): string => `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /**
- * A flag wins over `RAFTSMAN_…`, and that over `ETCD_…`. With a configuration file, flags and `ETCD_…` are ignored, as with etcd. Throws
- * NODE_FLAG_INVALID for a value that would change what is promised.
+ * A flag wins over `RAFTSMAN_…`, and that over `ETCD_…`. With a configuration file, flags and `ETCD_…` are ignored, as
+ * with etcd. Throws NODE_FLAG_INVALID for a value that would change what is promised.
  */
 export function sourcesOf(given: Values, environment: NodeJS.ProcessEnv, file: Values | undefined): Sources {
   const remarks: string[] = [];

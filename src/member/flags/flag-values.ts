@@ -1,4 +1,4 @@
-/** Reads values of flags, variables and keys of the configuration file. Pure. */
+/** Reads values of flags, variables and keys of the configuration file. */
 import { wrongFlag as wrong } from './node-error.ts';
 
 /** Removes the blanks and quotes that files and shells leave around a value. */

@@ -1,4 +1,7 @@
-/** A member's options, from flags, variables or a configuration file: etcd's names, defaults and rules, and a few of ours. */
+/**
+ * A member's options, from flags, variables or a configuration file: etcd's names, defaults and rules, and a few of
+ * ours.
+ */
 
 import { nearest } from '../../base/did-you-mean.ts';
 import { MAX_REQUEST_BYTES } from '../../base/embedded-limits.ts';
@@ -45,7 +48,9 @@ export interface NodeOptions {
   readonly maxLearners: number;
   /** The most bytes that the state may have, history included; negative: no quota. */
   readonly quotaBackendBytes: number;
-  /** Answer reads without asking a quorum, while its last answers are recent enough. This trusts the members' clocks. */
+  /**
+   * Answer reads without asking a quorum, while its last answers are recent enough. This trusts the members' clocks.
+   */
   readonly leaseReads: boolean;
   readonly restoreArchive: string | undefined;
   /** The revision that the archive's data are taken back to; 0: its newest one. */
@@ -232,7 +237,10 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
   };
 }
 
-/** Puts 0.0.0.0 last. It also takes every IPv6 address that is still free, and one with a URL of its own has to be taken first. */
+/**
+ * Puts 0.0.0.0 last. It also takes every IPv6 address that is still free, and one with a URL of its own has to be taken
+ * first.
+ */
 const everyAddressLast = (urls: readonly string[]): string[] => {
   const isEvery = (url: string): boolean => url.includes('//0.0.0.0:');
   return [...urls.filter((url) => !isEvery(url)), ...urls.filter(isEvery)];

@@ -1,4 +1,7 @@
-/** The flags about certificates: etcd's names, once for clients and once, with `peer-` before them, for the other members. */
+/**
+ * The flags about certificates: etcd's names, once for clients and once, with `peer-` before them, for the other
+ * members.
+ */
 import { join } from 'node:path';
 import { socketFileIn } from '../../etcd/endpoint.ts';
 import { ciphersOf } from './cipher-suites.ts';
@@ -24,7 +27,9 @@ export interface TlsFiles {
   readonly maxVersion?: TlsVersion | undefined;
   /** By OpenSSL's names. */
   readonly ciphers?: string | undefined;
-  /** Make the files if they do not exist. No CA has signed them, so the other side's certificate is not verified either. */
+  /**
+   * Make the files if they do not exist. No CA has signed them, so the other side's certificate is not verified either.
+   */
   readonly selfSigned?: SelfSigned | undefined;
 }
 

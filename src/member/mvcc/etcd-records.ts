@@ -6,14 +6,16 @@ import { type Change, changesOf, type HistoryView, survives } from './history.ts
 import { type Load, SlabReader } from './slabs.ts';
 import { noLease, type RecordBucket } from './types.ts';
 
-/** A key of that bucket: 8 bytes revision, `_`, 8 bytes for the position within the revision, and `t` for a deletion. */
+/**
+ * A key of that bucket: 8 bytes revision, `_`, 8 bytes for the position within the revision, and `t` for a deletion.
+ */
 const bucketKeyBytes = 18;
 const fieldOverhead = 6 * 11;
 /** Protobuf tags of mvccpb.KeyValue, one byte each. */
 const tag = { key: 10, createRevision: 16, modRevision: 24, version: 32, value: 42, lease: 48 } as const;
 /**
- * Work is counted in bytes, and a step takes about a millisecond. Writing a change costs `bytesPerChange` and its value, counting it only
- * `bytesPerLook`.
+ * Work is counted in bytes, and a step takes about a millisecond. Writing a change costs `bytesPerChange` and its
+ * value, counting it only `bytesPerLook`.
  */
 const bytesPerStep = 65_536;
 const bytesPerChange = 64;
@@ -69,8 +71,9 @@ function recordSize({ key, version, createRevision, modRevision, size, lease }: 
 }
 
 /**
- * Fills a bucket with the changes that survive a compaction at `compactRevision`, whether the others have been swept or not. If
- * `hasContent` is false, it only reserves the room. Yields between steps, and returns the revision of the newest change, or 0.
+ * Fills a bucket with the changes that survive a compaction at `compactRevision`, whether the others have been swept or
+ * not. If `hasContent` is false, it only reserves the room. Yields between steps, and returns the revision of the
+ * newest change, or 0.
  */
 export function* fillBucket(
   bucket: RecordBucket,

@@ -31,8 +31,8 @@ export function* hashSteps(view: HistoryView, revision: number, compactRevision:
   let used = 0;
   const reader = new SlabReader();
   let work = 0;
-  // Of the compacted changes, etcd hashes only those that are still a key's state at `revision`, so that the progress of the removal does
-  // not matter. If no key exists at `revision`, it hashes all that compaction leaves.
+  // Of the compacted changes, etcd hashes only those that are still a key's state at `revision`, so that the progress
+  // of the removal does not matter. If no key exists at `revision`, it hashes all that compaction leaves.
   const skip = compactRevision >= 0 && anyLive(view, revision);
   for (const change of changesOf(view)) {
     if (change.modRevision > revision) break;

@@ -1,6 +1,7 @@
 /**
- * All changes that are kept, in the order of revisions. Append-only, in segments. A view of one moment is a list of segments and a length.
- * It stays valid while changes are appended, because a sweep replaces segments instead of emptying them.
+ * All changes that are kept, in the order of revisions. Append-only, in segments. A view of one moment is a list of
+ * segments and a length. It stays valid while changes are appended, because a sweep replaces segments instead of
+ * emptying them.
  */
 import { type Load, type Slab, SlabReader, type SnapshotFile, SnapshotSlabs, type ValueSlabs } from './slabs.ts';
 import type { Key, KeyRecord, LeaseId, MovedValues } from './types.ts';
@@ -13,7 +14,10 @@ export interface KeyEntry {
   latest: Change;
 }
 
-/** One change of one key: a put, or a deletion (`version` 0). Its value is a place in a slab instead of an array of its own. */
+/**
+ * One change of one key: a put, or a deletion (`version` 0). Its value is a place in a slab instead of an array of its
+ * own.
+ */
 export class Change implements KeyRecord {
   readonly entry: KeyEntry;
   readonly modRevision: number;
@@ -27,7 +31,10 @@ export class Change implements KeyRecord {
   at: number;
   readonly size: number;
   previous: Change | undefined;
-  /** The change that superseded this one. If that was at revision R, this one is the key's state from its own revision up to R - 1. */
+  /**
+   * The change that superseded this one. If that was at revision R, this one is the key's state from its own revision
+   * up to R - 1.
+   */
   next: Change | undefined;
 
   constructor(
@@ -78,8 +85,8 @@ export function stateAt(entry: KeyEntry, revision: number): Change | undefined {
 }
 
 /**
- * Whether a change outlives a compaction at `revision`: it is newer, or it is a key's state at that revision. A deletion at that very
- * revision is kept, so that a client that watches from there still sees it.
+ * Whether a change outlives a compaction at `revision`: it is newer, or it is a key's state at that revision. A
+ * deletion at that very revision is kept, so that a client that watches from there still sees it.
  */
 export function survives(change: Change, revision: number): boolean {
   if (change.modRevision > revision) return true;
@@ -96,8 +103,10 @@ interface Segment {
 const segmentLength = 4_096;
 const repackBytesPerStep = 262_144;
 
-/** The index of the first element for which `reaches` holds, as it does for all after it. The length if there is none. */
-function firstFrom<T>(sorted: readonly T[], reaches: (one: T) => boolean): number {
+/**
+ * The index of the first element for which `reaches` holds, as it does for all after it. The length if there is none.
+ */
+function firstFrom<T>(sorted: readonly T[], reaches: (item: T) => boolean): number {
   let low = 0;
   let high = sorted.length;
   while (low < high) {
@@ -138,7 +147,9 @@ export class History {
   #sweepRevision = -1;
   #sweeping = false;
 
-  /** `weigh` gives a change's size in a snapshot. `forget` is called for a key when a sweep has removed its last change. */
+  /**
+   * `weigh` gives a change's size in a snapshot. `forget` is called for a key when a sweep has removed its last change.
+   */
   constructor(weigh: (change: Change) => number, forget: (entry: KeyEntry) => void, slabs: ValueSlabs) {
     this.#weigh = weigh;
     this.#forget = forget;
@@ -176,8 +187,8 @@ export class History {
   }
 
   /**
-   * The changes from `revision` on, in whole revisions and at least one of them. Ends once there are `max` changes, or `maxBytes` of
-   * values. Finds the first by search, because a sweep moves changes.
+   * The changes from `revision` on, in whole revisions and at least one of them. Ends once there are `max` changes, or
+   * `maxBytes` of values. Finds the first by search, because a sweep moves changes.
    */
   since(revision: number, max: number, maxBytes: number): HistoryPage {
     const changes: Change[] = [];
@@ -227,8 +238,8 @@ export class History {
     }
     this.#count -= segment.changes.length - kept.length;
     this.#bytes -= segment.bytes - bytes;
-    // If what is left fits into the segment before, it is joined to it; else it replaces this segment. The last segment is never joined,
-    // because changes are appended to it.
+    // If what is left fits into the segment before, it is joined to it; else it replaces this segment. The last segment
+    // is never joined, because changes are appended to it.
     const before = this.#segments[this.#sweepAt - 1];
     const last = this.#sweepAt === this.#segments.length - 1;
     if (before !== undefined && !last && before.changes.length + kept.length <= segmentLength) {
@@ -291,8 +302,8 @@ export class History {
   }
 
   /**
-   * Moves the values in slabs with gaps closer together, so that those slabs can be freed. Yields between steps of some hundred kilobytes.
-   * Changes that are appended or swept meanwhile may be left as they are.
+   * Moves the values in slabs with gaps closer together, so that those slabs can be freed. Yields between steps of some
+   * hundred kilobytes. Changes that are appended or swept meanwhile may be left as they are.
    */
   *repack(): Generator<Load | undefined, void> {
     this.#slabs.beginAnew();

@@ -1,6 +1,6 @@
 /**
- * Finds a key's entry. Many small maps instead of one: a map that grows is copied whole, and with a million keys that alone stalls the
- * process for tens of milliseconds (D17).
+ * Finds a key's entry. Many small maps instead of one: a map that grows is copied whole, and with a million keys that
+ * alone stalls the process for tens of milliseconds (D17).
  */
 import type { Key } from './types.ts';
 

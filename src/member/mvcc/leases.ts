@@ -1,6 +1,6 @@
 /**
- * The leases, and the keys attached to them: part of the replicated state. Time is not: the leader decides when a lease ends, and writes
- * that into the log.
+ * The leases, and the keys attached to them: part of the replicated state. Time is not: the leader decides when a lease
+ * ends, and writes that into the log.
  */
 import { type Key, type LeaseId, noLease } from './types.ts';
 
@@ -64,7 +64,9 @@ export class Leases {
     for (const { keys } of this.#byId.values()) keys.clear();
   }
 
-  /** For a snapshot; undefined if there are no leases. Leaves out their keys, because each key's record names its lease. */
+  /**
+   * For a snapshot; undefined if there are no leases. Leaves out their keys, because each key's record names its lease.
+   */
   encode(): Uint8Array | undefined {
     if (this.#byId.size === 0) return undefined;
     const rows = Array.from(this.#byId.values(), ({ id, ttl, remaining }) => [id, ttl, remaining]);

@@ -18,8 +18,8 @@ function compareLeases(a: string, b: string): number {
 }
 
 /**
- * Whether a range has to be read whole before the limit can be applied. A sort target without an order is no reason: etcd then sorts only
- * the first `limit` keys.
+ * Whether a range has to be read whole before the limit can be applied. A sort target without an order is no reason:
+ * etcd then sorts only the first `limit` keys.
  */
 function readsWholeRange(operation: RangeOperation): boolean {
   return (
@@ -84,7 +84,8 @@ function matches(compare: Compare, record: KeyRecord | undefined): boolean {
   let order: number;
   switch (target.kind) {
     case 'value':
-      // On the wire, an absent value looks like an empty one. So a comparison with the value of an absent key always fails.
+      // On the wire, an absent value looks like an empty one. So a comparison with the value of an absent key always
+      // fails.
       if (record === undefined) return false;
       order = compareValues(record.value, target.than);
       break;

@@ -1,6 +1,6 @@
 /**
- * Each page of a list says how many keys the rest of its range has. Walking them for every page would take quadratic time, so a page
- * leaves a mark at its end, and the next page counts from there. Writes need not know of the marks.
+ * Each page of a list says how many keys the rest of its range has. Walking them for every page would take quadratic
+ * time, so a page leaves a mark at its end, and the next page counts from there. Writes need not know of the marks.
  */
 import type { Change, PastChanges } from './history.ts';
 import type { Key } from './types.ts';

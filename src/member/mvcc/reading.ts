@@ -1,6 +1,6 @@
 /**
- * One read, in steps that are short enough for an event loop. It sees one revision, whatever is written between its steps: the history keeps
- * that revision until a compaction passes it, and then the read fails.
+ * One read, in steps that are short enough for an event loop. It sees one revision, whatever is written between its
+ * steps: the history keeps that revision until a compaction passes it, and then the read fails.
  */
 import type { Change } from './history.ts';
 import {
@@ -16,7 +16,10 @@ import { SortedRuns } from './sorted-runs.ts';
 import type { Compare, Key, KeyRange, KeyRecord, RangeOperation, RangeResult } from './types.ts';
 import { ValueCopier } from './value-copier.ts';
 
-/** Between two steps: nothing, or a function that brings the next step's values into the page cache. A caller that cannot wait ignores it. */
+/**
+ * Between two steps: nothing, or a function that brings the next step's values into the page cache. A caller that
+ * cannot wait ignores it.
+ */
 type ReadPause = ((check: () => void) => Promise<void> | undefined) | undefined;
 export type ReadSteps<T> = Generator<ReadPause, T, undefined>;
 
@@ -26,7 +29,10 @@ const SLICE_BYTES = 4 << 20;
 
 /** What a read needs of its store. */
 export interface ReadSource {
-  /** Visits each key of the range from `from` on, with its record if it exists at `at`. Returns the key for which `visit` says false. */
+  /**
+   * Visits each key of the range from `from` on, with its record if it exists at `at`. Returns the key for which
+   * `visit` says false.
+   */
   walk(
     range: KeyRange,
     from: Key | undefined,
@@ -176,7 +182,10 @@ const prefetch =
     return values.finish(check);
   };
 
-/** Collects the records of an answer in their order. With a limit, it keeps one more than that, which tells that there are more. */
+/**
+ * Collects the records of an answer in their order. With a limit, it keeps one more than that, which tells that there
+ * are more.
+ */
 interface Choice {
   add(records: KeyRecord[]): Iterable<undefined, void, undefined>;
   finish(): Generator<undefined, KeyRecord[]>;

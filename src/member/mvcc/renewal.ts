@@ -1,14 +1,17 @@
 /**
- * Makes a snapshot for a new cluster of another one's bytes while those are read. The records stay as they are; only what comes before and
- * after them is new. So the bytes can be written to disk while they are still being checked. The new checksum is derived from the old one,
- * so that the records are read only once.
+ * Makes a snapshot for a new cluster of another one's bytes while those are read. The records stay as they are; only
+ * what comes before and after them is new. So the bytes can be written to disk while they are still being checked. The
+ * new checksum is derived from the old one, so that the records are read only once.
  */
 import { crc32c, followed } from '../../base/crc/crc32c.ts';
 import { withWholeTime } from './leases.ts';
 import { headOf, preambleBytes, sectionHead, trailerOf } from './snapshot.ts';
 import type { SnapshotHeader } from './types.ts';
 
-/** Chooses what is new in the header. Everything before its revision counts as compacted. `keepsLength`: no record moves. */
+/**
+ * Chooses what is new in the header. Everything before its revision counts as compacted. `keepsLength`: no record
+ * moves.
+ */
 export type Renew = (
   header: SnapshotHeader,
 ) => Pick<SnapshotHeader, 'revision' | 'attachment'> & { readonly keepsLength?: boolean };
@@ -41,8 +44,8 @@ export class Renewal {
   }
 
   /**
-   * Call this after the last record. `crc` is the old checksum. Leases have their whole time again, so that their holders can find the new
-   * cluster.
+   * Call this after the last record. `crc` is the old checksum. Leases have their whole time again, so that their
+   * holders can find the new cluster.
    */
   end(sections: Map<string, Uint8Array>, crc: number): void {
     const before = partsOf(sections);

@@ -48,7 +48,10 @@ export interface RestoreOptions {
   readonly renew?: Renew;
   /** Takes the values while they are read. Absent: all stay in memory. */
   readonly values?: ValueFile | undefined;
-  /** The snapshot's file; with `renew`, the one that gets the new snapshot. A large state then leaves its values there. `from`: its path until it is renamed. */
+  /**
+   * The snapshot's file; with `renew`, the one that gets the new snapshot. A large state then leaves its values there.
+   * `from`: its path until it is renamed.
+   */
   readonly stored?: { readonly path: string; readonly size: number; readonly from?: string | undefined };
 }
 
@@ -71,8 +74,8 @@ export class Restorer {
   readonly #file: SnapshotFile | undefined;
   readonly #places: SnapshotSlabs | undefined;
   /**
-   * Holds the beginning of a record that ends in a later piece. One buffer for all of them: new ones would make the garbage collector run,
-   * and stall everything (D17).
+   * Holds the beginning of a record that ends in a later piece. One buffer for all of them: new ones would make the
+   * garbage collector run, and stall everything (D17).
    */
   #buffer = new Uint8Array(2 * joinedBytes);
   /** Bytes of `#room` that are in use. */
@@ -122,8 +125,8 @@ export class Restorer {
   }
 
   /**
-   * The part of the new cluster's snapshot that became known with the last piece: the piece itself, if it holds only records. Valid for as
-   * long as the piece is.
+   * The part of the new cluster's snapshot that became known with the last piece: the piece itself, if it holds only
+   * records. Valid for as long as the piece is.
    */
   renewed<Given extends Uint8Array | Piece>(piece: Given): readonly (Given | Uint8Array)[] {
     if (this.#renewal === undefined) return [];
@@ -162,7 +165,10 @@ export class Restorer {
     else this.#crc = crc32c(this.#crc, chunk, 0, Math.min(covered, chunk.length));
   }
 
-  /** Reads from `at` on, and returns where to go on. That is the end of `chunk` once the rest is torn, and kept for the next piece. */
+  /**
+   * Reads from `at` on, and returns where to go on. That is the end of `chunk` once the rest is torn, and kept for the
+   * next piece.
+   */
   #read(chunk: Uint8Array, at: number): number {
     if (this.#torn === 0) {
       const phase = this.#phase;
@@ -407,7 +413,9 @@ export async function restoreStore(
   }
 }
 
-/** Reads a whole snapshot while it yields that of a new cluster, mostly in the same pieces. Fails as `Restorer` does. */
+/**
+ * Reads a whole snapshot while it yields that of a new cluster, mostly in the same pieces. Fails as `Restorer` does.
+ */
 export async function* renewStore<Given extends Uint8Array | Piece>(
   pieces: AsyncIterable<Given>,
   renew: Renew,

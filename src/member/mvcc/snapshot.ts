@@ -87,8 +87,8 @@ export function sectionHead(name: string, length: number): Uint8Array {
 }
 
 /**
- * The header of the snapshot that begins with these bytes, unchecked. Undefined if it is no snapshot, or if its header is longer than
- * `head`.
+ * The header of the snapshot that begins with these bytes, unchecked. Undefined if it is no snapshot, or if its header
+ * is longer than `head`.
  */
 export function headerIn(head: Uint8Array): Omit<SnapshotHeader, 'sizeBytes'> | undefined {
   if (head.length < preambleBytes || !magic.every((byte, at) => head[at] === byte)) return undefined;

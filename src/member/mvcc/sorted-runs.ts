@@ -1,4 +1,4 @@
-/** A stable sort in short steps: each slice is sorted by itself, and the sorted runs are merged. Pure. */
+/** A stable sort in short steps: each slice is sorted by itself, and the sorted runs are merged. */
 
 export class SortedRuns<T> {
   readonly #compare: (a: T, b: T) => number;
@@ -19,7 +19,7 @@ export class SortedRuns<T> {
     const runs = this.#runs;
     const compare = this.#compare;
     const last = runs[0]?.length === this.#keep ? runs[0].at(-1) : undefined;
-    const run = (last === undefined ? items : items.filter((one) => compare(one, last) < 0)).sort(compare);
+    const run = (last === undefined ? items : items.filter((item) => compare(item, last) < 0)).sort(compare);
     if (run.length > this.#keep) run.length = this.#keep;
     if (run.length > 0) runs.push(run);
     while (runs.length > 1 && runs.at(-1)!.length >= runs.at(-2)!.length) yield* this.#mergeLast();

@@ -1,6 +1,6 @@
 /**
  * The replicated key-value state as etcd v3 defines it: every change has a revision, history is kept until compacted,
- * and any revision that is not yet compacted can be read. Pure: no I/O, no clock, no randomness.
+ * and any revision that is not yet compacted can be read. It has no I/O, no clock and no randomness.
  */
 import type { Load, SnapshotFile, ValueFile } from './slabs.ts';
 
@@ -127,9 +127,10 @@ export interface TxnResult {
 export type Result = RangeResult | PutResult | DeleteResult | TxnResult;
 
 /**
- * Why the state refuses an operation, in a stable code: `MVCC_COMPACTED`, `MVCC_FUTURE_REVISION`, `MVCC_KEY_NOT_FOUND` (ignoreValue or
- * ignoreLease without the key), `MVCC_LEASE_NOT_FOUND`, `MVCC_LEASE_EXISTS`. A snapshot that cannot be restored has
- * `MVCC_SNAPSHOT_CORRUPT`, `MVCC_SNAPSHOT_TRUNCATED` or `MVCC_SNAPSHOT_VERSION`. `MVCC_SNAPSHOT_RELEASED` is a mistake of the caller.
+ * Why the state refuses an operation, in a stable code: `MVCC_COMPACTED`, `MVCC_FUTURE_REVISION`, `MVCC_KEY_NOT_FOUND`
+ * (ignoreValue or ignoreLease without the key), `MVCC_LEASE_NOT_FOUND`, `MVCC_LEASE_EXISTS`. A snapshot that cannot be
+ * restored has `MVCC_SNAPSHOT_CORRUPT`, `MVCC_SNAPSHOT_TRUNCATED` or `MVCC_SNAPSHOT_VERSION`. `MVCC_SNAPSHOT_RELEASED`
+ * is a mistake of the caller.
  */
 export type MvccErrorCode =
   | 'MVCC_COMPACTED'
@@ -179,25 +180,27 @@ export interface RecordBucket {
 export interface Snapshot {
   readonly header: SnapshotHeader;
   /**
-   * Slices of at most 64 KiB, `header.sizeBytes` together. Every call begins at the start. `inPlace`: each slice reuses the memory of the
-   * one before, for a caller that has finished with that one. New memory would make V8 collect garbage, and walk the whole state for it.
+   * Slices of at most 64 KiB, `header.sizeBytes` together. Every call begins at the start. `inPlace`: each slice reuses
+   * the memory of the one before, for a caller that has finished with that one. New memory would make V8 collect
+   * garbage, and walk the whole state for it.
    */
   slices(inPlace?: boolean): IterableIterator<Uint8Array>;
   /** The same slices, in place, for a member that serves: other work continues while the disk is read. */
   stream(): AsyncIterable<Uint8Array>;
   /**
-   * Fills the bucket `key` of an etcd database with the same changes, in steps short enough for an event loop: run it to its end. Returns
-   * the revision of the newest change, or 0. If `hasContent` is false, it reserves the room and writes nothing.
+   * Fills the bucket `key` of an etcd database with the same changes, in steps short enough for an event loop: run it
+   * to its end. Returns the revision of the newest change, or 0. If `hasContent` is false, it reserves the room and
+   * writes nothing.
    */
   fill(bucket: RecordBucket, hasContent: boolean): Generator<Load | undefined, number>;
   /**
-   * Call this before the slices are written to the file at `path`. Undefined if the state is small, and keeps its values
-   * in memory. `owner` keeps the file open. Default: the store's own.
+   * Call this before the slices are written to the file at `path`. Undefined if the state is small, and keeps its
+   * values in memory. `owner` keeps the file open. Default: the store's own.
    */
   adopt(path: string, owner?: ValueFile): Adoption | undefined;
   /**
-   * Frees what the store has removed since (HR-24): until then, a snapshot keeps every change that it shows. Call this once; `slices` and
-   * `fill` fail afterwards.
+   * Frees what the store has removed since (HR-24): until then, a snapshot keeps every change that it shows. Call this
+   * once; `slices` and `fill` fail afterwards.
    */
   release(): void;
 }

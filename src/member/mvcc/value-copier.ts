@@ -23,7 +23,10 @@ interface Copy {
   readonly to: number;
 }
 
-/** The fields of one `Copy` after the other. An object for each value would outlive many collections, and make each of them long. */
+/**
+ * The fields of one `Copy` after the other. An object for each value would outlive many collections, and make each of
+ * them long.
+ */
 type PackedCopies = number[];
 
 function unpack(packed: PackedCopies): Copy[] {
@@ -44,7 +47,10 @@ const idleReaders: SlabReader[] = [];
 
 export class ValueCopier {
   readonly #target: Uint8Array | undefined;
-  /** The lists have gaps for stretches without a value. The map also keeps the files open, whatever is compacted or moved meanwhile. */
+  /**
+   * The lists have gaps for stretches without a value. The map also keeps the files open, whatever is compacted or
+   * moved meanwhile.
+   */
   readonly #stretches = new Map<StoredBytes, PackedCopies[]>();
   #count = 0;
   #bytes = 0;
@@ -71,7 +77,9 @@ export class ValueCopier {
     this.#bytes += size;
   }
 
-  /** Undefined if all values are copied already. `check` is called before each read, and may end the work by throwing. */
+  /**
+   * Undefined if all values are copied already. `check` is called before each read, and may end the work by throwing.
+   */
   finish(check?: () => void): Promise<void> | undefined {
     return this.#count === 0 || this.#copyNow() ? undefined : this.#copyInBackground(check);
   }

@@ -1,4 +1,7 @@
-/** Checks the chain of an open connection against other authorities than those that TLS accepted it with. Dates are not checked again. */
+/**
+ * Checks the chain of an open connection against other authorities than those that TLS accepted it with. Dates are not
+ * checked again.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
@@ -7,7 +10,7 @@ export function leadsTo(socket: TLSSocket, authorities: readonly X509Certificate
   for (const certificate of chainOf(socket)) {
     // Node links the chain by names only.
     if (below !== undefined && !(certificate.ca && hasSigned(certificate, below))) return false;
-    if (authorities.some((one) => one.raw.equals(certificate.raw) || hasSigned(one, certificate))) return true;
+    if (authorities.some((other) => other.raw.equals(certificate.raw) || hasSigned(other, certificate))) return true;
     below = certificate;
   }
   return false;
@@ -20,7 +23,11 @@ const hasSigned = (issuer: X509Certificate, certificate: X509Certificate): boole
 function chainOf(socket: TLSSocket): X509Certificate[] {
   const chain = new Set<DetailedPeerCertificate>();
   // A root is its own issuer.
-  for (let one = socket.getPeerCertificate(true); one?.raw && !chain.has(one); one = one.issuerCertificate)
-    chain.add(one);
+  for (
+    let certificate = socket.getPeerCertificate(true);
+    certificate?.raw && !chain.has(certificate);
+    certificate = certificate.issuerCertificate
+  )
+    chain.add(certificate);
   return Array.from(chain, ({ raw }) => new X509Certificate(raw));
 }

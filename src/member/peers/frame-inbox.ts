@@ -49,8 +49,8 @@ export class FrameInbox {
   }
 
   /**
-   * Ends this side when everything has been sent, and drops what still comes. A peer that is cut off in the middle of its stream would lose
-   * the answer to it.
+   * Ends this side when everything has been sent, and drops what still comes. A peer that is cut off in the middle of
+   * its stream would lose the answer to it.
    */
   drain(): void {
     this.#frames.length = 0;

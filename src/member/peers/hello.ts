@@ -1,6 +1,6 @@
 /**
- * The greeting between two members. The one that dials says who it is and whom it expects. The other agrees, or says why not. Members of
- * different clusters never exchange more than this.
+ * The greeting between two members. The one that dials says who it is and whom it expects. The other agrees, or says
+ * why not. Members of different clusters never exchange more than this.
  */
 
 import { version } from '../../base/version.ts';
@@ -19,8 +19,9 @@ import { dialUrl, InsecureError } from './tls-connections.ts';
 export const protocolVersion = 2;
 
 /**
- * `messages`: Raft messages from the dialer. `snapshot`: one snapshot from the dialer. `leases`: questions about leases, and their
- * answers. `urgent`: the Raft messages that may overtake the others (peer-lanes.ts). `probe`: nothing more.
+ * `messages`: Raft messages from the dialer. `snapshot`: one snapshot from the dialer. `leases`: questions about
+ * leases, and their answers. `urgent`: the Raft messages that may overtake the others (peer-lanes.ts). `probe`: nothing
+ * more.
  */
 type Purpose = 'messages' | 'urgent' | 'snapshot' | 'leases' | 'probe';
 const purposes: readonly Purpose[] = ['messages', 'urgent', 'snapshot', 'leases', 'probe'];
@@ -46,7 +47,8 @@ export interface JoinRequest {
 export type Hello = { readonly protocol: number; readonly version: string } & (Meeting | JoinRequest);
 
 /**
- * Why a member was refused, if that matters to it. `removed`: it was removed from the cluster. `unknown`: no member has these addresses.
+ * Why a member was refused, if that matters to it. `removed`: it was removed from the cluster. `unknown`: no member has
+ * these addresses.
  * `started`: the member with these addresses has taken part already.
  */
 export type Refusal = 'removed' | 'unknown' | 'started';
@@ -85,7 +87,7 @@ const processFrom = (value: unknown): string => (typeof value === 'string' && va
 
 export function parseHello(control: Record<string, unknown> | undefined): Hello {
   const { protocol, version: theirs, purpose, clusterId, from, to, name } = control ?? {};
-  const known = purpose === 'join' ? purpose : purposes.find((one) => one === purpose);
+  const known = purpose === 'join' ? purpose : purposes.find((other) => other === purpose);
   if (!Number.isSafeInteger(protocol) || known === undefined || typeof theirs !== 'string' || theirs.length > 100)
     throw new FrameError(nobody);
   const base = { protocol: protocol as number, version: theirs };
@@ -113,8 +115,8 @@ export type DialError = NodeJS.ErrnoException & { readonly step?: Step };
 const failedAt = (step: Step, error: Error): DialError => Object.assign(error, { step });
 
 /**
- * Connects and greets. Rejects with a RefusedError, an InsecureError, or with the error of the lookup or the connection. Each is a
- * DialError. `timeoutMs` begins after the lookup, which has its own limit.
+ * Connects and greets. Rejects with a RefusedError, an InsecureError, or with the error of the lookup or the
+ * connection. Each is a DialError. `timeoutMs` begins after the lookup, which has its own limit.
  */
 export async function dial(
   url: string,
@@ -189,7 +191,7 @@ async function greet(
           channel.handOver({ onPayload: () => {}, onClose: () => {} });
           resolve({ channel, answer });
         } else {
-          const why = refusals.find((one) => one === answer?.['why']);
+          const why = refusals.find((refusal) => refusal === answer?.['why']);
           channel.close(new RefusedError(String(answer?.['reason'] ?? 'without a reason'), why));
         }
       },

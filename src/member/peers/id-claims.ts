@@ -1,4 +1,7 @@
-/** Holds a connection that claims a member's ID until judge-claim.ts has a verdict, and remembers the copies that it has found. */
+/**
+ * Holds a connection that claims a member's ID until judge-claim.ts has a verdict, and remembers the copies that it has
+ * found.
+ */
 import type { MemberId } from '../raft/types.ts';
 import { type ClaimFacts, judgeClaim, type Party } from './judge-claim.ts';
 import { type Channel, signOfLifeEveryMs } from './peer-channel.ts';
@@ -22,7 +25,10 @@ export interface ClaimOutcomes {
 }
 
 const lookEveryMs = 10;
-/** Bytes that arrive sooner after a claim may be the last ones of a process that has ended. The dialer waits for two seconds. */
+/**
+ * Bytes that arrive sooner after a claim may be the last ones of a process that has ended. The dialer waits for two
+ * seconds.
+ */
 const inFlightMs = signOfLifeEveryMs / 2;
 const silentAfterMs = 2.5 * signOfLifeEveryMs;
 const copiesAtMost = 16;
@@ -39,7 +45,10 @@ export class IdClaims {
     this.#witnesses = witnesses;
   }
 
-  /** For a main connection. Calls one of the outcomes, at once if there is no doubt, or none if the connection ends first. */
+  /**
+   * For a main connection. Calls one of the outcomes, at once if there is no doubt, or none if the connection ends
+   * first.
+   */
   judge(id: MemberId, claimant: Caller, outcomes: ClaimOutcomes): void {
     const since = performance.now();
     let atUrl: ClaimFacts['atUrl'];
@@ -61,7 +70,10 @@ export class IdClaims {
     }, lookEveryMs);
   }
 
-  /** For the other connections: the address of the member, if the caller is another process. A member always dials the main one first. */
+  /**
+   * For the other connections: the address of the member, if the caller is another process. A member always dials the
+   * main one first.
+   */
   findKeptAgainst(id: MemberId, caller: Party): string | undefined {
     const holder = this.#witnesses.holderOf(id);
     const isOther = holder !== undefined && caller.process !== holder.process;

@@ -1,12 +1,14 @@
 /**
- * Decides whether a process that dials with the ID of a member is that member. It may be the member after a restart, whose earlier
- * connection is silently dead. Or it may run on a copy of the member's disk, with its certificates. Pure.
+ * Decides whether a process that dials with the ID of a member is that member. It may be the member after a restart,
+ * whose earlier connection is silently dead. Or it may run on a copy of the member's disk, with its certificates.
  */
 
 /** The other end of a connection. */
 export interface Party {
   readonly address: string;
-  /** A random ID of its process. Addresses prove nothing: a machine can have several, and a proxy or NAT replaces them. */
+  /**
+   * A random ID of its process. Addresses prove nothing: a machine can have several, and a proxy or NAT replaces them.
+   */
   readonly process: string;
 }
 
@@ -47,6 +49,7 @@ export function judgeClaim(facts: ClaimFacts): Verdict {
 function judgeVacancy({ linked, atUrl, isKnownCopy }: ClaimFacts): Verdict {
   if (!isKnownCopy && linked === undefined) return 'admit';
   if (atUrl === undefined) return 'wait';
-  // While the member's name is not resolved, this member would dial an admitted copy at its address, and make it a full member.
+  // While the member's name is not resolved, this member would dial an admitted copy at its address, and make it a full
+  // member.
   return isKnownCopy ? 'refuse' : 'admit';
 }

@@ -1,7 +1,7 @@
 /**
- * A member's certificates of one kind. They are read from their files, and again when the files change. So certificates are renewed in
- * place (Kubernetes swaps a symbolic link), without a restart. New connections have the new certificates; existing ones stay. If the new
- * files cannot be used, the old certificates stay in force.
+ * A member's certificates of one kind. They are read from their files, and again when the files change. So certificates
+ * are renewed in place (Kubernetes swaps a symbolic link), without a restart. New connections have the new
+ * certificates; existing ones stay. If the new files cannot be used, the old certificates stay in force.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, stat, writeFile } from 'node:fs/promises';
@@ -19,9 +19,9 @@ const lookEveryMs = 1000;
 const warnBeforeMs = 24 * 3600_000;
 
 /**
- * Node's own groups for the key exchange, in another order. Between two slashes, a member takes the group for which the client has sent a key.
- * Node would make a client without ML-KEM begin again with P-384, which takes five times the processor time. To its peers, a member sends
- * keys for the groups with a star.
+ * Node's own groups for the key exchange, in another order. Between two slashes, a member takes the group for which the
+ * client has sent a key. Node would make a client without ML-KEM begin again with P-384, which takes five times the
+ * processor time. To its peers, a member sends keys for the groups with a star.
  */
 export const keyExchanges = '*X25519MLKEM768/SecP384r1MLKEM1024/*X25519:P-256:P-384:P-521';
 
@@ -112,7 +112,10 @@ export class ReloadingCertificates {
     this.#onRemoval = onRemoval;
   }
 
-  /** Whether the other side's certificate is from an authority that is trusted now. Without a file of authorities, none can be removed. */
+  /**
+   * Whether the other side's certificate is from an authority that is trusted now. Without a file of authorities, none
+   * can be removed.
+   */
   trusts(socket: TLSSocket): boolean {
     return this.#files.trustedCaFile === undefined || leadsTo(socket, this.#loaded.authorities);
   }
@@ -292,7 +295,7 @@ async function load(files: TlsFiles): Promise<Loaded> {
       // Sessions cannot be resumed in another process, nor under earlier certificates.
       sessionIdContext: `raftsman-${use}`,
     });
-    const byEnd = (one: X509Certificate, other: X509Certificate): number => endOf(one) - endOf(other);
+    const byEnd = (certificate: X509Certificate, other: X509Certificate): number => endOf(certificate) - endOf(other);
     const trusted = authorities?.all.toSorted(byEnd) ?? [];
     return { context, leaf: chain?.all.toSorted(byEnd)[0], authority: trusted.at(-1), authorities: trusted };
   } catch (error) {

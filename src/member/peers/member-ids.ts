@@ -30,8 +30,9 @@ export interface MemberIdentity {
 const first8Bytes = (data: Uint8Array | string): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
 /**
- * `configurationIndex`: the index of the configuration to which the member is added; the first members have none. So two requests that add
- * the same addresses at the same time mean the same member. Addresses that are added again after a removal mean another member.
+ * `configurationIndex`: the index of the configuration to which the member is added; the first members have none. So
+ * two requests that add the same addresses at the same time mean the same member. Addresses that are added again after
+ * a removal mean another member.
  */
 export function memberIdOf(peerUrls: readonly string[], token: string, configurationIndex?: number): MemberId {
   const text = [...peerUrls].sort().join('') + token + (configurationIndex ?? '');

@@ -1,6 +1,6 @@
 /**
- * Raft messages as bytes. The members at the two ends of a connection are known from its first frame, so messages do not
- * repeat them. Integers are u64 little-endian, exact to 2^53; entries follow `prevIndex` without gaps.
+ * Raft messages as bytes. The members at the two ends of a connection are known from its first frame, so messages do
+ * not repeat them. Integers are u64 little-endian, exact to 2^53; entries follow `prevIndex` without gaps.
  */
 
 import { changeFrom } from '../raft/membership.ts';

@@ -3,7 +3,9 @@ import { ADDRCONFIG, lookup as systemLookup } from 'node:dns';
 import { isIP } from 'node:net';
 import { promisify } from 'node:util';
 
-/** A resolver repeats a lost question after five seconds, and a pod's search list makes several questions of one name. */
+/**
+ * A resolver repeats a lost question after five seconds, and a pod's search list makes several questions of one name.
+ */
 const lookupWithinMs = 10_000;
 /** A healthy DNS answers within this time. Its answer is worth the wait, because a new pod has a new address. */
 const patienceMs = 250;
@@ -28,8 +30,8 @@ export class NameLookups {
   readonly #answers = new Map<string, readonly string[]>();
 
   /**
-   * `seen`: the address from which the member last connected. DNS learns of a new pod late. If it is asked too soon, it says for up to half
-   * a minute that there is none. Then that address helps.
+   * `seen`: the address from which the member last connected. DNS learns of a new pod late. If it is asked too soon, it
+   * says for up to half a minute that there is none. Then that address helps.
    */
   constructor(seen: () => string | undefined = () => undefined, resolve = askSystem) {
     this.#seen = seen;

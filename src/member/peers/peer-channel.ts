@@ -1,6 +1,6 @@
 /**
- * One connection between two members: frames in both directions. The writes of one turn are gathered. Both sides send a sign of life every
- * second, so that a connection to a host that vanished silently is noticed.
+ * One connection between two members: frames in both directions. The writes of one turn are gathered. Both sides send a
+ * sign of life every second, so that a connection to a host that vanished silently is noticed.
  */
 import type { Socket } from 'node:net';
 import { FrameError, FrameReader, frameOf, maxFrameBytes } from './peer-frames.ts';
@@ -63,7 +63,10 @@ export class Channel {
     return this.#socket.writableLength;
   }
 
-  /** The address of the other side. A socket that listens for both families reports IPv4 with a prefix, which is left out. */
+  /**
+   * The address of the other side. A socket that listens for both families reports IPv4 with a prefix, which is left
+   * out.
+   */
   get address(): string {
     return `${this.#socket.remoteAddress}`.replace(/^::ffff:(?=\d+\.)/, '');
   }
@@ -116,7 +119,8 @@ export class Channel {
   }
 
   /**
-   * For streams: sends, and resolves when the kernel has taken all of it. `frame` may be used again then. Rejects when the channel closes.
+   * For streams: sends, and resolves when the kernel has taken all of it. `frame` may be used again then. Rejects when
+   * the channel closes.
    */
   sendSlowly(frame: Uint8Array): Promise<void> {
     this.flush();

@@ -1,11 +1,14 @@
 /**
- * Frames on a connection between members: `length u32 | crc u32 | payload`, little-endian, with the CRC-32 of the payload. The length is
- * checked before memory is allocated for it.
+ * Frames on a connection between members: `length u32 | crc u32 | payload`, little-endian, with the CRC-32 of the
+ * payload. The length is checked before memory is allocated for it.
  */
 import { crc32 } from 'node:zlib';
 
 export const frameHeaderBytes = 8;
-/** An append message holds at least one entry, and an entry holds at most one request. Snapshots are sent in small chunks. */
+/**
+ * An append message holds at least one entry, and an entry holds at most one request. Snapshots are sent in small
+ * chunks.
+ */
 export const maxFrameBytes = 64 << 20;
 
 /** Thrown for bytes that no member sends. Each kind has a constant message, so that it can be logged once. */
@@ -29,10 +32,15 @@ export function frameOf(payload: Uint8Array): Buffer {
   return sealFrame(frame);
 }
 
-/** How much memory a frame can claim by its length alone. The memory of a longer frame grows with the bytes that have come. */
+/**
+ * How much memory a frame can claim by its length alone. The memory of a longer frame grows with the bytes that have
+ * come.
+ */
 const eagerBytes = 2 << 20;
 
-/** Cuts a byte stream into payloads. Throws a FrameError for what no correct peer sends, and cannot be used after that. */
+/**
+ * Cuts a byte stream into payloads. Throws a FrameError for what no correct peer sends, and cannot be used after that.
+ */
 export class FrameReader {
   readonly #onPayload: (payload: Buffer) => void;
   /** The longest payload that is accepted. */

@@ -1,20 +1,23 @@
 /**
- * The two links on which this member sends to one other. On a narrow or lossy network, one entry can take longer than an election timeout.
- * So the messages that keep or elect a leader have a link of their own, if the peer offers that.
+ * The two links on which this member sends to one other. On a narrow or lossy network, one entry can take longer than
+ * an election timeout. So the messages that keep or elect a leader have a link of their own, if the peer offers that.
  */
 import type { WireMessage } from './message-codec.ts';
 import { Link, type LinkOptions } from './peer-link.ts';
 
 /**
- * Whether a message may overtake the others. These four rely on no earlier message: a heartbeat commits only what its receiver has
- * acknowledged. `timeoutNow` keeps its place, because a successor needs the entries before it to win.
+ * Whether a message may overtake the others. These four rely on no earlier message: a heartbeat commits only what its
+ * receiver has acknowledged. `timeoutNow` keeps its place, because a successor needs the entries before it to win.
  */
 export const isUrgent = (type: WireMessage['type']): boolean =>
   type === 'heartbeat' || type === 'heartbeatResponse' || type === 'vote' || type === 'voteResponse';
 
 export class Lanes {
   readonly #main: Link;
-  /** Exists only while the main link is up. A leader that cannot send entries must not keep its followers from electing another. */
+  /**
+   * Exists only while the main link is up. A leader that cannot send entries must not keep its followers from electing
+   * another.
+   */
   #urgent: Link | undefined;
 
   constructor(options: LinkOptions) {

@@ -9,7 +9,10 @@ import type { NameLookups } from './name-lookups.ts';
 import type { Channel } from './peer-channel.ts';
 import { InsecureError } from './tls-connections.ts';
 
-/** Short, so that this member soon learns whether a leader's process has ended: until then, no other member takes its place. */
+/**
+ * Short, so that this member soon learns whether a leader's process has ended: until then, no other member takes its
+ * place.
+ */
 const firstPauseMs = 10;
 const longestPauseMs = 1000;
 const answerWithinMs = 2000;

@@ -1,4 +1,7 @@
-/** Watches the messages between this member and each other one: how long a heartbeat's answer takes, and what was not sent. */
+/**
+ * Watches the messages between this member and each other one: how long a heartbeat's answer takes, and what was not
+ * sent.
+ */
 import type { MemberId } from '../raft/types.ts';
 import type { WireMessage } from './message-codec.ts';
 import type { PeerSender } from './peer-transport.ts';

@@ -146,7 +146,10 @@ export class PeerTransport {
     for (const id of this.#links.keys()) if (this.#peers.has(id)) this.#unlink(id);
   }
 
-  /** Sets who the other members are. Dials those that are new or have moved, and closes the links to those that are gone. */
+  /**
+   * Sets who the other members are. Dials those that are new or have moved, and closes the links to those that are
+   * gone.
+   */
   connect(peers: Peers): void {
     this.#peers = peers;
     for (const id of this.#links.keys()) {
@@ -190,7 +193,10 @@ export class PeerTransport {
     return this.#open(to, 'snapshot');
   }
 
-  /** A connection of its own for questions about leases. Throws for a member whose version may not understand the greeting. */
+  /**
+   * A connection of its own for questions about leases. Throws for a member whose version may not understand the
+   * greeting.
+   */
   async openLeaseChannel(to: MemberId): Promise<Channel> {
     if ((this.levelOf(to) ?? 0) < 1) throw new Error(`member ${to} is not known to know leases`);
     return this.#open(to, 'leases');
@@ -353,7 +359,9 @@ export class PeerTransport {
     return { ok: false, reason: `another process is member ${member}, at ${keptAddress}` };
   }
 
-  /** Dials again if the link leads to another process than the peer's URL does: to one that has vanished, or to a copy. */
+  /**
+   * Dials again if the link leads to another process than the peer's URL does: to one that has vanished, or to a copy.
+   */
   #leaveOtherProcess(id: MemberId, atUrl: Party): void {
     const linked = this.#linked(id);
     const urls = this.#links.get(id)?.urls;

@@ -1,4 +1,7 @@
-/** Certificates that a member makes for itself (`--auto-tls`): they encrypt, and prove nothing. Loaded only when one is made. */
+/**
+ * Certificates that a member makes for itself (`--auto-tls`): they encrypt, and prove nothing. Loaded only when one is
+ * made.
+ */
 import { createHash, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';

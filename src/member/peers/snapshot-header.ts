@@ -13,8 +13,8 @@ export interface SnapshotHeader {
 }
 
 /**
- * The receiver's answers, each a control frame. The first says from which byte on the snapshot is wanted, or that it is not needed. The
- * answer after the end says whether it is stored.
+ * The receiver's answers, each a control frame. The first says from which byte on the snapshot is wanted, or that it is
+ * not needed. The answer after the end says whether it is stored.
  */
 export type SnapshotAnswer =
   | { readonly from: number }

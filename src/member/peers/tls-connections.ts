@@ -1,6 +1,6 @@
 /**
- * Connections over TLS, in both directions. A connection is passed on only if the other side has shown what was required of it. Any other
- * is closed, and the reason reported once.
+ * Connections over TLS, in both directions. A connection is passed on only if the other side has shown what was
+ * required of it. Any other is closed, and the reason reported once.
  */
 import { connect, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer, type SecureContext, type TLSSocket } from 'node:tls';
@@ -24,8 +24,8 @@ export interface Dialled {
 }
 
 /**
- * With https, the other side's certificate must be for the host of the URL, and this member shows its own when it is asked. `addresses`:
- * those of the host, if they have been looked up.
+ * With https, the other side's certificate must be for the host of the URL, and this member shows its own when it is
+ * asked. `addresses`: those of the host, if they have been looked up.
  */
 export function dialUrl(
   url: string,
@@ -87,7 +87,10 @@ function explainSecure(error: Error, isSecured: boolean): Error {
 export interface SecureServerOptions {
   readonly certificates: ReloadingCertificates;
   readonly onConnection: (socket: TLSSocket) => void;
-  /** A connection was refused before it was secured. `hasCertificate`: the other side showed one, which probes and scans do not. */
+  /**
+   * A connection was refused before it was secured. `hasCertificate`: the other side showed one, which probes and scans
+   * do not.
+   */
   readonly onRefused: (address: string, reason: string, hasCertificate: boolean) => void;
   /** Protocols inside TLS (RFC 7301), the best first. A client that offers only others is refused. */
   readonly protocols?: string[];
@@ -104,7 +107,10 @@ export function secureServer({ certificates, onConnection, onRefused, protocols 
   // Every connection gets the newest context. `setSecureContext` is meant for that, but loses `allowPartialTrustChain`.
   Object.defineProperty(server, '_sharedCreds', { get: () => certificates.context });
   const unsecured = new Set<Socket>();
-  /** Addresses of the sockets below TLS. They are noted on arrival, because a refused socket does not know its own any more. */
+  /**
+   * Addresses of the sockets below TLS. They are noted on arrival, because a refused socket does not know its own any
+   * more.
+   */
   const addresses = new WeakMap<Socket, string>();
   const contexts = new WeakMap<Socket, SecureContext>();
   const rawOf = (socket: TLSSocket): Socket => (socket as unknown as { readonly _parent: Socket })._parent;

@@ -1,6 +1,6 @@
 /**
- * When a snapshot is due, and how much of the log may be deleted after it. Pure functions of log positions, with hashicorp's arithmetic
- * (HR-11, HR-12, HR-27..30, HR-36) and raftexample's rule (RA-02).
+ * When a snapshot is due, and how much of the log may be deleted after it. Functions of log positions, with hashicorp's
+ * arithmetic (HR-11, HR-12, HR-27..30, HR-36) and raftexample's rule (RA-02).
  */
 import { asIndex, type Entry, type Index } from './types.ts';
 
@@ -24,8 +24,8 @@ const MAX_GROWTH = 128 << 20;
 export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.length) + bytesPerEntry;
 
 /**
- * Due once the log has grown by the size of the last snapshot (RA-23). So each put costs the same share of a snapshot, however large the
- * state is.
+ * Due once the log has grown by the size of the last snapshot (RA-23). So each put costs the same share of a snapshot,
+ * however large the state is.
  */
 export function snapshotDueByGrowth(grownBytes: number, snapshotBytes: number): boolean {
   return grownBytes >= Math.min(Math.max(snapshotBytes, MIN_GROWTH), MAX_GROWTH);
@@ -42,14 +42,17 @@ export function canSnapshotWait(grownBytes: number, grownEntries: number, snapsh
   return grownBytes < snapshotBytes / 4 && grownEntries < MAX_WAITING_ENTRIES;
 }
 
-/** Milliseconds until the next automatic check, drawn from [interval, 2 * interval). Null if the interval is 0: never (HR-11). */
+/**
+ * Milliseconds until the next automatic check, drawn from [interval, 2 * interval). Null if the interval is 0: never
+ * (HR-11).
+ */
 export function snapshotDelay(intervalMilliseconds: number, random: () => number): number | null {
   return intervalMilliseconds <= 0 ? null : intervalMilliseconds + random() * intervalMilliseconds;
 }
 
 /**
- * The last position that may be deleted, or null if none may (HR-27, HR-28, HR-30, RA-09). At least `trailing` entries stay, and nothing
- * after the snapshot is ever deleted (HR-29).
+ * The last position that may be deleted, or null if none may (HR-27, HR-28, HR-30, RA-09). At least `trailing` entries
+ * stay, and nothing after the snapshot is ever deleted (HR-29).
  */
 export function compactThrough(first: Index, last: Index, snapshot: Index, trailing: number): Index | null {
   if (last <= trailing) return null;

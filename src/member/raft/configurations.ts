@@ -1,6 +1,6 @@
 /**
- * The configurations that the log holds: one counts as soon as its entry is appended (thesis §4.1), and the one before it
- * counts again when that entry is truncated (D9).
+ * The configurations that the log holds: one counts as soon as its entry is appended (thesis §4.1), and the one before
+ * it counts again when that entry is truncated (D9).
  */
 import { isVoter } from './configuration.ts';
 import type { Configuration, Index, MemberId, SnapshotMeta } from './types.ts';
@@ -28,9 +28,9 @@ export class Configurations {
   }
 
   /**
-   * Whether this member may have to lead: it is a voter of the newest configuration or, while that may not be committed, of the one before.
-   * Without the second case, a leader that crashes while it removes itself could leave a cluster that cannot elect a leader, since it alone
-   * has the longest log (thesis §4.2.2, figure 4.6).
+   * Whether this member may have to lead: it is a voter of the newest configuration or, while that may not be
+   * committed, of the one before. Without the second case, a leader that crashes while it removes itself could leave a
+   * cluster that cannot elect a leader, since it alone has the longest log (thesis §4.2.2, figure 4.6).
    */
   mayLead(id: MemberId): boolean {
     return this.#placed.slice(-2).some(({ configuration }) => isVoter(configuration, id));

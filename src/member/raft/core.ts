@@ -1,6 +1,7 @@
 /**
- * The state of one member, and the steps that all files of the core share: sending, changing roles, moving the commit index. Elections,
- * replication and reads are functions over it, each in a file of its own. What the comment of a field says holds after every `step`.
+ * The state of one member, and the steps that all files of the core share: sending, changing roles, moving the commit
+ * index. Elections, replication and reads are functions over it, each in a file of its own. What the comment of a field
+ * says holds after every `step`.
  */
 import { isSoleVoter, membersOf } from './configuration.ts';
 import { Configurations } from './configurations.ts';
@@ -62,20 +63,28 @@ export class Core {
   /** The newest durable snapshot, which lagging followers get. `snapshot.index <= log.commit`. */
   snapshot: SnapshotMeta;
 
-  /** Ticks since this follower heard of its leader or granted a vote. On a leader: since it counted its quorum, less than T. */
+  /**
+   * Ticks since this follower heard of its leader or granted a vote. On a leader: since it counted its quorum, less
+   * than T.
+   */
   electionElapsed = 0;
-  /** Drawn from [T, 2T) at each reset (GR-09). Set again when the leader cannot be reached or has ended (election.ts). */
+  /**
+   * Drawn from [T, 2T) at each reset (GR-09). Set again when the leader cannot be reached or has ended (election.ts).
+   */
   electionTimeout = 0;
   /** Ticks since a leader's last heartbeats, less than `heartbeatTicks`. */
   heartbeatElapsed = 0;
   /** Ticks since this member became leader. Leases are measured in them. */
   leaderTicks = 0;
   /**
-   * Ticks left, at most T, in which this member grants no vote, not even to itself. It has confirmed a leader's lease (§6.4.1), or may have
-   * done so before it restarted. Only that leader can override this, by handing over leadership (§3.10): it gives up its lease before.
+   * Ticks left, at most T, in which this member grants no vote, not even to itself. It has confirmed a leader's lease
+   * (§6.4.1), or may have done so before it restarted. Only that leader can override this, by handing over leadership
+   * (§3.10): it gives up its lease before.
    */
   voteBlockedTicks = 0;
-  /** The leader that this member followed, if its process has ended and no other leader is known. `leader` is null then. */
+  /**
+   * The leader that this member followed, if its process has ended and no other leader is known. `leader` is null then.
+   */
   ended: MemberId | null = null;
   /** The last request for a vote in this tick that this member ignored because it was in touch with a leader. */
   early: Extract<Message, { type: 'vote' }> | null = null;
@@ -130,16 +139,16 @@ export class Core {
   }
 
   /**
-   * Whether an entry of this term is committed. Before that, a new leader does not know which of the inherited entries are (thesis §3.6.2,
-   * §6.4).
+   * Whether an entry of this term is committed. Before that, a new leader does not know which of the inherited entries
+   * are (thesis §3.6.2, §6.4).
    */
   get committedInTerm(): boolean {
     return this.log.term(this.log.commit) === this.term;
   }
 
   /**
-   * The meta of a snapshot of the state as applied through `index`, with the committed configuration. Undefined if the log does not know
-   * the term of `index`.
+   * The meta of a snapshot of the state as applied through `index`, with the committed configuration. Undefined if the
+   * log does not know the term of `index`.
    */
   metaAt(index: Index): SnapshotMeta | undefined {
     const { configuration, index: configurationIndex } = this.configurations.committed;
@@ -178,8 +187,8 @@ export class Core {
   }
 
   /**
-   * A higher term begins without a vote (GR-14). The election timer keeps running: only the leader's messages and granted votes restart it
-   * (GR-09). A former leader has no timer running, so it starts one.
+   * A higher term begins without a vote (GR-14). The election timer keeps running: only the leader's messages and
+   * granted votes restart it (GR-09). A former leader has no timer running, so it starts one.
    */
   becomeFollower(term: Term, leader: MemberId | null): void {
     if (term !== this.term) {
@@ -216,7 +225,10 @@ export class Core {
     this.resetElectionTimer();
   }
 
-  /** Stands for election in the next term (GR-11). Its own vote counts when it is durable, so it is not among the votes yet. */
+  /**
+   * Stands for election in the next term (GR-11). Its own vote counts when it is durable, so it is not among the votes
+   * yet.
+   */
   becomeCandidate(): void {
     this.role = 'candidate';
     this.leader = null;
@@ -249,7 +261,8 @@ export class Core {
     for (const id of members) {
       if (id === this.id || this.progress.has(id)) continue;
       const progress = new Progress(asIndex(this.log.last + 1), this.settings);
-      // A new member counts as active until the next count. Otherwise a leader could step down because of a voter that it has just added.
+      // A new member counts as active until the next count. Otherwise a leader could step down because of a voter that
+      // it has just added.
       progress.recentlyActive = this.log.lastTerm === this.term;
       this.progress.set(id, progress);
     }

@@ -13,11 +13,12 @@ export function tickElection(core: Core): void {
 }
 
 /**
- * The leader that this member follows is unreachable, so its process has most likely ended. After the minimum election timeout, the other
- * members no longer refuse to replace it (§4.2.3), and waiting longer gains nothing.
+ * The leader that this member follows is unreachable, so its process has most likely ended. After the minimum election
+ * timeout, the other members no longer refuse to replace it (§4.2.3), and waiting longer gains nothing.
  *
- * Random timeouts keep candidates apart when no member knows of a leader's end. Members that know of it stand for election in a fixed order
- * instead, one tick apart. The first one waits one tick more than the minimum, so that the minimum has passed on all others as well.
+ * Random timeouts keep candidates apart when no member knows of a leader's end. Members that know of it stand for
+ * election in a fixed order instead, one tick apart. The first one waits one tick more than the minimum, so that the
+ * minimum has passed on all others as well.
  */
 export function onUnreachable(core: Core, member: MemberId): void {
   if (core.role !== 'follower' || member !== core.leader) return;
@@ -26,8 +27,9 @@ export function onUnreachable(core: Core, member: MemberId): void {
 }
 
 /**
- * The process of the leader that this member follows has ended. The minimum election timeout protects a living leader (§4.2.3), so it does
- * not apply. This member only waits until a lease that it has confirmed is over. Members stand for election in the same order as above.
+ * The process of the leader that this member follows has ended. The minimum election timeout protects a living leader
+ * (§4.2.3), so it does not apply. This member only waits until a lease that it has confirmed is over. Members stand for
+ * election in the same order as above.
  */
 export function onEnded(core: Core, member: MemberId): void {
   core.becomeFollower(core.term, null);
@@ -43,9 +45,9 @@ export function standFirst(core: Core): void {
 }
 
 /**
- * Called when `asked` wants a vote, and this member refuses because its own log is longer. So `asked` may not win. This member then stands
- * for election at once if it is the next in order, or if it has asked for votes already: `asked` may have refused those because it did not
- * know yet that the leader has ended.
+ * Called when `asked` wants a vote, and this member refuses because its own log is longer. So `asked` may not win. This
+ * member then stands for election at once if it is the next in order, or if it has asked for votes already: `asked` may
+ * have refused those because it did not know yet that the leader has ended.
  */
 function standNext(core: Core, asked: MemberId): void {
   const { ended, configuration, role, id } = core;
@@ -55,8 +57,8 @@ function standNext(core: Core, asked: MemberId): void {
 }
 
 /**
- * Whether the candidate should win, rather than this member, when both stand because the same leader has ended. The longer log decides,
- * then the order. `message` is a request that may be granted.
+ * Whether the candidate should win, rather than this member, when both stand because the same leader has ended. The
+ * longer log decides, then the order. `message` is a request that may be granted.
  */
 function isBetter({ ended, log, configuration, id }: Core, { from, lastIndex, lastTerm }: Vote): boolean {
   if (ended === null) return false;
@@ -65,8 +67,8 @@ function isBetter({ ended, log, configuration, id }: Core, { from, lastIndex, la
 }
 
 /**
- * Gives up this member's candidacy for that of a member to which it has just granted a pre-vote. If both went on, they would split the
- * votes, and all members would have to wait for a timeout.
+ * Gives up this member's candidacy for that of a member to which it has just granted a pre-vote. If both went on, they
+ * would split the votes, and all members would have to wait for a timeout.
  */
 function withdraw(core: Core): void {
   core.ended = null;
@@ -75,8 +77,8 @@ function withdraw(core: Core): void {
 }
 
 /**
- * The place of `whose` in the order in which members stand for election after `member` has stopped leading. 0 is the first, and -1 a member
- * that may not lead.
+ * The place of `whose` in the order in which members stand for election after `member` has stopped leading. 0 is the
+ * first, and -1 a member that may not lead.
  */
 function standingOrder(configuration: Configuration, member: MemberId, whose: MemberId): number {
   return votersOf(configuration)
@@ -110,8 +112,8 @@ function requestVotes(core: Core, preVote: boolean, transfer = false): void {
   for (const to of votersOf(core.configuration)) {
     if (to === core.id) continue;
     const request = { type: 'vote', to, term, preVote, transfer, lastIndex, lastTerm } as const;
-    // A real candidate's log must be durable before it asks for votes. Otherwise a crash could remove entries from it, and members would
-    // elect a leader that lacks them.
+    // A real candidate's log must be durable before it asks for votes. Otherwise a crash could remove entries from it,
+    // and members would elect a leader that lacks them.
     if (preVote) core.send(request);
     else core.sendAfterPersist(request);
   }
@@ -138,16 +140,19 @@ function countVotes(core: Core): void {
 }
 
 /**
- * A member that has heard of a leader within the minimum election timeout refuses to help replace it, and does not even adopt the
- * candidate's term (§4.2.3). A leader counts its quorum in the same rhythm. A member that has confirmed a lease refuses, even if it no
- * longer knows that leader.
+ * A member that has heard of a leader within the minimum election timeout refuses to help replace it, and does not even
+ * adopt the candidate's term (§4.2.3). A leader counts its quorum in the same rhythm. A member that has confirmed a
+ * lease refuses, even if it no longer knows that leader.
  */
 export function isInTouchWithLeader(core: Core): boolean {
   if (core.voteBlockedTicks > 0) return true;
   return core.settings.checkQuorum && core.leader !== null && core.electionElapsed < core.settings.electionTicks;
 }
 
-/** The terms were compared before, so a real vote's term is not above ours any more. Learners vote as well (RS-15, docs/internals/divergence.md). */
+/**
+ * The terms were compared before, so a real vote's term is not above ours any more. Learners vote as well (RS-15,
+ * docs/internals/divergence.md).
+ */
 export function answerVote(core: Core, message: Vote): void {
   const { from: to, preVote } = message;
   const free = core.voteBlockedTicks === 0 || message.transfer;
@@ -178,8 +183,8 @@ export function countAnswer(core: Core, message: VoteResponse): void {
 }
 
 /**
- * The first answer counts, except that a granted pre-vote replaces a refusal: that may be the late answer to an earlier attempt
- * in the same term.
+ * The first answer counts, except that a granted pre-vote replaces a refusal: that may be the late answer to an earlier
+ * attempt in the same term.
  */
 function recordVote(core: Core, from: MemberId, granted: boolean): void {
   const mayChange = granted && core.role === 'preCandidate';

@@ -13,7 +13,8 @@ export function onAppend(core: Core, message: Append): void {
     core.diverge(message.from, contradiction);
     return;
   }
-  // Committed entries were compared above, as far as the log still has them. They stay, however old the message is (GR-17).
+  // Committed entries were compared above, as far as the log still has them. They stay, however old the message is
+  // (GR-17).
   const committed = Math.max(0, log.commit - prevIndex);
   if (committed === 0 && !log.matches(prevIndex, prevTerm)) {
     const hint = log.meetingPoint(prevIndex, prevTerm);
@@ -32,13 +33,16 @@ export function onAppend(core: Core, message: Append): void {
     if (missing.index <= log.last) core.truncate(missing.index);
     for (let k = missing.index - prevIndex - 1; k < entries.length; k++) core.push(entries[k]!);
   }
-  // Not the commit index, even if that is higher: after volumes have returned from different times, the leader may have other entries there.
+  // Not the commit index, even if that is higher: after volumes have returned from different times, the leader may have
+  // other entries there.
   const matching = asIndex(prevIndex + entries.length);
   core.commitTo(asIndex(Math.min(message.commit, matching)));
   acknowledge(core, matching);
 }
 
-/** The leader of this term has every committed entry (thesis §3.6), unless disks have lost what they had acknowledged. */
+/**
+ * The leader of this term has every committed entry (thesis §3.6), unless disks have lost what they had acknowledged.
+ */
 function findContradiction({ log }: Core, { prevIndex, prevTerm, entries }: Append): Index | undefined {
   if (log.contradicts(prevIndex, prevTerm)) return prevIndex;
   return prevIndex < log.commit ? entries.find(({ index, term }) => log.contradicts(index, term))?.index : undefined;
@@ -79,7 +83,10 @@ function hasSnapshot(core: Core, message: SnapshotMessage): boolean {
   return true;
 }
 
-/** A snapshot shows only what its sender has. If another member leads by now, that one's own messages have to find the match. */
+/**
+ * A snapshot shows only what its sender has. If another member leads by now, that one's own messages have to find the
+ * match.
+ */
 function acknowledgeSnapshot(core: Core, { term, meta }: SnapshotMessage): void {
   if (term === core.term) acknowledge(core, meta.index);
 }
@@ -96,8 +103,8 @@ export function onSnapshotOffered(core: Core, message: SnapshotMessage): void {
 }
 
 /**
- * A snapshot of committed state replaces a log that does not contain its last entry (thesis §5). Safe whatever happened to
- * the sender's term meanwhile, since a log that lacks a committed entry holds nothing committed after it.
+ * A snapshot of committed state replaces a log that does not contain its last entry (thesis §5). Safe whatever happened
+ * to the sender's term meanwhile, since a log that lacks a committed entry holds nothing committed after it.
  */
 export function onSnapshotReceived(core: Core, message: SnapshotMessage): void {
   if (hasSnapshot(core, message)) {

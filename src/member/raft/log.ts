@@ -1,10 +1,10 @@
 /**
  * The log as the core sees it: every entry after `base`, in memory, with marks that only move within
- * `base <= applied <= applying <= commit`, `stable <= handed <= last` and `applying <= stable`. Only while a snapshot from the
- * leader is installed is `applied` less than `base`.
+ * `base <= applied <= applying <= commit`, `stable <= handed <= last` and `applying <= stable`. Only while a snapshot
+ * from the leader is installed is `applied` less than `base`.
  *
- * An entry is handed to the disk once, is stable when its completion arrives, and is applied only when it is both committed
- * and stable here: so a snapshot of the applied state never runs ahead of this member's durable log.
+ * An entry is handed to the disk once, is stable when its completion arrives, and is applied only when it is both
+ * committed and stable here: so a snapshot of the applied state never runs ahead of this member's durable log.
  */
 import { asIndex, asTerm, type Entry, type Index, type SnapshotMeta, type Term } from './types.ts';
 
@@ -62,8 +62,8 @@ export class Log {
   }
 
   /**
-   * Whether a log with this term at this position cannot have the entries that are committed here. Terms never fall, so a compacted entry
-   * had the term of the base at most.
+   * Whether a log with this term at this position cannot have the entries that are committed here. Terms never fall, so
+   * a compacted entry had the term of the base at most.
    */
   contradicts(index: Index, term: Term): boolean {
     if (index > this.commit) return false;
@@ -126,8 +126,8 @@ export class Log {
   }
 
   /**
-   * The highest position at or before `index` whose term here is at most `term`. The two logs cannot match after it, so one message skips a
-   * whole term that only one of them has. The base if no position after it qualifies.
+   * The highest position at or before `index` whose term here is at most `term`. The two logs cannot match after it, so
+   * one message skips a whole term that only one of them has. The base if no position after it qualifies.
    */
   meetingPoint(index: Index, term: Term): { index: Index; term: Term } {
     let at = Math.min(index, this.last);
@@ -137,13 +137,14 @@ export class Log {
   }
 
   /**
-   * The last applied entry to remove from memory, if there are more than may be kept. A quarter less than that stays, so that not every new
-   * entry causes a removal. Null if none is removed. Entries after `allowed` are needed.
+   * The last applied entry to remove from memory, if there are more than may be kept. A quarter less than that stays,
+   * so that not every new entry causes a removal. Null if none is removed. Entries after `allowed` are needed.
    */
   surplus(allowed: Index, maxEntries: number, maxBytes: number): Index | null {
     const applied = this.applied - this.#base;
     const removable = Math.min(applied, allowed - this.#base);
-    // A removal moves all entries that stay, so it has to be worth it. `removable` is negative while a snapshot is installed.
+    // A removal moves all entries that stay, so it has to be worth it. `removable` is negative while a snapshot is
+    // installed.
     if (removable <= this.#entries.length / 8 || (applied <= maxEntries && this.#bytes <= maxBytes)) return null;
     let bytes = this.#bytes - this.sizeBetween(this.applied, this.last);
     if (applied <= maxEntries && bytes <= maxBytes) return null;

@@ -1,6 +1,6 @@
 /**
- * Changes of membership as arithmetic over configurations, and the configuration entry that carries the result (thesis §4.1, §4.3). The
- * leader decides whether a change may happen now: see serving.ts.
+ * Changes of membership as arithmetic over configurations, and the configuration entry that carries the result (thesis
+ * §4.1, §4.3). The leader decides whether a change may happen now: see serving.ts.
  */
 import {
   asMemberId,
@@ -39,7 +39,10 @@ export function changed(configuration: Configuration, change: ConfigurationChang
   }
 }
 
-/** A voter of the outgoing half that is to be a learner waits in `learnersNext`, so that no member is a voter and a learner at once. */
+/**
+ * A voter of the outgoing half that is to be a learner waits in `learnersNext`, so that no member is a voter and a
+ * learner at once.
+ */
 function withSuffrages(before: Configuration, changes: readonly MemberChange[]): Configuration {
   const voters = new Set(before.voters);
   const learners = new Set(before.learners);
@@ -79,7 +82,10 @@ export const equalConfigurations = (a: Configuration, b: Configuration): boolean
   a.autoLeave === b.autoLeave &&
   lists.every((list) => a[list].length === b[list].length && a[list].every((id) => b[list].includes(id)));
 
-/** A configuration entry's data. `context` is the proposer's, and empty when the leader leaves a joint configuration itself. */
+/**
+ * A configuration entry's data. `context` is the proposer's, and empty when the leader leaves a joint configuration
+ * itself.
+ */
 export function encodeConfiguration(configuration: Configuration, context: string): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ configuration, context }));
 }

@@ -1,7 +1,7 @@
 /**
- * Writes that are on their way to the disk. A completion confirms the log as it was when the write was issued. So later truncations are
- * remembered here: entries that were replaced meanwhile never count as those that replaced them, not even if an entry of the same term and
- * index comes back (the A-B-A race of asynchronous appends).
+ * Writes that are on their way to the disk. A completion confirms the log as it was when the write was issued. So later
+ * truncations are remembered here: entries that were replaced meanwhile never count as those that replaced them, not
+ * even if an entry of the same term and index comes back (the A-B-A race of asynchronous appends).
  */
 import { asIndex, type Index, RaftError, type Term } from './types.ts';
 
@@ -34,8 +34,8 @@ export class Persists {
   }
 
   /**
-   * How far the log is durable after this completion. Null if the write was issued in an older term: then it proves nothing, because a
-   * write of the newer term is under way and covers what is still there.
+   * How far the log is durable after this completion. Null if the write was issued in an older term: then it proves
+   * nothing, because a write of the newer term is under way and covers what is still there.
    */
   complete(id: number, term: Term): Index | null {
     const oldest = this.#inFlight[0];

@@ -63,13 +63,16 @@ export class Progress {
   match: Index = asIndex(0);
   /** The first entry to send next. `match < next <= the leader's last + 1`. */
   next: Index;
-  /** The one message of a probe, or the snapshot, is out; a heartbeat's answer allows the next one. False when replicating. */
+  /**
+   * The one message of a probe, or the snapshot, is out; a heartbeat's answer allows the next one. False when
+   * replicating.
+   */
   probeSent = false;
   /** The `next` from which a probe has carried entries. 0 if none has in this state. */
   probedFrom: Index = asIndex(0);
   /**
-   * The snapshot on its way or just delivered: the log after it is kept for this member. Above 0 in state `snapshot`, perhaps in
-   * `probe`, which follows it, and 0 in `replicate`.
+   * The snapshot on its way or just delivered: the log after it is kept for this member. Above 0 in state `snapshot`,
+   * perhaps in `probe`, which follows it, and 0 in `replicate`.
    */
   snapshotIndex: Index = asIndex(0);
   /** It has answered, or was added, since the leader last counted its quorum. */
@@ -78,7 +81,9 @@ export class Progress {
   silences = 0;
   /** The highest commit index told to it, as far as is known: less than `next`, and 0 unless replicating. */
   commitSent: Index = asIndex(0);
-  /** It answered a heartbeat while entries are unanswered: ask, with an append that may be empty, whether it has them. */
+  /**
+   * It answered a heartbeat while entries are unanswered: ask, with an append that may be empty, whether it has them.
+   */
   nudge = false;
   /** Empty unless replicating. */
   readonly window: Window;

@@ -1,6 +1,6 @@
 /**
- * Raft as a pure state machine. `step` takes what happened, `take` returns what to do about it; types.ts has the protocol.
- * This file settles terms and roles for each event, and composes one batch of commands.
+ * Raft as a pure state machine. `step` takes what happened, `take` returns what to do about it; types.ts has the
+ * protocol. This file settles terms and roles for each event, and composes one batch of commands.
  */
 import { compactThrough } from './compaction.ts';
 import { Core } from './core.ts';
@@ -110,7 +110,8 @@ export class Raft {
 
   /**
    * The meta of a snapshot of the state as applied through `applied` (HR-03, HR-19), which must have been reported.
-   * Throws `RAFT_SNAPSHOT_REFUSED` when there is nothing to snapshot (HR-18) or a configuration is not applied yet (HR-20).
+   * Throws `RAFT_SNAPSHOT_REFUSED` when there is nothing to snapshot (HR-18) or a configuration is not applied yet
+   * (HR-20).
    */
   snapshotMeta(applied: Index): SnapshotMeta {
     const { log, configurations } = this.#core;
@@ -279,8 +280,8 @@ export class Raft {
   }
 
   /**
-   * Adopts the higher term of a message (GR-14), unless the message is of a kind that must not raise it. False: the message is to be
-   * ignored.
+   * Adopts the higher term of a message (GR-14), unless the message is of a kind that must not raise it. False: the
+   * message is to be ignored.
    */
   #meetHigherTerm(message: Message): boolean {
     const core = this.#core;
@@ -301,7 +302,10 @@ export class Raft {
     }
   }
 
-  /** Whether the message comes from the leader of our term. If so, this member follows it, and its election timer starts again (GR-09). */
+  /**
+   * Whether the message comes from the leader of our term. If so, this member follows it, and its election timer starts
+   * again (GR-09).
+   */
   #heed(message: Message): boolean {
     const core = this.#core;
     if (message.term < core.term) {
@@ -327,7 +331,10 @@ export class Raft {
     return true;
   }
 
-  /** The process of `member` has ended. Another member may have noticed that first, and asked for a vote that was ignored here. */
+  /**
+   * The process of `member` has ended. Another member may have noticed that first, and asked for a vote that was
+   * ignored here.
+   */
   #ended(member: MemberId): void {
     const core = this.#core;
     if (core.role !== 'follower' || core.leader !== member) return;
@@ -357,7 +364,10 @@ export class Raft {
     this.#trim();
   }
 
-  /** Removes applied entries from memory, where only lagging members need them. They are on the disk, and in the next snapshot. */
+  /**
+   * Removes applied entries from memory, where only lagging members need them. They are on the disk, and in the next
+   * snapshot.
+   */
   #trim(): void {
     const core = this.#core;
     const { maxKeptEntries, maxKeptBytes } = core.settings;
@@ -418,7 +428,9 @@ export class Raft {
     }
   }
 
-  /** Hands out entries that are committed and durable here, in portions that limit how much waits for the state machine. */
+  /**
+   * Hands out entries that are committed and durable here, in portions that limit how much waits for the state machine.
+   */
   #apply(): void {
     const { log, settings } = this.#core;
     const through = asIndex(Math.min(log.commit, log.stable));

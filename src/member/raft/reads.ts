@@ -1,7 +1,8 @@
 /**
- * Linearizable reads without the log (thesis §6.4, D11): a leader that committed in its own term confirms by a round of heartbeats that it
- * still led after the reads came in. All reads that arrive while a round is under way share the next one. The regular heartbeats carry the
- * round's number, and so repeat a lost one. With leases (§6.4.1, off by default), a round also covers the reads of the next few ticks.
+ * Linearizable reads without the log (thesis §6.4, D11): a leader that committed in its own term confirms by a round of
+ * heartbeats that it still led after the reads came in. All reads that arrive while a round is under way share the next
+ * one. The regular heartbeats carry the round's number, and so repeat a lost one. With leases (§6.4.1, off by default),
+ * a round also covers the reads of the next few ticks.
  */
 import type { Index, MemberId } from './types.ts';
 
@@ -27,8 +28,8 @@ export class Reads {
   /** The last tick of this leadership in which no other leader can have been elected. */
   #leaseEnd = Number.NEGATIVE_INFINITY;
   /**
-   * This leader has asked another member to stand for election. Members vote for that one even if they have confirmed a lease, so no lease
-   * holds in this term any more.
+   * This leader has asked another member to stand for election. Members vote for that one even if they have confirmed a
+   * lease, so no lease holds in this term any more.
    */
   #forsworn = false;
 
@@ -55,7 +56,8 @@ export class Reads {
   finish(electionTicks: number): readonly ReadRequest[] {
     const { requests, startedAt } = this.active!;
     this.active = null;
-    // Members that answered refuse votes for T ticks. Their ticks and ours can differ by one at each end, and one more is for clock drift.
+    // Members that answered refuse votes for T ticks. Their ticks and ours can differ by one at each end, and one more
+    // is for clock drift.
     this.#leaseEnd = startedAt + electionTicks - 3;
     return requests;
   }

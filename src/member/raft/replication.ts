@@ -7,8 +7,9 @@ import { asIndex, type Entry, type Index, type MemberId, type Message, type Snap
 type AppendResponse = Extract<Message, { type: 'appendResponse' }>;
 
 /**
- * For how many election timeouts the log is kept for a member that is silent after it has got a snapshot. One is too few: on a slow link
- * with one connection, heartbeats wait behind the first append, which holds all that was written meanwhile.
+ * For how many election timeouts the log is kept for a member that is silent after it has got a snapshot. One is too
+ * few: on a slow link with one connection, heartbeats wait behind the first append, which holds all that was written
+ * meanwhile.
  */
 const SILENCES_AFTER_SNAPSHOT = 10;
 
@@ -47,8 +48,8 @@ export function broadcastHeartbeat(core: Core): void {
 }
 
 /**
- * Sends what one batch has brought: entries to members whose window has room, and the commit index to members that would not learn it
- * otherwise.
+ * Sends what one batch has brought: entries to members whose window has room, and the commit index to members that
+ * would not learn it otherwise.
  */
 export function replicate(core: Core): void {
   for (const [to, progress] of core.progress) {
@@ -66,8 +67,8 @@ export function replicate(core: Core): void {
 }
 
 /**
- * A repeated probe is empty. Heartbeats overtake entries, so an answer to one does not show that the first probe was lost, and a copy for
- * each answer would fill a narrow link.
+ * A repeated probe is empty. Heartbeats overtake entries, so an answer to one does not show that the first probe was
+ * lost, and a copy for each answer would fill a narrow link.
  */
 function probe(core: Core, to: MemberId, progress: Progress): void {
   const { next } = progress;
@@ -116,8 +117,8 @@ function sendAppend(core: Core, to: MemberId, progress: Progress, withEntries: b
 }
 
 /**
- * A snapshot after which the log in memory goes on. If the newest one is too old for that, one of what is applied now, as soon as there can
- * be one (HR-20).
+ * A snapshot after which the log in memory goes on. If the newest one is too old for that, one of what is applied now,
+ * as soon as there can be one (HR-20).
  */
 function snapshotFor(core: Core): SnapshotMeta | undefined {
   const { snapshot, log, configurations } = core;
@@ -126,8 +127,8 @@ function snapshotFor(core: Core): SnapshotMeta | undefined {
 }
 
 /**
- * A member that needs entries from before the log's beginning gets a snapshot (GR-30). The driver streams it; nothing else goes
- * to this member until its fate is reported.
+ * A member that needs entries from before the log's beginning gets a snapshot (GR-30). The driver streams it; nothing
+ * else goes to this member until its fate is reported.
  */
 function sendSnapshot(core: Core, to: MemberId, progress: Progress): boolean {
   if (!progress.recentlyActive) return false;
@@ -149,7 +150,8 @@ export function onAppendResponse(core: Core, message: AppendResponse): void {
     progress.rejected(message.index, meeting);
     return;
   }
-  // A leader has every committed entry, so this member's disk is from a later time. Its terms may then be another leader's.
+  // A leader has every committed entry, so this member's disk is from a later time. Its terms may then be another
+  // leader's.
   if (Math.max(message.index, message.hintIndex) > log.last) {
     core.emit({ type: 'ignored', from: message.from, reason: 'acknowledged entries that the leader does not have' });
     // Only entries of this term can show that to the member.
@@ -169,7 +171,8 @@ export function onHeartbeatResponse(core: Core, from: MemberId): void {
   if (progress === undefined) return;
   progress.recentlyActive = true;
   progress.probeSent = false;
-  // The member has answered a heartbeat, but not the appends before it: they are lost, or were overtaken. An empty append tells which.
+  // The member has answered a heartbeat, but not the appends before it: they are lost, or were overtaken. An empty
+  // append tells which.
   progress.nudge = progress.match < core.log.last;
 }
 
@@ -184,8 +187,8 @@ export function onUnreachable(core: Core, member: MemberId): void {
 }
 
 /**
- * Commits the highest position that a quorum holds, if its entry is of this leader's term; older ones are committed with it
- * (GR-18, thesis §3.6.2, D3). The leader counts itself for what is durable here (§10.2.1, D10).
+ * Commits the highest position that a quorum holds, if its entry is of this leader's term; older ones are committed
+ * with it (GR-18, thesis §3.6.2, D3). The leader counts itself for what is durable here (§10.2.1, D10).
  */
 export function advanceCommit(core: Core): void {
   const held = quorumIndex(core.configuration, (id) =>
@@ -195,8 +198,8 @@ export function advanceCommit(core: Core): void {
 }
 
 /**
- * The last position, at most `through`, that no active member needs from the log any more. Members that lag behind the log's beginning do
- * not count.
+ * The last position, at most `through`, that no active member needs from the log any more. Members that lag behind the
+ * log's beginning do not count.
  */
 export function unneeded(core: Core, through: Index): Index {
   let allowed: number = through;
@@ -206,7 +209,10 @@ export function unneeded(core: Core, through: Index): Index {
   return asIndex(allowed);
 }
 
-/** The last position up to `through` that may be deleted: members that get a snapshot need the entries after it (etcd issue 5317). */
+/**
+ * The last position up to `through` that may be deleted: members that get a snapshot need the entries after it (etcd
+ * issue 5317).
+ */
 export function findLastDeletable(core: Core, through: Index): Index {
   let allowed: number = through;
   for (const { snapshotIndex } of core.progress.values()) {

@@ -22,7 +22,10 @@ type ReadIndexResponse = Extract<Message, { type: 'readIndexResponse' }>;
 /** How far a learner may be behind when it becomes a voter: etcd's nine tenths of the log, and never more than this. */
 const maxLearnerLag = 1000;
 
-/** Whether the limit for uncommitted bytes allows this proposal. One always fits, or a large one could never be accepted. */
+/**
+ * Whether the limit for uncommitted bytes allows this proposal. One always fits, or a large one could never be
+ * accepted.
+ */
 function fitsUncommitted(core: Core, data: Uint8Array): boolean {
   return core.uncommittedBytes === 0 || core.uncommittedBytes + data.length <= core.settings.maxUncommittedBytes;
 }
@@ -39,8 +42,8 @@ function refusal(core: Core, proposal: Proposal): DropReason | null {
 }
 
 /**
- * One change at a time (§4.1), and none before this leader has committed in its own term. Otherwise two leaders could each change the same
- * older configuration, and have quorums without a common member (Ongaro, raft-dev 2015).
+ * One change at a time (§4.1), and none before this leader has committed in its own term. Otherwise two leaders could
+ * each change the same older configuration, and have quorums without a common member (Ongaro, raft-dev 2015).
  */
 function changeRefusal(core: Core, { change, basedOn }: ChangeProposal): DropReason | null {
   const { committed, latest } = core.configurations;
@@ -119,7 +122,8 @@ export function flushAccepted(core: Core): void {
 }
 
 /**
- * Forwards proposals and reads to the member that leads at the end of the batch. That is this member itself if it has just been elected.
+ * Forwards proposals and reads to the member that leads at the end of the batch. That is this member itself if it has
+ * just been elected.
  */
 export function flushForwards(core: Core): void {
   const { forwardProposals: proposals, forwardReads: ids, leader: to } = core;
@@ -208,7 +212,8 @@ export function onReadIndexResponse(core: Core, { ids, index, term }: ReadIndexR
     core.emit({ type: 'readDropped', ids });
     return;
   }
-  // A read needs an entry of the leader's term in any case. So this delays only a member that has other entries up to `index`.
+  // A read needs an entry of the leader's term in any case. So this delays only a member that has other entries up to
+  // `index`.
   const { log } = core;
   const least = log.term(log.commit)! < term ? log.commit + 1 : 0;
   core.emit({ type: 'readReady', ids, index: asIndex(Math.max(index, least)) });
@@ -217,7 +222,8 @@ export function onReadIndexResponse(core: Core, { ids, index, term }: ReadIndexR
 /** Reads wait until this leader knows what is committed, and share one round (§6.4). */
 export function startReadRound(core: Core): void {
   if (core.role !== 'leader' || !core.committedInTerm) return;
-  // The member whose answer was missing may have been removed: the round is complete then, and no other answer will show it.
+  // The member whose answer was missing may have been removed: the round is complete then, and no other answer will
+  // show it.
   if (core.reads.active !== null) finishReadRound(core);
   if (core.settings.leaseReads) {
     for (const request of core.reads.takeLeased(core.leaderTicks)) answerRead(core, request, core.log.commit);

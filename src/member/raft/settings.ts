@@ -50,7 +50,10 @@ export function settingsOf(config: RaftConfig): Settings {
   return settings;
 }
 
-/** The log, term and vote to start with. Refuses a state that no crash can leave behind: missing entries, gaps, another history. */
+/**
+ * The log, term and vote to start with. Refuses a state that no crash can leave behind: missing entries, gaps, another
+ * history.
+ */
 export function restore(restored: RestoredState): { log: Log; term: Term; vote: MemberId | null } {
   const { hardState, snapshot, entries } = restored;
   const invalid = (message: string) => new RaftError('RAFT_STATE_INVALID', message);
@@ -73,8 +76,8 @@ export function restore(restored: RestoredState): { log: Log; term: Term; vote: 
   if (hardState.commit > last) {
     throw invalid(`commit index ${hardState.commit} is beyond the last entry ${last}: committed entries are missing`);
   }
-  // A crash inside a batch may leave entries without the hard state that was written after them. Terms never go back (D5),
-  // and no vote can have been given in a term that was not durable.
+  // A crash inside a batch may leave entries without the hard state that was written after them. Terms never go back
+  // (D5), and no vote can have been given in a term that was not durable.
   const lastTerm = Math.max(snapshot.term, tail?.term ?? 0);
   const raised = lastTerm > hardState.term;
   const term = raised ? asTerm(lastTerm) : hardState.term;

@@ -1,6 +1,7 @@
 /**
- * Handing leadership over (thesis §3.10): the leader stops accepting proposals, brings the target up to date, and asks it to stand for
- * election at once. If the target does not lead within an election timeout, the leader goes on as before.
+ * Handing leadership over (thesis §3.10): the leader stops accepting proposals, brings the target up to date, and asks
+ * it to stand for election at once. If the target does not lead within an election timeout, the leader goes on as
+ * before.
  */
 import { isVoter } from './configuration.ts';
 import type { Core } from './core.ts';
@@ -26,8 +27,8 @@ function refusal(core: Core, to: MemberId): TransferFailure | null {
 }
 
 /**
- * Called when `from` has answered. If it is the target and has the whole log, asks it to take over. Each answer repeats that, in case the
- * message was lost.
+ * Called when `from` has answered. If it is the target and has the whole log, asks it to take over. Each answer repeats
+ * that, in case the message was lost.
  */
 export function urge(core: Core, from: MemberId): void {
   if (core.transfer?.to !== from || core.progress.get(from)?.match !== core.log.last) return;
@@ -66,8 +67,8 @@ function end(core: Core, failure: TransferFailure | null): void {
 }
 
 /**
- * A leader that is no longer a voter steps down when that is committed (§4.2.2). It asks the voter with the longest log to take over at
- * once, so that the cluster need not wait for an election timeout.
+ * A leader that is no longer a voter steps down when that is committed (§4.2.2). It asks the voter with the longest log
+ * to take over at once, so that the cluster need not wait for an election timeout.
  */
 export function stepDownWhenRemoved(core: Core): void {
   const { committed, latest } = core.configurations;

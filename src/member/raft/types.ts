@@ -1,10 +1,10 @@
 /**
  * The vocabulary of the Raft core, and the protocol between it and its driver.
  *
- * The core is a state machine without I/O, clock or randomness of its own. The driver calls `raft.step(event)` any number
- * of times and then `raft.take()` once, which returns the commands of the whole batch in the order in which the driver must
- * start them. Proposals, reads and messages stepped between two `take`s share one `persist` and one append message per
- * follower: step everything that one turn of the event loop brought, then take once.
+ * The core is a state machine without I/O, clock or randomness of its own. The driver calls `raft.step(event)` any
+ * number of times and then `raft.take()` once, which returns the commands of the whole batch in the order in which the
+ * driver must start them. Proposals, reads and messages stepped between two `take`s share one `persist` and one append
+ * message per follower: step everything that one turn of the event loop brought, then take once.
  *
  * The least that a driver does, with a network, a disk and a state machine of its own, and without snapshots:
  *
@@ -38,79 +38,80 @@
  *    An empty persist (no entries, no hard state, `sync: false`) is a barrier: it holds `messages` until all earlier
  *    work is durable. `sync: false` with a hard state only means the commit index moved: it may stay in memory and be
  *    written with the next synced batch or at shutdown, but is completed at once when its turn comes.
- *  - `installSnapshot`: the snapshot's file is durable already (see below). Write the snapshot's record and forget the whole
+ *  - `installSnapshot`: the snapshot's file is durable already (see below). Write the snapshot's record and forget the
+ *    whole
  *    log: the next entry is `meta.index + 1`. Make that durable, step `persisted{id}`. The same command is queued for apply.
  *  - `compact`: entries up to and including `through` may be removed from disk. Never reported back, may be lazy.
  *  A failing write is fatal for the member: nothing is retried and nothing more is stepped.
  *
  * **The apply queue** takes `apply` and `installSnapshot`.
- *  - `apply`: run the entries through the state machine in order; every entry is committed and durable here. Entries of kind
+ *  - `apply`: run the entries through the state machine in order; every entry is committed and durable here. Entries of
+ *    kind
  *    `noop` carry no data but count. Then step `applied{index of the last entry}`.
- *  - `installSnapshot`: replace (not merge) the state by the snapshot's once the disk queue has finished its part, then step
+ *  - `installSnapshot`: replace (not merge) the state by the snapshot's once the disk queue has finished its part, then
+ *    step
  *    `applied{index: meta.index}`. Later `apply`s continue at `meta.index + 1`.
  *
- * **At once**, in the order given: `send` (without waiting for any disk work; loss is allowed, a second delivery is allowed
- * for everything but `propose`; keep the order per peer where the transport allows), `sendSnapshot`, `receiveSnapshot`,
- * `refuseSnapshot`, `proposalsAccepted`, `proposalsDropped`, `readReady`, `readDropped`, `roleChanged`, `transferEnded`,
- * `configurationChanged`, `ignored`. On `diverged` the driver stops, and its member must not start again with these data.
+ * **At once**, in the order given: `send` (without waiting for any disk work; loss is allowed, a second delivery is
+ * allowed for everything but `propose`; keep the order per peer where the transport allows), `sendSnapshot`,
+ * `receiveSnapshot`, `refuseSnapshot`, `proposalsAccepted`, `proposalsDropped`, `readReady`, `readDropped`,
+ * `roleChanged`, `transferEnded`, `configurationChanged`, `ignored`. On `diverged` the driver stops, and its member
+ * must not start again with these data.
  *
- * What may leave before it is durable: append, heartbeat and commit messages of a leader (it counts itself only after its own
- * `persisted`), heartbeat responses, rejections, pre-votes, forwarded proposals and reads. Vote requests, granted votes and
- * acknowledged appends come only inside `persist.messages`.
+ * What may leave before it is durable: append, heartbeat and commit messages of a leader (it counts itself only after
+ * its own `persisted`), heartbeat responses, rejections, pre-votes, forwarded proposals and reads. Vote requests,
+ * granted votes and acknowledged appends come only inside `persist.messages`.
  *
- * Proposals
- * ---------
- * `propose{id, data}`; `id` is the driver's, unique among all lives of this member, since the answer to an earlier one may still
- * come. Works on every member: a follower forwards it.
- * Outcome: `proposalsAccepted` names the log position that it got, or `proposalsDropped` says that it is in no log and a retry
- * is safe. After acceptance: when the entry applied at that index has that term, it is done; when another term is applied at
- * that index, the proposal is lost for good (a retry is safe); when a snapshot is installed over that index, or nothing comes
- * before the caller's deadline, the outcome is unknown. A forwarded proposal whose answer is lost stays without outcome: the
- * driver's deadline decides, as unknown. On `proposalsDropped{reason: 'noLeader'}` wait for a `roleChanged` with a leader.
+ * Proposals --------- `propose{id, data}`; `id` is the driver's, unique among all lives of this member, since the
+ * answer to an earlier one may still come. Works on every member: a follower forwards it.
+ * Outcome: `proposalsAccepted` names the log position that it got, or `proposalsDropped` says that it is in no log and
+ * a retry is safe. After acceptance: when the entry applied at that index has that term, it is done; when another term
+ * is applied at that index, the proposal is lost for good (a retry is safe); when a snapshot is installed over that
+ * index, or nothing comes before the caller's deadline, the outcome is unknown. A forwarded proposal whose answer is
+ * lost stays without outcome: the driver's deadline decides, as unknown. On `proposalsDropped{reason: 'noLeader'}` wait
+ * for a `roleChanged` with a leader.
  *
- * Membership
- * ----------
- * `change{id, change, context}` is proposed as everything else and has the same outcomes; the entry, of kind `configuration`,
- * holds the whole configuration that results and the context (`decodeConfiguration` in membership.ts). A configuration counts
- * from the moment its entry is in the log, committed or not (§4.1); `configurationChanged` tells the driver which members to
- * connect to. A leader takes one change at a time, and none before it has committed an entry of its own term.
- * A leader that is no longer in the configuration goes on leading, without counting itself, until that is committed. Then it
- * asks the voter with the longest log to stand for election, and steps down. Members that are not voters do not stand for
- * election. (They may, without counting themselves, while the configuration that says so is not committed.) But they answer
- * requests for votes: they may have been promoted by an entry that they have not seen.
+ * Membership ---------- `change{id, change, context}` is proposed as everything else and has the same outcomes; the
+ * entry, of kind `configuration`, holds the whole configuration that results and the context (`decodeConfiguration` in
+ * membership.ts). A configuration counts from the moment its entry is in the log, committed or not (§4.1);
+ * `configurationChanged` tells the driver which members to connect to. A leader takes one change at a time, and none
+ * before it has committed an entry of its own term. A leader that is no longer in the configuration goes on leading,
+ * without counting itself, until that is committed. Then it asks the voter with the longest log to stand for election,
+ * and steps down. Members that are not voters do not stand for election. (They may, without counting themselves, while
+ * the configuration that says so is not committed.) But they answer requests for votes: they may have been promoted by
+ * an entry that they have not seen.
  * A new member starts with `initialState` of the cluster's first configuration, which does not contain it.
  *
- * Reads
- * -----
- * `readIndex{id}` works on every member; `readReady{ids, index}`: the read may be answered once `applied >= index`.
- * No answer (a lost message) or `readDropped`: step it again with a new id, it is idempotent. Retry after half an election
- * timeout.
+ * Reads ----- `readIndex{id}` works on every member; `readReady{ids, index}`: the read may be answered once
+ * `applied >= index`. No answer (a lost message) or `readDropped`: step it again with a new id, it is idempotent. Retry
+ * after half an election timeout.
  *
  * Snapshots (bytes never pass through the core)
  * ---------------------------------------------
  *  - Own snapshot: when the driver wants one (`snapshotDue`, compaction.ts) at its applied index, it asks
  *    `raft.snapshotMeta(applied)`, writes state and meta durably, adds the snapshot's record to the log, then steps
  *    `snapshotTaken{meta}`; the core answers with `compact`. Keep the newest two snapshots at least.
- *  - Sending: `sendSnapshot{message}`: open the stored snapshot `message.meta` (or a newer durable one, then with its meta in
+ *  - Sending: `sendSnapshot{message}`: open the stored snapshot `message.meta` (or a newer durable one, then with its
+ *    meta in
  *    the message, but none of a later term than the message's: this member no longer leads then). If none is that new, the log
  *    in memory begins after all of them: take a new one first. Stream header and bytes to `message.to` on a connection of its
  *    own, and step `snapshotSent{to, ok}`: `ok` when the receiver says that it stored or refused it, not ok on any failure or
  *    when no snapshot can be opened. At most one per follower is outstanding. Keep that snapshot on disk while it is sent.
- *  - Receiving: on the stream's header step `snapshotOffered{message}`. The core answers `receiveSnapshot` (spool the stream
+ *  - Receiving: on the stream's header step `snapshotOffered{message}`. The core answers `receiveSnapshot` (spool the
+ *    stream
  *    aside, verify whole, make durable) or `refuseSnapshot` (tell the sender, drop the stream). When stored: step
  *    `snapshotReceived{message}`; the core answers `installSnapshot` or, if it no longer needs it, `refuseSnapshot` (delete
  *    what this stream spooled, never an equal snapshot whose install is queued; tell the sender that all is well). A broken
  *    stream is just dropped: the sender reports.
  *
- * Start
- * -----
- * `new Raft(config, restored)`. A new member's `restored` is `initialState(configuration)`: a snapshot at index 0 that holds
- * nothing but the configuration; the driver persists that record with the log so that a restart knows it. After a
- * restart: the newest snapshot that the log has a record of, the hard state, and all entries after the log's last compaction
- * (`entries[0].index` may be at or before `snapshot.index`: the trailing entries serve lagging followers).
- * State is restored from the snapshot; the core then hands out `apply` for what is committed after it.
- * A sole voter campaigns by itself. In a freshly bootstrapped cluster one member (lowest id) may step `campaign` at start and
- * whenever a peer becomes reachable while there is no leader, instead of waiting for an election timeout.
+ * Start ----- `new Raft(config, restored)`. A new member's `restored` is `initialState(configuration)`: a snapshot at
+ * index 0 that holds nothing but the configuration; the driver persists that record with the log so that a restart
+ * knows it. After a restart: the newest snapshot that the log has a record of, the hard state, and all entries after
+ * the log's last compaction (`entries[0].index` may be at or before `snapshot.index`: the trailing entries serve
+ * lagging followers). State is restored from the snapshot; the core then hands out `apply` for what is committed after
+ * it.
+ * A sole voter campaigns by itself. In a freshly bootstrapped cluster one member (lowest id) may step `campaign` at
+ * start and whenever a peer becomes reachable while there is no leader, instead of waiting for an election timeout.
  */
 
 declare const brand: unique symbol;
@@ -140,7 +141,9 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash beside the entries. `commit` may be older on disk than in memory, never newer than the log. */
+/**
+ * What must survive a crash beside the entries. `commit` may be older on disk than in memory, never newer than the log.
+ */
 export interface HardState {
   readonly term: Term;
   readonly vote: MemberId | null;
@@ -166,8 +169,8 @@ export interface MemberChange {
 }
 
 /**
- * `single`: one member's suffrage, thesis §4.1. `joint`: any number at once by way of a joint configuration (§4.3), left by
- * the leader itself once that is committed (`autoLeave`) or by a `leaveJoint`.
+ * `single`: one member's suffrage, thesis §4.1. `joint`: any number at once by way of a joint configuration (§4.3),
+ * left by the leader itself once that is committed (`autoLeave`) or by a `leaveJoint`.
  */
 export type ConfigurationChange =
   | { readonly type: 'single'; readonly member: MemberId; readonly suffrage: Suffrage }
@@ -212,20 +215,24 @@ export interface RaftConfig {
   /** Entries kept behind the newest snapshot for lagging followers. Default 10240 (HR-32). */
   readonly trailingLogs?: number;
   /**
-   * Most applied entries in memory, whether or not a snapshot holds them. Older ones are removed, unless an active member still needs them.
-   * A member that lags further gets a snapshot. Default: 5,000 more than `trailingLogs`.
+   * Most applied entries in memory, whether or not a snapshot holds them. Older ones are removed, unless an active
+   * member still needs them. A member that lags further gets a snapshot. Default: 5,000 more than `trailingLogs`.
    */
   readonly maxKeptEntries?: number;
   /** Their bytes (data and 32 each). Default 64 MiB. */
   readonly maxKeptBytes?: number;
   /** Ask whether an election could be won before raising the term (thesis §9.6). Default true. */
   readonly preVote?: boolean;
-  /** A leader without a quorum's answers for T ticks steps down, and members in touch with a leader refuse votes. Default true. */
+  /**
+   * A leader without a quorum's answers for T ticks steps down, and members in touch with a leader refuse votes.
+   * Default true.
+   */
   readonly checkQuorum?: boolean;
   /**
-   * Answer reads without a round while a quorum's last answers are fresh enough (§6.4.1). This saves a round trip. It relies on two things:
-   * no member's clock runs faster than another's by more than a tick in T, and all members have this set. A member that answers a leader
-   * then gives no vote for T ticks, even if it restarts. Needs `checkQuorum`. Default false.
+   * Answer reads without a round while a quorum's last answers are fresh enough (§6.4.1). This saves a round trip. It
+   * relies on two things: no member's clock runs faster than another's by more than a tick in T, and all members have
+   * this set. A member that answers a leader then gives no vote for T ticks, even if it restarts. Needs `checkQuorum`.
+   * Default false.
    */
   readonly leaseReads?: boolean;
 }
@@ -240,8 +247,9 @@ interface Envelope {
 }
 
 /**
- * `context` is stored in the entry and means nothing to the core. `basedOn`: the position of the configuration for which the change was
- * made. The change is invalid if the leader's newest configuration is another one (hashicorp/raft's prevIndex).
+ * `context` is stored in the entry and means nothing to the core. `basedOn`: the position of the configuration for
+ * which the change was made. The change is invalid if the leader's newest configuration is another one
+ * (hashicorp/raft's prevIndex).
  */
 export type Proposal =
   | { readonly kind: 'normal'; readonly id: number; readonly data: Uint8Array }
@@ -275,11 +283,17 @@ export type Message =
       readonly accepted: boolean;
       /** Accepted: the log matches the leader's up to here, durably. Rejected: the `prevIndex` that did not match. */
       readonly index: Index;
-      /** Rejected: the highest position worth trying next, and the receiver's term there. Accepted: its commit index, and 0. */
+      /**
+       * Rejected: the highest position worth trying next, and the receiver's term there. Accepted: its commit index,
+       * and 0.
+       */
       readonly hintIndex: Index;
       readonly hintTerm: Term;
     })
-  /** `commit` never exceeds what the receiver has acknowledged. `round` > 0 names the read round that an answer confirms. */
+  /**
+   * `commit` never exceeds what the receiver has acknowledged. `round` > 0 names the read round that an answer
+   * confirms.
+   */
   | (Envelope & { readonly type: 'heartbeat'; readonly commit: Index; readonly round: number })
   | (Envelope & { readonly type: 'heartbeatResponse'; readonly round: number })
   /** The commit index moved and there was no append to carry it. Never answered. */
@@ -308,10 +322,11 @@ export type SnapshotMessage = Envelope & { readonly type: 'snapshot'; readonly m
  * `tooManyUncommitted`: the leader's bound of uncommitted bytes is reached; retry later.
  * `transferring`: leadership is being handed over; retry when there is another leader, or when the attempt has ended.
  *
- * Of configuration changes only: `termNotCommitted`: the leader has not committed an entry of its own term yet, retry soon.
- * `changePending`: the last change is not committed yet. `changeInvalid`: it changes nothing, leaves no voter, or does not fit
- * the configuration as it is (joint or not, or not the one that it was based on). `learnerBehind`: the learner to become a
- * voter has not caught up.
+ * Of configuration changes only: `termNotCommitted`: the leader has not committed an entry of its own term yet, retry
+ * soon.
+ * `changePending`: the last change is not committed yet. `changeInvalid`: it changes nothing, leaves no voter, or does
+ * not fit the configuration as it is (joint or not, or not the one that it was based on). `learnerBehind`: the learner
+ * to become a voter has not caught up.
  */
 export type DropReason =
   | 'noLeader'
@@ -324,8 +339,9 @@ export type DropReason =
   | 'learnerBehind';
 
 /**
- * `notLeader`, `notVoter` (or not a member), `busy` (another transfer is under way): nothing was begun. `timedOut`: not within an election
- * timeout, and this member goes on leading. `deposed`: this member no longer leads, and the target has not taken over.
+ * `notLeader`, `notVoter` (or not a member), `busy` (another transfer is under way): nothing was begun. `timedOut`: not
+ * within an election timeout, and this member goes on leading. `deposed`: this member no longer leads, and the target
+ * has not taken over.
  */
 export type TransferFailure = 'notLeader' | 'notVoter' | 'busy' | 'timedOut' | 'deposed';
 
@@ -346,7 +362,10 @@ export type RaftEvent =
   | { readonly type: 'transferLeadership'; readonly to: MemberId }
   /** More time has passed than was ticked, for example because the process was stopped. A lease is void then. */
   | { readonly type: 'timeLost' }
-  /** Start an election now. No effect on a member that knows a leader, whose candidacy is under way, or that may not vote. */
+  /**
+   * Start an election now. No effect on a member that knows a leader, whose candidacy is under way, or that may not
+   * vote.
+   */
   | { readonly type: 'campaign' }
   /** The `persist` or `installSnapshot` of this id, and all before it, are durable. */
   | { readonly type: 'persisted'; readonly id: number }
@@ -358,7 +377,8 @@ export type RaftEvent =
   /** The offered snapshot is stored and durable beside the others; nothing else was done with it. */
   | { readonly type: 'snapshotReceived'; readonly message: SnapshotMessage }
   /**
-   * The transport lost its connection with this member, in either direction. Messages under way may be lost, and the member may have ended.
+   * The transport lost its connection with this member, in either direction. Messages under way may be lost, and the
+   * member may have ended.
    */
   | { readonly type: 'unreachable'; readonly member: MemberId }
   /** The process of this member has ended or no longer listens: its machine refuses connections to it. */
@@ -400,7 +420,10 @@ export type RaftCommand =
     }
   /** Any of the three changed since the last `take`. */
   | { readonly type: 'roleChanged'; readonly role: Role; readonly term: Term; readonly leader: MemberId | null }
-  /** The leader's log differs at this committed position, so a disk has lost acknowledged entries. It is the last command. */
+  /**
+   * The leader's log differs at this committed position, so a disk has lost acknowledged entries. It is the last
+   * command.
+   */
   | { readonly type: 'diverged'; readonly leader: MemberId; readonly index: Index }
   /** A message that no correct peer sends was ignored: count it, log it once per peer and reason. */
   | { readonly type: 'ignored'; readonly from: MemberId; readonly reason: string };
@@ -447,9 +470,9 @@ export type RaftErrorCode =
   | 'RAFT_CHANGE_INVALID';
 
 /**
- * `RAFT_CONFIG_INVALID` and `RAFT_STATE_INVALID` come from the constructor, `RAFT_DRIVER_ORDER` from a `step` that breaks the
- * protocol above (fatal: a bug of the driver), `RAFT_SNAPSHOT_REFUSED` from `snapshotMeta` (HR-20; try again later),
- * `RAFT_CHANGE_INVALID` from the arithmetic of membership.ts, `RAFT_DIVERGED` from the driver.
+ * `RAFT_CONFIG_INVALID` and `RAFT_STATE_INVALID` come from the constructor, `RAFT_DRIVER_ORDER` from a `step` that
+ * breaks the protocol above (fatal: a bug of the driver), `RAFT_SNAPSHOT_REFUSED` from `snapshotMeta` (HR-20; try again
+ * later), `RAFT_CHANGE_INVALID` from the arithmetic of membership.ts, `RAFT_DIVERGED` from the driver.
  */
 export class RaftError extends Error {
   readonly code: RaftErrorCode;

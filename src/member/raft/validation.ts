@@ -1,6 +1,7 @@
 /**
- * Recognizes messages that no correct peer sends. A member ignores them and says so (`ignored`), so that no message can crash it or damage
- * its state. The transport checks the size of frames and the types of fields. Here their values are checked.
+ * Recognizes messages that no correct peer sends. A member ignores them and says so (`ignored`), so that no message can
+ * crash it or damage its state. The transport checks the size of frames and the types of fields. Here their values are
+ * checked.
  */
 import { configurationFrom, decodeConfiguration } from './membership.ts';
 import type { Entry, MemberId, Message, Term } from './types.ts';
@@ -14,7 +15,9 @@ const furthestLeap = 2 ** 32;
 const isPosition = (value: number): boolean => Number.isSafeInteger(value) && value >= 0 && value <= highest;
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
 
-/** The reason to ignore the message, or null when there is none. Constant for its kind, so that it can be logged once. */
+/**
+ * The reason to ignore the message, or null when there is none. Constant for its kind, so that it can be logged once.
+ */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
 export function findMessageFault(self: MemberId, term: Term, message: Message): string | null {
   if (message.to !== self) return 'addressed to another member';

@@ -1,6 +1,6 @@
 /**
- * Applies committed entries to the state machine, in order, while disk and network go on working. A long run is applied in slices, so that
- * heartbeats can be sent in between.
+ * Applies committed entries to the state machine, in order, while disk and network go on working. A long run is applied
+ * in slices, so that heartbeats can be sent in between.
  */
 import { turn } from '../../base/turn.ts';
 import { growthBy } from '../raft/compaction.ts';
@@ -64,7 +64,10 @@ export class ApplyQueue {
     return this.#ended;
   }
 
-  /** Does not wait unless something takes long, so that the usual batch is applied in the turn of the event loop in which it came. */
+  /**
+   * Does not wait unless something takes long, so that the usual batch is applied in the turn of the event loop in
+   * which it came.
+   */
   async #run(): Promise<void> {
     for (let task = this.#tasks.shift(); task && !this.#stopped; task = this.#tasks.shift()) {
       if (task.type === 'apply') {

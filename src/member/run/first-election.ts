@@ -1,7 +1,7 @@
 /**
- * Spares a starting cluster the election timeout: of the voters that are connected, the one with the lowest id starts an election at once.
- * It tries a few times, because others may still be connecting, or a vote may be lost with its connection. Each pause is twice as long as
- * the one before, because on a busy machine votes take longer, too.
+ * Spares a starting cluster the election timeout: of the voters that are connected, the one with the lowest id starts
+ * an election at once. It tries a few times, because others may still be connecting, or a vote may be lost with its
+ * connection. Each pause is twice as long as the one before, because on a busy machine votes take longer, too.
  */
 import { isVoter, quorumSize } from '../raft/configuration.ts';
 import { compareIds } from '../raft/membership.ts';

@@ -19,10 +19,15 @@ export interface MemberDriver extends Proposer {
     RaftStatus,
     'configurationIndex' | 'committedConfiguration' | 'committedConfigurationIndex' | 'lastIndex' | 'progress'
   >;
-  /** Resolves when the state is at least as new as every write acknowledged before the call (ReadIndex, then applied). */
+  /**
+   * Resolves when the state is at least as new as every write acknowledged before the call (ReadIndex, then applied).
+   */
   linearize(): Promise<void>;
   transferLeadership(to: MemberId): Promise<TransferFailure | null>;
-  /** Writes the state to disk as a snapshot, so that the log before it can be deleted. Also resolves if there is nothing new to write. */
+  /**
+   * Writes the state to disk as a snapshot, so that the log before it can be deleted. Also resolves if there is nothing
+   * new to write.
+   */
   takeSnapshot(): Promise<void>;
   /** Members with which messages are exchanged in both directions. */
   connected(): readonly MemberId[];
@@ -49,7 +54,8 @@ export function memberDriverOf(
       driver.snapshots.snapshotter.take().then(
         () => {},
         (error: unknown) => {
-          // There is nothing new to keep, or the state is about to be replaced. For a caller that wants disk space, that is no failure.
+          // There is nothing new to keep, or the state is about to be replaced. For a caller that wants disk space,
+          // that is no failure.
           if (!(error instanceof RaftError && error.code === 'RAFT_SNAPSHOT_REFUSED')) throw error;
         },
       ),

@@ -1,11 +1,11 @@
 /**
- * Proposals under way on this member: from the moment they are handed to Raft until their entry is applied here, is certain to be lost, or
- * no caller waits for it any more. A proposal that is certainly not in the log is proposed again, unseen by the client. One that may be in
- * the log never is.
+ * Proposals under way on this member: from the moment they are handed to Raft until their entry is applied here, is
+ * certain to be lost, or no caller waits for it any more. A proposal that is certainly not in the log is proposed
+ * again, unseen by the client. One that may be in the log never is.
  *
- * A leader accepts a forwarded proposal only in the term in which it was sent (see Driver.receive). So once an entry of a later term is
- * applied here, a proposal that was sent in an earlier term can no longer be applied: all committed entries of the earlier term come before
- * that entry. The key-value state knows whether the proposal was applied.
+ * A leader accepts a forwarded proposal only in the term in which it was sent (see Driver.receive). So once an entry of
+ * a later term is applied here, a proposal that was sent in an earlier term can no longer be applied: all committed
+ * entries of the earlier term come before that entry. The key-value state knows whether the proposal was applied.
  */
 import { type EtcdError, etcdError } from '../../etcd/errors.ts';
 import type { DropReason, Index, Term } from '../raft/types.ts';
@@ -70,8 +70,9 @@ export class Proposals {
   }
 
   /**
-   * `awaited` returns whether a caller still waits for the entry; none does once this member has applied it. This class cannot always know
-   * that by itself: a leader may append the entry, send it to its followers, and end before it has told the entry's index.
+   * `awaited` returns whether a caller still waits for the entry; none does once this member has applied it. This class
+   * cannot always know that by itself: a leader may append the entry, send it to its followers, and end before it has
+   * told the entry's index.
    */
   propose(payload: Payload, lost: (error: EtcdError) => void, awaited: () => boolean): void {
     const bytes = sizeOf(payload);
@@ -150,8 +151,8 @@ export class Proposals {
     }
     if (term === this.#appliedTerm) return;
     this.#appliedTerm = term;
-    for (const one of this.#byId.values()) {
-      if (one.term !== undefined && one.term < term && !one.unknown) this.#lost(one);
+    for (const waiter of this.#byId.values()) {
+      if (waiter.term !== undefined && waiter.term < term && !waiter.unknown) this.#lost(waiter);
     }
     this.retry();
   }
@@ -163,8 +164,8 @@ export class Proposals {
   }
 
   /**
-   * Gives up proposals that have waited too long (GR-20). Only `ETCD_NO_LEADER` and `ETCD_TOO_MANY_REQUESTS` mean that the entry is not in
-   * the log. After a timeout, it may be.
+   * Gives up proposals that have waited too long (GR-20). Only `ETCD_NO_LEADER` and `ETCD_TOO_MANY_REQUESTS` mean that
+   * the entry is not in the log. After a timeout, it may be.
    */
   expire(): void {
     const now = this.#options.now();
@@ -219,7 +220,10 @@ export class Proposals {
 
 const sizeOf = (payload: Payload): number => ('change' in payload ? payload.context.length : payload.length);
 
-/** The error for a reason that ends a proposal before its deadline. Undefined for reasons after which it is proposed again. */
+/**
+ * The error for a reason that ends a proposal before its deadline. Undefined for reasons after which it is proposed
+ * again.
+ */
 function finalError(reason: DropReason): EtcdError | undefined {
   switch (reason) {
     case 'learnerBehind':

@@ -1,6 +1,7 @@
 /**
- * Carries out Raft's commands. Disk, network and state machine work beside each other, and each reports back. The events of one turn of the
- * event loop are passed to Raft together, and its commands taken once. So they share one write, and one message to each peer.
+ * Carries out Raft's commands. Disk, network and state machine work beside each other, and each reports back. The
+ * events of one turn of the event loop are passed to Raft together, and its commands taken once. So they share one
+ * write, and one message to each peer.
  */
 import type { Log } from '../../base/log.ts';
 import type { WireMessage } from '../peers/message-codec.ts';
@@ -81,7 +82,10 @@ export class Driver {
   readonly #applyQueue: ApplyQueue;
   #transport: PeerSender | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  /** The newest one handed to the disk. Every snapshot mark is written with it, because a mark counts only up to the commit index. */
+  /**
+   * The newest one handed to the disk. Every snapshot mark is written with it, because a mark counts only up to the
+   * commit index.
+   */
   #hardState: HardState;
   /** The newest disk work. When it is durable, so is everything that was handed to the disk before it. */
   #disk: Promise<void> | undefined;
@@ -243,7 +247,10 @@ export class Driver {
     this.#step({ type: 'ended', member });
   }
 
-  /** Stops all activity; what was acknowledged is durable already. Resolves when disk and state machine are not used any more. */
+  /**
+   * Stops all activity; what was acknowledged is durable already. Resolves when disk and state machine are not used any
+   * more.
+   */
   async stop(): Promise<void> {
     this.#stopped = true;
     clearInterval(this.#ticker);
@@ -269,7 +276,10 @@ export class Driver {
     this.#schedule();
   }
 
-  /** Timers come late, and not at all while the process is stopped. Raft must not trust a lease for longer than it may (§6.4.1). */
+  /**
+   * Timers come late, and not at all while the process is stopped. Raft must not trust a lease for longer than it may
+   * (§6.4.1).
+   */
   #countLostTime(): void {
     const now = performance.now();
     if (now - this.#tickedUntil < this.#options.tickMs) return;
@@ -278,9 +288,9 @@ export class Driver {
   }
 
   /**
-   * Runs the next turn at once if at most one entry is under way, because a lone client gains by every turn of the event loop that it need
-   * not wait. Otherwise runs it after the next poll phase: what arrives meanwhile shares the write to disk and to each peer
-   * (docs/internals/performance.md).
+   * Runs the next turn at once if at most one entry is under way, because a lone client gains by every turn of the
+   * event loop that it need not wait. Otherwise runs it after the next poll phase: what arrives meanwhile shares the
+   * write to disk and to each peer (docs/internals/performance.md).
    */
   #schedule(): void {
     if (this.#turnDue || !this.#transport) return;
@@ -437,7 +447,7 @@ export class Driver {
 }
 
 /**
- * The first id for requests to other members. Answers to an earlier process of this member may still arrive, and none of them must be taken
- * for an answer to this process.
+ * The first id for requests to other members. Answers to an earlier process of this member may still arrive, and none
+ * of them must be taken for an answer to this process.
  */
 const someId = (random: () => number): number => Math.floor(random() * 2 ** 32) * 2 ** 20;

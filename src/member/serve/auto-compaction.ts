@@ -1,6 +1,6 @@
 /**
- * Compacts the history automatically, as etcd does. The leader compacts, and keeps a certain time or a number of revisions. Every member
- * keeps track of the time, so that a new leader can go on where the one before was.
+ * Compacts the history automatically, as etcd does. The leader compacts, and keeps a certain time or a number of
+ * revisions. Every member keeps track of the time, so that a new leader can go on where the one before was.
  */
 
 import type { Log } from '../../base/log.ts';
@@ -14,7 +14,7 @@ import type { KeyValues } from '../state/kv.ts';
 /** Time between checks when revisions are counted. */
 const revisionEveryMs = 300_000;
 
-/** Tells up to which revision to compact now, by etcd's rules. Pure but for what it remembers. */
+/** Tells up to which revision to compact now, by etcd's rules. */
 export interface Retention {
   /** Milliseconds between calls of `due`. */
   readonly everyMs: number;
@@ -26,7 +26,9 @@ export interface Retention {
 export const retentionOf = (settings: Settings, now: number, revision: number): Retention =>
   settings.mode === 'periodic' ? new Periodic(settings.periodMs, now, revision) : new ByRevision(settings.revisions);
 
-/** Checks ten times in a period, or in an hour if that is shorter. Remembers the revisions that it saw in one period. */
+/**
+ * Checks ten times in a period, or in an hour if that is shorter. Remembers the revisions that it saw in one period.
+ */
 class Periodic implements Retention {
   readonly everyMs: number;
   readonly #periodMs: number;

@@ -1,4 +1,7 @@
-/** Warnings that clients cause. In each period a warning is logged once, so that one client's retries do not hide other clients. */
+/**
+ * Warnings that clients cause. In each period a warning is logged once, so that one client's retries do not hide other
+ * clients.
+ */
 import type { Log } from '../../base/log.ts';
 
 export interface LogBound {

@@ -1,4 +1,7 @@
-/** How long clients' calls take. Every call pays for this, so it counts in plain numbers: a Histogram would hash the labels each time. */
+/**
+ * How long clients' calls take. Every call pays for this, so it counts in plain numbers: a Histogram would hash the
+ * labels each time.
+ */
 import type { Metric, Registry } from '@prometheus-io/client';
 
 const NAME = 'grpc_server_handling_seconds';

@@ -1,4 +1,7 @@
-/** What etcd checks before it looks at a call: that this member is a voter, and that there is a leader if the client requires one. */
+/**
+ * What etcd checks before it looks at a call: that this member is a voter, and that there is a leader if the client
+ * requires one.
+ */
 import { etcdError } from '../../etcd/errors.ts';
 import { methods } from '../../etcd/methods.ts';
 import type { Caller, CallListener, Route, StreamingCall, StreamRoute } from '../../etcd/routes.ts';

@@ -72,7 +72,8 @@ export function callMetrics(registry: Registry, timesStreams: boolean): Calls {
       this.reset();
       for (const { method, counts } of calls.methods.values()) {
         const labels = labelsOf(method);
-        // Includes codes that have not occurred yet, or the first failure would be no increase. A method that was never called has only OK.
+        // Includes codes that have not occurred yet, or the first failure would be no increase. A method that was never
+        // called has only OK.
         const seen = counts.started > 0 ? codes : codes.slice(0, 1);
         seen.forEach((code, n) => {
           this.inc({ ...labels, grpc_code: code }, counts.handled[n]!);

@@ -19,7 +19,9 @@ export class CertificateTroubles {
   readonly #now: () => number;
   /** By address. The one that was refused last comes last. */
   readonly #refusals = new Map<string, Refusals>();
-  /** When each user was last seen. Without this memory, each short connection would change the cluster's status twice. */
+  /**
+   * When each user was last seen. Without this memory, each short connection would change the cluster's status twice.
+   */
   readonly #expiring = new Map<string, number>();
   #listExpiring = (): Iterable<string> => [];
 

@@ -1,6 +1,6 @@
 /**
- * Watches the certificates of connected clients. TLS checks a certificate only when a connection begins. So a client with old files works
- * until some member restarts, and a client with a leaked CA would stay connected.
+ * Watches the certificates of connected clients. TLS checks a certificate only when a connection begins. So a client
+ * with old files works until some member restarts, and a client with a leaked CA would stay connected.
  */
 import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.ts';

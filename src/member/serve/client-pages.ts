@@ -80,8 +80,8 @@ export function clientPages({ health, metrics }: PageSources): RequestListener {
       const chosen = named.filter(([name]) => !excluded.includes(name));
       return runChecks(health, chosen, query, response);
     });
-    for (const one of named)
-      pages.set(`${path}/${one[0]}`, (query, response) => runChecks(health, [one], query, response));
+    for (const check of named)
+      pages.set(`${path}/${check[0]}`, (query, response) => runChecks(health, [check], query, response));
   }
   pages.set('/version', (_, response) => {
     const versions = { etcdserver: etcdApiVersion, etcdcluster: etcdApiVersion, storage: etcdApiVersion };

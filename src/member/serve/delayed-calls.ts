@@ -37,10 +37,10 @@ function openLater<Q, R>(
     else event(listener);
   };
   call.listen({
-    onRequest: (request) => say((one) => one.onRequest(request)),
-    onHalfClose: () => say((one) => one.onHalfClose()),
-    onDrain: () => say((one) => one.onDrain()),
-    onEnd: () => say((one) => one.onEnd()),
+    onRequest: (request) => say((target) => target.onRequest(request)),
+    onHalfClose: () => say((target) => target.onHalfClose()),
+    onDrain: () => say((target) => target.onDrain()),
+    onEnd: () => say((target) => target.onEnd()),
   });
   // What has come already is kept; more may wait with the client.
   call.pause?.();
@@ -49,8 +49,8 @@ function openLater<Q, R>(
     let given: CallListener<Q> | undefined;
     open({
       ...call,
-      listen: (one) => {
-        given = one;
+      listen: (added) => {
+        given = added;
       },
     });
     listener = given;

@@ -1,6 +1,6 @@
 /**
- * Watches the free space on the data directory's disk. Raises this member's alarm while what it must still write fits (RS-24), and ends it
- * when there is room again. A write that finds the disk full all the same waits for room (ADR 10).
+ * Watches the free space on the data directory's disk. Raises this member's alarm while what it must still write fits
+ * (RS-24), and ends it when there is room again. A write that finds the disk full all the same waits for room (ADR 10).
  */
 import type { Log } from '../../base/log.ts';
 import { OnceLog } from '../peers/once-log.ts';
@@ -15,8 +15,9 @@ const checkEveryMs = 2000;
 /** Also checks after this many bytes were written to the log, which is how often the log claims room on the disk. */
 const checkEveryBytes = defaultAllocationBytes;
 /**
- * Room for what may come before the alarm is active (a leader's uncommitted entries), and for what is still allowed after that (deletes,
- * compactions, members): a segment, and the zeros ahead of it. On a small disk, no more than a quarter is kept free for this.
+ * Room for what may come before the alarm is active (a leader's uncommitted entries), and for what is still allowed
+ * after that (deletes, compactions, members): a segment, and the zeros ahead of it. On a small disk, no more than a
+ * quarter is kept free for this.
  */
 export const logReserveBytes = defaultMaxUncommittedBytes + defaultSegmentBytes + defaultAllocationBytes;
 
@@ -49,7 +50,10 @@ export class DiskSpace {
     return this.#size?.free;
   }
 
-  /** A write waits for room. Meanwhile, nothing that is proposed here is applied here, and nothing committed since can be read here. */
+  /**
+   * A write waits for room. Meanwhile, nothing that is proposed here is applied here, and nothing committed since can
+   * be read here.
+   */
   get isStuck(): boolean {
     return this.#options.wal.isStuck;
   }
@@ -60,13 +64,19 @@ export class DiskSpace {
     return this.isStuck || keyValues.alarms.has(driver.memberId, 'disk') || this.#due()?.type === 'raise';
   }
 
-  /** With less free space than this, the alarm is raised: room for the log's reserve, and for a snapshot of the state, own or received. */
+  /**
+   * With less free space than this, the alarm is raised: room for the log's reserve, and for a snapshot of the state,
+   * own or received.
+   */
   get floorBytes(): number {
     const quarter = (this.#size?.total ?? Number.POSITIVE_INFINITY) / 4;
     return Math.floor(Math.min(logReserveBytes, quarter)) + this.#options.keyValues.sizeBytes;
   }
 
-  /** With more free space than this, the alarm ends. It is above the floor, so that the alarm does not come and go with every file. */
+  /**
+   * With more free space than this, the alarm ends. It is above the floor, so that the alarm does not come and go with
+   * every file.
+   */
   get liftBytes(): number {
     return Math.ceil(this.floorBytes * 1.25);
   }
@@ -133,7 +143,8 @@ export class DiskSpace {
   #due(): AlarmAction | undefined {
     const { keyValues, driver, wal } = this.#options;
     const { memberId } = driver;
-    // A quota of the file system may leave less room than it tells. A file system that tells nothing has room until a write finds none.
+    // A quota of the file system may leave less room than it tells. A file system that tells nothing has room until a
+    // write finds none.
     const free = wal.isFull ? 0 : (this.freeBytes ?? Number.POSITIVE_INFINITY);
     const isRaised = keyValues.alarms.has(memberId, 'disk');
     if (!isRaised && free < this.floorBytes) return { type: 'raise', memberId, cause: 'disk' };

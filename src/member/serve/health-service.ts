@@ -34,7 +34,10 @@ export class HealthService {
     for (const call of this.#watching) call.end(etcdError('ETCD_STOPPED'));
   }
 
-  /** Sends the status once. It would send more only if the status changed, and it does not change while there is a server. */
+  /**
+   * Sends the status once. It would send more only if the status changed, and it does not change while there is a
+   * server.
+   */
   #watch(call: StreamingCall<HealthCheckRequest, HealthCheckResponse>): void {
     this.#watching.add(call);
     call.listen({

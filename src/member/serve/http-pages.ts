@@ -1,6 +1,6 @@
 /**
- * Pages over HTTP, for probes, Prometheus and users. Without a framework: for half a dozen pages, it would take megabytes of every member's
- * memory.
+ * Pages over HTTP, for probes, Prometheus and users. Without a framework: for half a dozen pages, it would take
+ * megabytes of every member's memory.
  */
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';

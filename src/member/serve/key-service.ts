@@ -76,8 +76,9 @@ export function keyRoutes(parts: KeyServiceParts): readonly Route[] {
   };
 
   /**
-   * A faster way for puts of a key and a value only. It must refuse what the usual way refuses: empty keys, large requests, and whatever a
-   * learner, a missing leader, users or the quota forbid. Where that takes more than a look, the usual way decides.
+   * A faster way for puts of a key and a value only. It must refuse what the usual way refuses: empty keys, large
+   * requests, and whatever a learner, a missing leader, users or the quota forbid. Where that takes more than a look,
+   * the usual way decides.
    */
   const putFast = (request: Buffer, responder: Responder): boolean => {
     const plain = request.length > limits.requestBytes ? undefined : plainPut(request);

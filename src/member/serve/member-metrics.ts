@@ -209,7 +209,7 @@ export class NodeMetrics {
       collect() {
         this.reset();
         for (const { use, certificate, at } of [certificates.client, certificates.peer].flatMap(
-          (one) => one?.expiries ?? [],
+          (reloading) => reloading?.expiries ?? [],
         ))
           this.set({ use, certificate }, at);
       },

@@ -1,6 +1,7 @@
 /**
- * Changes of the membership, and transfers of leadership, for etcd's Cluster service and MoveLeader. Changes are checked as in etcd (its
- * strict-reconfig-check is always on). Works on every member; only what needs the leader's own knowledge is left to the leader.
+ * Changes of the membership, and transfers of leadership, for etcd's Cluster service and MoveLeader. Changes are
+ * checked as in etcd (its strict-reconfig-check is always on). Works on every member; only what needs the leader's own
+ * knowledge is left to the leader.
  */
 
 import type { Log } from '../../base/log.ts';
@@ -80,8 +81,8 @@ export class Membership {
   }
 
   /**
-   * A member that is to vote is a learner first, and votes once it has caught up (thesis §4.2.1). Until then it weakens no quorum, so it
-   * may be started after it was added.
+   * A member that is to vote is a learner first, and votes once it has caught up (thesis §4.2.1). Until then it weakens
+   * no quorum, so it may be started after it was added.
    */
   async add(addresses: readonly string[], isLearner: boolean): Promise<MemberId> {
     const peerUrls = valid(addresses);
@@ -145,8 +146,8 @@ export class Membership {
   }
 
   /**
-   * Before this member stops: hands leadership to the voter that is furthest along. Resolves within an election timeout, whether that
-   * worked or not.
+   * Before this member stops: hands leadership to the voter that is furthest along. Resolves within an election
+   * timeout, whether that worked or not.
    */
   async handOver(): Promise<void> {
     const { driver } = this.#options;
@@ -217,7 +218,10 @@ export class Membership {
     if (started < quorumSize(members.length + added)) throw etcdError('ETCD_NOT_ENOUGH_STARTED');
   }
 
-  /** As in etcd: the new member counts as down, and the others must still be a quorum. A single member may always be joined. */
+  /**
+   * As in etcd: the new member counts as down, and the others must still be a quorum. A single member may always be
+   * joined.
+   */
   #expectQuorumWithAnother(): void {
     const voters = this.#voters;
     if (voters.length === 1) return;
@@ -240,8 +244,8 @@ export class Membership {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       await driver.linearize();
-      // The leader accepts the change for this configuration or not at all, so what was checked still holds then. The list of members is
-      // that of the applied entries, and the log may be ahead of it.
+      // The leader accepts the change for this configuration or not at all, so what was checked still holds then. The
+      // list of members is that of the applied entries, and the log may be ahead of it.
       const basedOn = driver.status().configurationIndex;
       try {
         if (basedOn > keyValues.appliedIndex) throw etcdError('ETCD_CHANGE_PENDING');

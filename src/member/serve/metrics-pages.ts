@@ -76,7 +76,10 @@ const loopback = new BlockList();
 loopback.addSubnet('127.0.0.0', 8);
 loopback.addAddress('::1', 'ipv6');
 
-/** Every client that reaches this port may read from it. Only the member's own machine or pod may cause work for its disk. */
+/**
+ * Every client that reaches this port may read from it. Only the member's own machine or pod may cause work for its
+ * disk.
+ */
 function isLoopback(address: string | undefined): boolean {
   return address !== undefined && loopback.check(address, address.includes(':') ? 'ipv6' : 'ipv4');
 }

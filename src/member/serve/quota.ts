@@ -47,8 +47,9 @@ export class Quota {
   }
 
   /**
-   * Undefined if a write that makes the state larger by `cost` may be proposed at once, so that it need not wait. Otherwise resolves if the
-   * write may be proposed after all. If not, rejects with `ETCD_NO_SPACE`, once that alarm is active, or with `ETCD_CORRUPT`.
+   * Undefined if a write that makes the state larger by `cost` may be proposed at once, so that it need not wait.
+   * Otherwise resolves if the write may be proposed after all. If not, rejects with `ETCD_NO_SPACE`, once that alarm is
+   * active, or with `ETCD_CORRUPT`.
    */
   admit(cost: number): Promise<void> | undefined {
     return this.admits(cost) ? undefined : this.#lookAgain(cost);
@@ -62,7 +63,10 @@ export class Quota {
     return bytes < 0 || keyValues.sizeBytes + cost < bytes;
   }
 
-  /** There may be room already: this member may not have applied yet that an alarm was disarmed, or that keys were deleted. */
+  /**
+   * There may be room already: this member may not have applied yet that an alarm was disarmed, or that keys were
+   * deleted.
+   */
   async #lookAgain(cost: number): Promise<void> {
     const { driver, keyValues } = this.#options;
     // A member whose log waits for room applies nothing, so it could not tell the outcome of the write.

@@ -38,10 +38,14 @@ export interface ServeClientsOptions {
   readonly options: Pick<NodeOptions, 'limits' | 'keepalive' | 'jsonGateway' | 'cors'>;
 }
 
-/** Of the files that this process may have open, how many are kept for its disk, other members and requests for metrics. */
+/**
+ * Of the files that this process may have open, how many are kept for its disk, other members and requests for metrics.
+ */
 const keptFiles = 150;
 
-/** As many connections as there can be open files, as in etcd. No limit if the system does not tell that as Linux does. */
+/**
+ * As many connections as there can be open files, as in etcd. No limit if the system does not tell that as Linux does.
+ */
 async function maxConnections(): Promise<number> {
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
   const files = /^Max open files\s+(\d+)/m.exec(limits)?.[1];

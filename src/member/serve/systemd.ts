@@ -6,8 +6,8 @@ const SOCK_DGRAM = 2;
 const longestPath = 107;
 
 /**
- * Sends this to the socket that NOTIFY_SOCKET names. No other process can do it: systemd believes only the main process of a unit. Node
- * cannot send datagrams to such sockets, so the C library does.
+ * Sends this to the socket that NOTIFY_SOCKET names. No other process can do it: systemd believes only the main process
+ * of a unit. Node cannot send datagrams to such sockets, so the C library does.
  */
 export async function notifyReady(address: string): Promise<void> {
   // An `@` stands for the zero before the name of a socket that is no file.

@@ -6,7 +6,10 @@ import type { KeyValues } from '../state/kv.ts';
 import { type Denial, denialOf } from '../state/users/denial.ts';
 import type { UserIdentity } from '../state/users/user-identity.ts';
 
-/** All but `identify` throw an `EtcdError` if the user has no permission. `identify` throws one if the token is not valid. */
+/**
+ * All but `identify` throw an `EtcdError` if the user has no permission. `identify` throws one if the token is not
+ * valid.
+ */
 export interface Access {
   /** Undefined while authentication is disabled, and for a client that names no user. */
   identify(caller: Caller): UserIdentity | undefined;

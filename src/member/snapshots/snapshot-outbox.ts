@@ -1,7 +1,7 @@
 /**
- * The one snapshot that is ready to be sent (ES-01..13). `get` never waits: it returns the snapshot, or undefined while none is available.
- * That is so while it is still being prepared (`ready` resolves when that has ended), and while it is being sent to another follower (Raft
- * asks again with the next heartbeat's answer).
+ * The one snapshot that is ready to be sent (ES-01..13). `get` never waits: it returns the snapshot, or undefined while
+ * none is available. That is so while it is still being prepared (`ready` resolves when that has ended), and while it
+ * is being sent to another follower (Raft asks again with the next heartbeat's answer).
  */
 
 import type { Clock } from '../../base/clock.ts';
@@ -9,8 +9,8 @@ import type { Log } from '../../base/log.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 
 /**
- * After this many milliseconds, a snapshot that was not fetched is dropped (ES-01): Raft asks again with each heartbeat's answer, and etcd
- * allows no longer time between heartbeats.
+ * After this many milliseconds, a snapshot that was not fetched is dropped (ES-01): Raft asks again with each
+ * heartbeat's answer, and etcd allows no longer time between heartbeats.
  */
 export const clearUnusedAfterMs = 5000;
 
@@ -37,8 +37,8 @@ export class SnapshotOutbox {
   }
 
   /**
-   * The snapshot, which is in use until `clearUsed`. Undefined while none is available (ES-03, ES-04). One that does not reach `atLeast` is
-   * of no use any more, and is dropped.
+   * The snapshot, which is in use until `clearUsed`. Undefined while none is available (ES-03, ES-04). One that does
+   * not reach `atLeast` is of no use any more, and is dropped.
    */
   get(atLeast: number): OpenSnapshot | undefined {
     if (this.#inUse || this.#stopped) return undefined;
@@ -64,8 +64,8 @@ export class SnapshotOutbox {
   }
 
   /**
-   * Drops a snapshot that is no newer than `index`, so that it is never sent again (D15), and returns whether it did (ES-11). One in use
-   * stays until `clearUsed`.
+   * Drops a snapshot that is no newer than `index`, so that it is never sent again (D15), and returns whether it did
+   * (ES-11). One in use stays until `clearUsed`.
    */
   closeBefore(index: number): boolean {
     if (!this.#opened || this.#inUse || this.#opened.meta.index > index) return false;
@@ -102,7 +102,8 @@ export class SnapshotOutbox {
       this.#clear();
       return;
     }
-    // `get` and `#clear` cancel the timer, so that it drops this snapshot only, and only while it is not in use (ES-08, ES-09).
+    // `get` and `#clear` cancel the timer, so that it drops this snapshot only, and only while it is not in use (ES-08,
+    // ES-09).
     this.#cancelTimer = this.#options.clock.after(clearUnusedAfterMs, () => this.#clear());
   }
 

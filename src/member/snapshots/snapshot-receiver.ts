@@ -1,7 +1,7 @@
 /**
- * Receives snapshots (ES-16..22). A stream is written beside the member's own snapshots, and checked whole by size and checksum. After that
- * it is stored durably, or not at all. If a connection breaks, what has come is kept for a while, and the next stream of the same snapshot
- * goes on there.
+ * Receives snapshots (ES-16..22). A stream is written beside the member's own snapshots, and checked whole by size and
+ * checksum. After that it is stored durably, or not at all. If a connection breaks, what has come is kept for a while,
+ * and the next stream of the same snapshot goes on there.
  */
 
 import { type Clock, systemClock } from '../../base/clock.ts';
@@ -102,7 +102,8 @@ export class SnapshotReceiver {
     let verdict = await offer(header.message);
     const before = this.#active;
     if (verdict.wanted && before) {
-      // The earlier connection may have broken unnoticed, or its sender may not be the leader any more. What came on it is kept.
+      // The earlier connection may have broken unnoticed, or its sender may not be the leader any more. What came on it
+      // is kept.
       before.channel.close();
       await before.done;
       verdict = await offer(header.message);

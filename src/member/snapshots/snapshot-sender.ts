@@ -1,6 +1,7 @@
 /**
- * Sends a snapshot to one member, on connections of its own: a header, the receiver's answer from which byte on, chunks, an end, and the
- * receiver's confirmation. If a connection breaks, the next one goes on where the receiver got to.
+ * Sends a snapshot to one member, on connections of its own: a header, the receiver's answer from which byte on,
+ * chunks, an end, and the receiver's confirmation. If a connection breaks, the next one goes on where the receiver got
+ * to.
  */
 
 import type { Clock } from '../../base/clock.ts';

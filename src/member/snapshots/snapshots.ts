@@ -1,6 +1,6 @@
 /**
- * All that a member does with snapshots: it takes its own, sends and receives them, installs them, and deletes the log before them. The
- * driver passes Raft's commands here. Their results go back as events.
+ * All that a member does with snapshots: it takes its own, sends and receives them, installs them, and deletes the log
+ * before them. The driver passes Raft's commands here. Their results go back as events.
  */
 
 import { systemClock } from '../../base/clock.ts';
@@ -28,9 +28,14 @@ import { BrokenError, pause, sendSnapshot } from './snapshot-sender.ts';
 import { Snapshotter } from './snapshotter.ts';
 
 const stops = { wanted: false, reason: 'the member stops' } as const satisfies OfferVerdict;
-/** How long connections to a follower may break without any progress. After that, another follower may have its turn. */
+/**
+ * How long connections to a follower may break without any progress. After that, another follower may have its turn.
+ */
 const giveUpAfterMs = 5000;
-/** The pause after the receiver refused, or gave no sign. Its disk may be full, and each attempt costs both sides a whole snapshot. */
+/**
+ * The pause after the receiver refused, or gave no sign. Its disk may be full, and each attempt costs both sides a
+ * whole snapshot.
+ */
 const sendAgainAfterMs = 1000;
 
 export interface SnapshotsOptions {
@@ -46,10 +51,16 @@ export interface SnapshotsOptions {
   readonly random: () => number;
   readonly raft: Pick<Raft, 'snapshotMeta' | 'lastIndex' | 'status'>;
   readonly applied: () => Index;
-  /** The hard state to write with a mark in the log, which counts only up to the commit index. `commit` is known to be committed. */
+  /**
+   * The hard state to write with a mark in the log, which counts only up to the commit index. `commit` is known to be
+   * committed.
+   */
   readonly hardState: (commit: Index) => HardState;
   readonly step: (event: RaftEvent) => void;
-  /** How long to wait until Raft is told that a snapshot could not be sent, in milliseconds. It then asks again. Default: 1000. */
+  /**
+   * How long to wait until Raft is told that a snapshot could not be sent, in milliseconds. It then asks again.
+   * Default: 1000.
+   */
   readonly sendAgainAfterMs?: number;
 }
 
@@ -142,9 +153,10 @@ export class Snapshots {
   }
 
   /**
-   * `sendSnapshot`: ends with the event `snapshotSent`. If another follower is being sent to, that comes at once, and Raft asks again.
-   * While a snapshot is being prepared, the request stays open, and Raft keeps the log that follows that snapshot. So the log still fits
-   * when the snapshot is ready at last, however fast newer ones are taken (etcd issue 5317).
+   * `sendSnapshot`: ends with the event `snapshotSent`. If another follower is being sent to, that comes at once, and
+   * Raft asks again. While a snapshot is being prepared, the request stays open, and Raft keeps the log that follows
+   * that snapshot. So the log still fits when the snapshot is ready at last, however fast newer ones are taken (etcd
+   * issue 5317).
    */
   async send(message: SnapshotMessage): Promise<void> {
     const { log, step } = this.#options;
@@ -230,8 +242,9 @@ export class Snapshots {
   }
 
   /**
-   * `compact`: deletes the log on disk that neither Raft nor the oldest kept snapshot needs. The older snapshot is there in case the newest
-   * is damaged. Both Raft's command and callers that wait for a complete snapshot ask for this; it is done once.
+   * `compact`: deletes the log on disk that neither Raft nor the oldest kept snapshot needs. The older snapshot is
+   * there in case the newest is damaged. Both Raft's command and callers that wait for a complete snapshot ask for
+   * this; it is done once.
    */
   compact(through: number): Promise<void> {
     if (through > this.#compacted) {
@@ -277,8 +290,9 @@ export class Snapshots {
   }
 
   /**
-   * Writes the log's record of a snapshot, with a commit index that makes it count (RA-07). Returns the log's own promise: writes must be
-   * reported to Raft in their order, and one more step in between would let the next write of the same batch overtake this one.
+   * Writes the log's record of a snapshot, with a commit index that makes it count (RA-07). Returns the log's own
+   * promise: writes must be reported to Raft in their order, and one more step in between would let the next write of
+   * the same batch overtake this one.
    */
   #mark(meta: SnapshotMeta, replacesLog: boolean): Promise<void> {
     const { wal, store, hardState } = this.#options;

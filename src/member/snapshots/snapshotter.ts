@@ -1,6 +1,7 @@
 /**
- * Takes the member's own snapshots, beside all other work (HR-10). Each is written from a frozen view of the state, made durable, and
- * recorded in the log. Only then is the log before it deleted (HR-25). One at a time (HR-16), when it is due or asked for.
+ * Takes the member's own snapshots, beside all other work (HR-10). Each is written from a frozen view of the state,
+ * made durable, and recorded in the log. Only then is the log before it deleted (HR-25). One at a time (HR-16), when it
+ * is due or asked for.
  */
 import type { Log } from '../../base/log.ts';
 import type { Adoption, Snapshot } from '../mvcc/types.ts';
@@ -32,8 +33,8 @@ export interface SnapshotterOptions {
   readonly store: Pick<SnapshotStore, 'create'>;
   readonly log: Log;
   /**
-   * How many entries make a snapshot due. With the timer: at least this many in the log (HR-12). Without it: more than this many applied
-   * (RA-02). Growth of the log makes one due whatever this says.
+   * How many entries make a snapshot due. With the timer: at least this many in the log (HR-12). Without it: more than
+   * this many applied (RA-02). Growth of the log makes one due whatever this says.
    */
   readonly threshold: number;
   /** 0: checks after every applied batch, as etcd does (RA-03). Otherwise checks after one to two periods (HR-11). */
@@ -102,7 +103,10 @@ export class Snapshotter {
     this.#schedule();
   }
 
-  /** Automatic snapshots wait for `ready`. One in the midst of a long log would slow the start down, and be out of date at its end. */
+  /**
+   * Automatic snapshots wait for `ready`. One in the midst of a long log would slow the start down, and be out of date
+   * at its end.
+   */
   postponeUntil(ready: Promise<void>): void {
     this.#starting = { last: this.#options.positions().last, growth: 0 };
     void ready.then(() => {
@@ -125,9 +129,9 @@ export class Snapshotter {
   }
 
   /**
-   * Takes a snapshot, whatever threshold and timer say (HR-15). While one is being taken, the caller waits for the next one, so that it
-   * begins after the call. All callers meanwhile share it. Rejects with a `SnapshotError`, or with the `RaftError` that says why none can
-   * be taken now. Every failure is logged, too.
+   * Takes a snapshot, whatever threshold and timer say (HR-15). While one is being taken, the caller waits for the next
+   * one, so that it begins after the call. All callers meanwhile share it. Rejects with a `SnapshotError`, or with the
+   * `RaftError` that says why none can be taken now. Every failure is logged, too.
    */
   take(): Promise<StoredSnapshotMeta> {
     if (!this.#running) return this.#run();
@@ -135,7 +139,10 @@ export class Snapshotter {
     return this.#next;
   }
 
-  /** Ends the snapshot under way, and those that callers wait for (HR-17). Resolves when nothing is being written any more. */
+  /**
+   * Ends the snapshot under way, and those that callers wait for (HR-17). Resolves when nothing is being written any
+   * more.
+   */
   async stop(): Promise<void> {
     this.#stopped = true;
     clearTimeout(this.#timer);

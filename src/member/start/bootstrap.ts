@@ -1,6 +1,6 @@
 /**
- * Opens a member's data: its log, its snapshots, its state. A new data directory is made under another name and then renamed, so that it
- * exists whole or not at all.
+ * Opens a member's data: its log, its snapshots, its state. A new data directory is made under another name and then
+ * renamed, so that it exists whole or not at all.
  */
 
 import { basename, dirname, join } from 'node:path';
@@ -109,7 +109,9 @@ export async function placeDataDir<T>(
   return filled;
 }
 
-/** Writes the first data of a member into an empty folder: none, or those of the archive that its cluster begins with. */
+/**
+ * Writes the first data of a member into an empty folder: none, or those of the archive that its cluster begins with.
+ */
 export async function fillFirst(
   folder: string,
   identity: MemberIdentity,
@@ -177,8 +179,8 @@ const foreign = ({ dataDir }: NodeOptions, { clusterId, memberId }: LogIdentity,
   );
 
 /**
- * As with etcd, the flags of the first start may change later, the name among them. Only the disk of another member of the same cluster is
- * refused: otherwise two members would have the same id.
+ * As with etcd, the flags of the first start may change later, the name among them. Only the disk of another member of
+ * the same cluster is refused: otherwise two members would have the same id.
  */
 function expectOwnData(
   { identity, startedAs }: Owner,
@@ -222,7 +224,8 @@ async function readOwner(
   }
   const { name: startedAs = '', genesis: found } = parsed((await disk.read(paths.genesis)).toString());
   const genesis = genesisFrom(found);
-  // The replicated state begins with these addresses. A damaged file would make this member's state differ from the others'.
+  // The replicated state begins with these addresses. A damaged file would make this member's state differ from the
+  // others'.
   const isWhole = genesis?.members.every(({ id, peerUrls }) => id === memberIdOf(peerUrls, genesis.token));
   if (!genesis || !isWhole || clusterIdOf(genesis.members.map(({ id }) => id)) !== clusterId)
     throw new NodeError('NODE_DATA_UNUSABLE', `${paths.genesis} does not say how cluster ${clusterId} began`);
@@ -286,7 +289,8 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
     if (!restored)
       throw new NodeError('NODE_DATA_UNUSABLE', `${paths.wal} does not say how the cluster began; replace this member`);
     expectOwnData(owner, options, keyValues, restored.entries);
-    // The first snapshot of a restored cluster may leave much to sweep. That is done now, because clients would wait for it later.
+    // The first snapshot of a restored cluster may leave much to sweep. That is done now, because clients would wait
+    // for it later.
     await keyValues.swept();
     return { identity, wal, store, keyValues, restored };
   } catch (error) {
@@ -304,7 +308,9 @@ export async function markRemoved(paths: DataPaths, disk = realDisk): Promise<vo
   await disk.syncFolder(paths.member);
 }
 
-/** A function of its own: closures of `readDataDir` live as long as the member, and would keep these entries in memory. */
+/**
+ * A function of its own: closures of `readDataDir` live as long as the member, and would keep these entries in memory.
+ */
 async function recoverState(
   store: FolderSnapshotStore,
   begun: WalContents,

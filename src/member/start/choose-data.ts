@@ -1,4 +1,7 @@
-/** Decides which data a member starts with, and has them made if it has none: as its cluster began, or as the others say. */
+/**
+ * Decides which data a member starts with, and has them made if it has none: as its cluster began, or as the others
+ * say.
+ */
 
 import { beginnersTokenOf } from '../../base/lineage.ts';
 import { NodeError } from '../flags/node-error.ts';
@@ -25,7 +28,10 @@ export interface MemberMachine extends StartPlace {
   readonly peers: Peers;
 }
 
-/** How long a member asks the others whether it may join, if it should have begun their lineage. Clients may be waiting for its verdict. */
+/**
+ * How long a member asks the others whether it may join, if it should have begun their lineage. Clients may be waiting
+ * for its verdict.
+ */
 const brieflyMs = 3_000;
 
 export const startOrderOf = ({ dataDir, name, lineage, keepAside }: NodeOptions): StartOrder => ({
@@ -35,7 +41,10 @@ export const startOrderOf = ({ dataDir, name, lineage, keepAside }: NodeOptions)
   keepAside,
 });
 
-/** Afterwards the member has data of its cluster's lineage. `isNew`: they have just been made. Throws why the member cannot start. */
+/**
+ * Afterwards the member has data of its cluster's lineage. `isNew`: they have just been made. Throws why the member
+ * cannot start.
+ */
 export async function chooseData(options: NodeOptions, machine: MemberMachine): Promise<{ readonly isNew: boolean }> {
   const { disk, files } = machine;
   const paths = dataPaths(options.dataDir);

@@ -1,6 +1,7 @@
 /**
- * A member whose committed entries contradict its leader's ends, and does not start again. Otherwise it would vote, and answer with data
- * that the others do not have. Its data stay, since they may hold the only copy of acknowledged writes.
+ * A member whose committed entries contradict its leader's ends, and does not start again. Otherwise it would vote, and
+ * answer with data that the others do not have. Its data stay, since they may hold the only copy of acknowledged
+ * writes.
  */
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';

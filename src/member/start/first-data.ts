@@ -1,4 +1,7 @@
-/** What a cluster began with. A user who gives `--restore-archive` to a member with other data must not think them restored. */
+/**
+ * What a cluster began with. A user who gives `--restore-archive` to a member with other data must not think them
+ * restored.
+ */
 import { isTaken } from '../../archives/format/check.ts';
 import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
@@ -23,7 +26,10 @@ async function nameArchive(archive: string, until: number): Promise<string | und
   return `an archive of revision ${meta.raftsman.revision}, index ${meta.index}, term ${meta.term} and ${meta.size} bytes${cut}`;
 }
 
-/** The token of a new cluster's ids. A member that was told otherwise has other data, so it must not become a peer of the others. */
+/**
+ * The token of a new cluster's ids. A member that was told otherwise has other data, so it must not become a peer of
+ * the others.
+ */
 export function chooseFirstToken(options: NodeOptions): string {
   const { initialClusterToken, restoreRevision, restoreEndLeasesUpTo, restoreArchiveOnce } = options;
   // The operator tells all its members the same.

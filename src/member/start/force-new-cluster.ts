@@ -1,12 +1,12 @@
 /**
- * `--force-new-cluster`: one member goes on alone, with all that its data directory holds, when the majority of its cluster is lost for
- * ever. As with etcd, but so that no mistake costs data:
+ * `--force-new-cluster`: one member goes on alone, with all that its data directory holds, when the majority of its
+ * cluster is lost for ever. As with etcd, but so that no mistake costs data:
  *
- * - The member is a new cluster from then on. If members of the old one come back, they are not accepted, and not told that they were
- *   removed.
+ * - The member is a new cluster from then on. If members of the old one come back, they are not accepted, and not told
+ *   that they were removed.
  * - The old data stays beside the new, in a folder of its own.
- * - It happens on the first start with the flag and on no later one, however long the flag stays. After one start without the flag, it
- *   counts again.
+ * - It happens on the first start with the flag and on no later one, however long the flag stays. After one start
+ *   without the flag, it counts again.
  * - It does not happen while a majority of the cluster answers.
  */
 import { basename, dirname } from 'node:path';
@@ -95,7 +95,10 @@ async function majorityAnswers(
   return answers.filter(Boolean).length >= quorumSize(voters.length);
 }
 
-/** Applies the log up to the entry `last`. Default: all of it, committed or not, for a member without others to say what was committed. */
+/**
+ * Applies the log up to the entry `last`. Default: all of it, committed or not, for a member without others to say what
+ * was committed.
+ */
 export async function applyAll(
   { keyValues, restored }: { readonly keyValues: KeyValues; readonly restored: Pick<RestoredState, 'entries'> },
   last = Number.POSITIVE_INFINITY,

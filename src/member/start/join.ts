@@ -1,6 +1,6 @@
 /**
- * How a member without data joins a cluster that exists (`--initial-cluster-state existing`): a client has added its addresses (`etcdctl
- * member add`), and any member tells it its id. Log and state then come from the leader.
+ * How a member without data joins a cluster that exists (`--initial-cluster-state existing`): a client has added its
+ * addresses (`etcdctl member add`), and any member tells it its id. Log and state then come from the leader.
  */
 import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
@@ -53,7 +53,10 @@ export const removedMember = (id: string, dataDir: string): NodeError =>
     `member ${id} was removed from its cluster and can never come back: to use this machine again, delete ${dataDir} and add a new member`,
   );
 
-/** Asks the members that can be reached right now whether this one has taken part before. If it has, it must not start without data. */
+/**
+ * Asks the members that can be reached right now whether this one has taken part before. If it has, it must not start
+ * without data.
+ */
 export async function refuseWhenKnown(
   { clusterId, memberId: from, genesis }: MemberIdentity,
   { name: self, dataDir, initialAdvertisePeerUrls: peerUrls }: NodeOptions,
@@ -137,8 +140,9 @@ async function firstToKnow(
 }
 
 /**
- * The answer of a member to one without data. It considers every change of the membership that was acknowledged before the request. A voter
- * is refused even if it never published its name: it may have acknowledged entries that are lost with its data.
+ * The answer of a member to one without data. It considers every change of the membership that was acknowledged before
+ * the request. A voter is refused even if it never published its name: it may have acknowledged entries that are lost
+ * with its data.
  */
 export async function answerJoin(
   { name, peerUrls }: JoinRequest,

@@ -1,4 +1,7 @@
-/** What a member says of its data when it ends at its start, because its cluster is being recovered or has other data now. Nothing changes. */
+/**
+ * What a member says of its data when it ends at its start, because its cluster is being recovered or has other data
+ * now. Nothing changes.
+ */
 
 import { NodeError } from '../flags/node-error.ts';
 import { renewStore } from '../mvcc/restore.ts';
@@ -18,7 +21,10 @@ import { existsOnDisk } from './bootstrap.ts';
 /** Entries that may change keys. */
 const writing: readonly KvEntryKind[] = ['put', 'deleteRange', 'txn', 'leaseRevoke', 'leaseExpire'];
 
-/** With the error's code, by which the operator distinguishes a lost disk from a bad flag: this line is all that a pod leaves. */
+/**
+ * With the error's code, by which the operator distinguishes a lost disk from a bad flag: this line is all that a pod
+ * leaves.
+ */
 export function lastLineOf(error: unknown): string {
   const known = error instanceof NodeError || error instanceof StorageError;
   const text = known
@@ -66,8 +72,8 @@ async function newestSnapshot({ snapshots: folder }: DataPaths, { snapshots }: W
   };
   // It removes nothing.
   const store = new FolderSnapshotStore({ folder, retain: Number.POSITIVE_INFINITY, now: Date.now, warn });
-  const newest = (await store.all()).find((one) =>
-    snapshots.some(({ index, term }) => index === one.index && term === one.term),
+  const newest = (await store.all()).find((snapshot) =>
+    snapshots.some(({ index, term }) => index === snapshot.index && term === snapshot.term),
   );
   if (newest !== undefined) return store.openUnchecked(newest.id);
   if (snapshots.some(({ index }) => index > 0))

@@ -37,7 +37,10 @@ import { divergedMember, markDiverged } from './diverged-member.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';
 import { type OpenedMember, openMember } from './open-member.ts';
 
-/** How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for that. */
+/**
+ * How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for
+ * that.
+ */
 const callsGraceMs = { usual: 1000, shut: 100 } as const;
 /** With more committed entries than this to apply, the member is not ready: other members serve clients better. */
 const maxApplyLag = 5000;
@@ -46,7 +49,10 @@ const handOverEveryMs = 10_000;
 export class RunningMember {
   /** Resolves when the member cannot go on after a failure. */
   readonly failed: Promise<unknown>;
-  /** Resolves when the others know its name and it has caught up with them for the first time: etcd calls a member started then. */
+  /**
+   * Resolves when the others know its name and it has caught up with them for the first time: etcd calls a member
+   * started then.
+   */
   readonly joined: Promise<unknown>;
   readonly identity: MemberIdentity;
   readonly #options: NodeOptions;
@@ -260,8 +266,8 @@ export class RunningMember {
     clearInterval(this.#promotions);
     this.#compaction?.stop();
     clearTimeout(this.#publishTimer);
-    // Handing over costs clients less than an election. If this member was removed, or all members stop to get other data, nothing can come any
-    // more that clients could wait for.
+    // Handing over costs clients less than an election. If this member was removed, or all members stop to get other
+    // data, nothing can come any more that clients could wait for.
     const { isShut } = this.#opened.keyValues.alarms;
     if (this.#removed || isShut) this.#driver.proposals.failAll(etcdError('ETCD_STOPPED'));
     else await this.#membership.handOver();
@@ -355,7 +361,10 @@ export class RunningMember {
     this.#gate.look();
   }
 
-  /** Publishes the member's name and client URLs, and the level that all members have reached, unless they are known already. */
+  /**
+   * Publishes the member's name and client URLs, and the level that all members have reached, unless they are known
+   * already.
+   */
   async #publish(): Promise<void> {
     const { keyValues } = this.#opened;
     const { memberId } = this.identity;
@@ -400,8 +409,9 @@ export class RunningMember {
   }
 
   /**
-   * A leader with a full disk can still commit entries through the others. But it applies none itself, so its clients would get no answer:
-   * another member takes over. Tried again later, because the others may have full disks too, or be out of reach.
+   * A leader with a full disk can still commit entries through the others. But it applies none itself, so its clients
+   * would get no answer: another member takes over. Tried again later, because the others may have full disks too, or
+   * be out of reach.
    */
   #onDiskFull(error: Error): void {
     if (this.#stopping) return;
@@ -421,7 +431,8 @@ export class RunningMember {
           ? 'out of space: puts are refused, deletes are not'
           : 'an alarm has ended, but another is active: puts are still refused';
     this.#log.warn(state, { ...action });
-    // The next lineage may begin with what this member's disk says, and not with what others know. A failure ends the member by itself.
+    // The next lineage may begin with what this member's disk says, and not with what others know. A failure ends the
+    // member by itself.
     if (isShut) this.#opened.wal.writeCommit().catch(() => {});
   }
 

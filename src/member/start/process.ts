@@ -35,9 +35,9 @@ function processIo(): NodeIo {
 }
 
 /**
- * V8 learns which objects outlive a collection, and then creates similar ones in the old heap at once. Objects of finished calls sometimes
- * outlive one by accident, and then keep each other alive there: collections of young objects took three times as long
- * (docs/internals/performance.md).
+ * V8 learns which objects outlive a collection, and then creates similar ones in the old heap at once. Objects of
+ * finished calls sometimes outlive one by accident, and then keep each other alive there: collections of young objects
+ * took three times as long (docs/internals/performance.md).
  */
 function keepCallsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring');
@@ -47,8 +47,8 @@ const notNotified =
   'systemd could not be told that the member serves: set Type=exec in its unit, so that it does not wait';
 
 /**
- * The largest heap that is collected in one go at the first rest. A member that has just begun has a smaller one. With more data, clients
- * would have to wait.
+ * The largest heap that is collected in one go at the first rest. A member that has just begun has a smaller one. With
+ * more data, clients would have to wait.
  */
 const largestHeapBytes = 24 << 20;
 
@@ -58,7 +58,10 @@ async function configuration(path: string): Promise<ConfigFile> {
   return readConfigFile(path);
 }
 
-/** Runs until it is asked to stop (0), or until the member cannot go on. One line then says why (1, or 2 if the flags are wrong). */
+/**
+ * Runs until it is asked to stop (0), or until the member cannot go on. One line then says why (1, or 2 if the flags
+ * are wrong).
+ */
 export async function runNode(argv: readonly string[], io: NodeIo = processIo()): Promise<number> {
   keepCallsYoung();
   spareMemoryAtRest({ largestHeapBytes });

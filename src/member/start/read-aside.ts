@@ -21,7 +21,10 @@ const readOnlyDisk: Disk = {
   ...{ remove: refuse, syncFolder: refuse, openAppend: refuse },
 };
 
-/** The state in a member's folder with all that was committed, in the form of a snapshot. `values` must stay open until it is read. */
+/**
+ * The state in a member's folder with all that was committed, in the form of a snapshot. `values` must stay open until
+ * it is read.
+ */
 export async function readCommittedState(folder: string, values?: ValueFile): Promise<Iterable<Uint8Array>> {
   const paths = dataPaths(dirname(folder), folder);
   const { contents } = await readLog(readOnlyDisk, paths.wal);

@@ -1,15 +1,16 @@
 /**
- * Active alarms: part of the replicated state, so that all members refuse the same writes. `NOSPACE` is active for members that ran out of
- * space. `CORRUPT` is raised by clients alone, and refuses every change of keys, leases and users: the operator keeps clients out with it while other data
- * take the place of the cluster's. Only an entry `usersBehindDoor` passes it.
+ * Active alarms: part of the replicated state, so that all members refuse the same writes. `NOSPACE` is active for
+ * members that ran out of space. `CORRUPT` is raised by clients alone, and refuses every change of keys, leases and
+ * users: the operator keeps clients out with it while other data take the place of the cluster's. Only an entry
+ * `usersBehindDoor` passes it.
  */
 import { isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
 import { KvError } from './kv-errors.ts';
 
 /**
- * `quota`: stays until a client disarms it. An alarm `NOSPACE` that a client raised counts as one, too. `disk`: ends by itself when the disk
- * has room again. `shut`: the alarm `CORRUPT`.
+ * `quota`: stays until a client disarms it. An alarm `NOSPACE` that a client raised counts as one, too. `disk`: ends by
+ * itself when the disk has room again. `shut`: the alarm `CORRUPT`.
  */
 export type AlarmCause = SpaceCause | 'shut';
 type SpaceCause = 'quota' | 'disk';
@@ -75,8 +76,8 @@ export class Alarms {
   }
 
   /**
-   * Why all members refuse a change of keys or leases, if they do. `grows`: it makes the state larger, which they refuse while any member is
-   * out of space.
+   * Why all members refuse a change of keys or leases, if they do. `grows`: it makes the state larger, which they
+   * refuse while any member is out of space.
    */
   refusal(grows: boolean): 'ETCD_CORRUPT' | 'ETCD_NO_SPACE' | undefined {
     if (!this.areRaised) return undefined;

@@ -1,10 +1,10 @@
 /**
- * Lets members of different versions work in one cluster. A member stops at a log entry of a kind that it does not know, so a new kind is
- * proposed only when every member knows it.
+ * Lets members of different versions work in one cluster. A member stops at a log entry of a kind that it does not
+ * know, so a new kind is proposed only when every member knows it.
  *
- * Members tell each other their level when they connect. Once all levels are known, the lowest becomes the cluster's, in the replicated
- * state. It stays there while a member is down. If a member comes back with an older version, the new kinds are refused for as long as it
- * is connected.
+ * Members tell each other their level when they connect. Once all levels are known, the lowest becomes the cluster's,
+ * in the replicated state. It stays there while a member is down. If a member comes back with an older version, the new
+ * kinds are refused for as long as it is connected.
  */
 import { EtcdError } from '../../etcd/errors.ts';
 import { status } from '../../etcd/status.ts';
@@ -13,7 +13,10 @@ import type { MemberId } from '../raft/types.ts';
 import type { KvEntryKind } from './kv-entries.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
-/** The lowest level at which members can apply each kind of entry. A new kind gets a new level, which `knownLevel` is raised to. */
+/**
+ * The lowest level at which members can apply each kind of entry. A new kind gets a new level, which `knownLevel` is
+ * raised to.
+ */
 const neededFor: Readonly<Record<KvEntryKind, number>> = {
   put: 0,
   deleteRange: 0,
@@ -53,7 +56,9 @@ export class ClusterLevel {
     this.#parts = parts;
   }
 
-  /** The level to which the cluster's can be raised now. Undefined while a member is too old, or has not told its level. */
+  /**
+   * The level to which the cluster's can be raised now. Undefined while a member is too old, or has not told its level.
+   */
   get raised(): number | undefined {
     const common = Math.min(knownLevel, ...this.#others().map((id) => this.#parts.levelOf(id) ?? 0));
     return common > this.#parts.directory().level ? common : undefined;

@@ -1,6 +1,6 @@
 /**
- * Checks what other members propose. An entry that cannot be applied stops every member that has it, and stops it again at each start. So
- * it must never get into the log.
+ * Checks what other members propose. An entry that cannot be applied stops every member that has it, and stops it again
+ * at each start. So it must never get into the log.
  */
 
 import { isObject } from '../../base/is-object.ts';
@@ -92,4 +92,4 @@ const isLeft = (value: unknown): boolean => isObject(value) && Object.values(val
 const fieldsOf = (payload: Uint8Array): Readonly<Record<string, unknown>> =>
   JSON.parse(Buffer.from(payload).toString()) as Record<string, unknown>;
 
-const areStrings = (value: unknown): boolean => Array.isArray(value) && value.every((one) => typeof one === 'string');
+const areStrings = (value: unknown): boolean => Array.isArray(value) && value.every((item) => typeof item === 'string');

@@ -1,6 +1,6 @@
 /**
- * The encoding of a log entry: its kind, the caller that waits for it, and then the request in the very bytes that the client sent, so that
- * nothing is encoded twice.
+ * The encoding of a log entry: its kind, the caller that waits for it, and then the request in the very bytes that the
+ * client sent, so that nothing is encoded twice.
  *
  *     kind       1
  *     process    4   little-endian, drawn at random by the process that proposed it
@@ -42,8 +42,8 @@ const identityBytes = 12;
 const hasIdentity = 0x80;
 
 /**
- * Large enough for the C library to map each slab by itself. Smaller ones, which come and go with the log, would keep its whole heap from
- * shrinking.
+ * Large enough for the C library to map each slab by itself. Smaller ones, which come and go with the log, would keep
+ * its whole heap from shrinking.
  */
 const slabBytes = 262_144;
 let slab = Buffer.allocUnsafeSlow(0);
@@ -120,7 +120,8 @@ export function decodeEntry(index: number, data: Uint8Array): KvEntry {
 }
 
 /**
- * Where key and value are in the entry of a put that has no other field and no user, as most entries are. Undefined for any other entry.
+ * Where key and value are in the entry of a put that has no other field and no user, as most entries are. Undefined for
+ * any other entry.
  */
 export const plainPutIn = (data: Uint8Array): PlainPut | undefined =>
   data[0] === entryKinds.put && data.length >= headBytes ? plainPut(data, headBytes) : undefined;

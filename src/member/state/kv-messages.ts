@@ -34,7 +34,9 @@ import type {
 /** Latin-1 keeps every byte as one char. */
 export const decodeKey = (bytes: Uint8Array): string => asBuffer(bytes).toString('latin1');
 
-/** As in every request of etcd's: without an end it is one key, and an end of one zero byte means that there is no end. */
+/**
+ * As in every request of etcd's: without an end it is one key, and an end of one zero byte means that there is no end.
+ */
 export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
   if (end.length === 0) return { kind: 'one', key: decodeKey(key) };
   if (end.length === 1 && end[0] === 0) return { kind: 'from', from: decodeKey(key) };
@@ -209,7 +211,7 @@ export function txnCost({ success, failure }: TxnRequest): number {
 }
 
 const costOf = (operations: readonly RequestOp[]): number =>
-  operations.reduce((sum, one) => sum + operationCost(one), 0);
+  operations.reduce((sum, operation) => sum + operationCost(operation), 0);
 
 /** Nested transactions count as well; etcd overlooks them. */
 function operationCost({ request }: RequestOp): number {

@@ -1,6 +1,6 @@
 /**
- * The members, with their names and addresses: part of the replicated state. Who votes is in Raft's configuration instead. An entry that
- * changes the configuration also carries the change for this directory (`MembershipAction`).
+ * The members, with their names and addresses: part of the replicated state. Who votes is in Raft's configuration
+ * instead. An entry that changes the configuration also carries the change for this directory (`MembershipAction`).
  */
 import { etcdError } from '../../etcd/errors.ts';
 import { type ClusterMember, peerUrlsFrom } from '../peers/member-ids.ts';
@@ -141,7 +141,10 @@ const unstarted = (peerUrls: readonly string[], toVote: boolean): KnownMember =>
   toVote,
 });
 
-/** What a configuration entry carries: the change for the directory, and the caller that waits for it (see kv-entries.ts). */
+/**
+ * What a configuration entry carries: the change for the directory, and the caller that waits for it (see
+ * kv-entries.ts).
+ */
 export interface ChangeContext {
   readonly process: number;
   readonly sequence: number;
@@ -171,7 +174,9 @@ export function decodeContext(text: string): ChangeContext | undefined {
   }
 }
 
-/** The members' addresses from the entries that added them: the directory has them only once these entries are applied. */
+/**
+ * The members' addresses from the entries that added them: the directory has them only once these entries are applied.
+ */
 export class Addresses {
   readonly #urls = new Map<MemberId, readonly string[]>();
 

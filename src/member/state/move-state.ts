@@ -1,4 +1,7 @@
-/** Makes a fetched state the first snapshot of a member by renaming it. Only what precedes and follows its records is written. */
+/**
+ * Makes a fetched state the first snapshot of a member by renaming it. Only what precedes and follows its records is
+ * written.
+ */
 import { existsSync, globSync } from 'node:fs';
 import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -29,8 +32,8 @@ export async function fitsHeader(path: string, attachment: unknown): Promise<boo
 }
 
 /**
- * `renew` reads and verifies the file, and gives `take` each piece of the new snapshot. The file stays as it is until that has
- * succeeded, so a member that is killed meanwhile can start again with it.
+ * `renew` reads and verifies the file, and gives `take` each piece of the new snapshot. The file stays as it is until
+ * that has succeeded, so a member that is killed meanwhile can start again with it.
  */
 export async function moveState<T>(
   from: string,
@@ -61,8 +64,8 @@ export async function moveState<T>(
 }
 
 /**
- * Call it before a start deletes an unfinished data directory. A member that was killed after `moveState` needs the fetched file
- * again, and Kubernetes restarts it without its init container. The start verifies the result.
+ * Call it before a start deletes an unfinished data directory. A member that was killed after `moveState` needs the
+ * fetched file again, and Kubernetes restarts it without its init container. The start verifies the result.
  */
 export async function moveBack(fetched: string): Promise<void> {
   if (existsSync(fetched)) return;

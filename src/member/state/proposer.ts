@@ -11,10 +11,10 @@ export interface ProposedChange {
 
 export interface Proposer {
   /**
-   * Proposes an entry with these bytes. It has succeeded when the entry reaches `KeyValues.apply`, so nothing is reported here. If the
-   * entry does not arrive in time, the driver calls `lost`, once: the entry will certainly not be applied, or the driver gives up. The
-   * driver may propose it again while `awaited` returns true: an entry that was applied must not be applied twice. May throw an `EtcdError`
-   * at once (too many requests).
+   * Proposes an entry with these bytes. It has succeeded when the entry reaches `KeyValues.apply`, so nothing is
+   * reported here. If the entry does not arrive in time, the driver calls `lost`, once: the entry will certainly not be
+   * applied, or the driver gives up. The driver may propose it again while `awaited` returns true: an entry that was
+   * applied must not be applied twice. May throw an `EtcdError` at once (too many requests).
    */
   propose(data: Uint8Array, lost: (error: EtcdError) => void, awaited: () => boolean): void;
   /** The same for a change of the configuration. */

@@ -1,10 +1,11 @@
 /**
- * Reads the state in an archive, and writes it as a new member's snapshot while the archive is being verified. So the archive is read once,
- * and nothing counts before all of it has been verified.
+ * Reads the state in an archive, and writes it as a new member's snapshot while the archive is being verified. So the
+ * archive is read once, and nothing counts before all of it has been verified.
  *
- * Clients of the old cluster may know later revisions than the archive has. In the new cluster, those would mean something else. So the
- * revision rises above them all, and everything before it counts as compacted: a client that resumes its watch is told that it has missed
- * changes. Keys stay as they are. Leases have their whole time again, so that their holders can find the new cluster.
+ * Clients of the old cluster may know later revisions than the archive has. In the new cluster, those would mean
+ * something else. So the revision rises above them all, and everything before it counts as compacted: a client that
+ * resumes its watch is told that it has missed changes. Keys stay as they are. Leases have their whole time again, so
+ * that their holders can find the new cluster.
  */
 import { createReadStream } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
@@ -53,7 +54,8 @@ export interface Taking {
   /** The hash of root's new password. Absent: root keeps its own. */
   readonly rootHash?: string | undefined;
   /**
-   * Gets the snapshot's bytes, one piece after the other, and the CRC-64 of some pieces. A piece may be used again when this has resolved.
+   * Gets the snapshot's bytes, one piece after the other, and the CRC-64 of some pieces. A piece may be used again when
+   * this has resolved.
    */
   readonly write: (piece: Uint8Array, crc64?: bigint) => Promise<void>;
   /** Gets them instead if the archive is renamed. */
@@ -63,7 +65,10 @@ export interface Taking {
 /** `endedKeys`: how many keys were deleted with their leases. */
 export type FirstState = Restored & { readonly endedKeys?: number };
 
-/** `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is checked against it. */
+/**
+ * `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is
+ * checked against it.
+ */
 export async function takeState(meta: SaidMeta, taking: Taking): Promise<FirstState> {
   const facts = expectEngine(meta, 'Embedded');
   return facts.engine === 'Etcd' ? takeEtcd(meta, facts, taking) : takeOurs(meta, facts, taking);
@@ -242,8 +247,8 @@ function withUsers(sections: Restored['sections'], users: Uint8Array | undefined
 }
 
 /**
- * A snapshot in large blocks: each write costs a turn of a thread, and slices are small, for members that serve clients meanwhile. One block
- * can be written while the next is made, in the memory of the one before it.
+ * A snapshot in large blocks: each write costs a turn of a thread, and slices are small, for members that serve clients
+ * meanwhile. One block can be written while the next is made, in the memory of the one before it.
  */
 function* blocksOf({ header, slices }: Snapshot): Generator<Uint8Array> {
   const size = Math.min(blockBytes, header.sizeBytes);

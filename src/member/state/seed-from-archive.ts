@@ -1,4 +1,6 @@
-/** A new cluster from an archive (`--restore-archive`): every member begins with the archive's state, and nothing else. */
+/**
+ * A new cluster from an archive (`--restore-archive`): every member begins with the archive's state, and nothing else.
+ */
 import { dirname, join, resolve } from 'node:path';
 import { expectEngine } from '../../archives/format/check.ts';
 import { verifyArchiveFile } from '../../archives/format/file.ts';
@@ -72,8 +74,9 @@ export async function seed(
 }
 
 /**
- * Writes the archive's state as the first snapshot of the new data directory, the same for every member. It counts only once the whole
- * archive has been verified. Index and term are kept; the members are the new cluster's. Rejects with NODE_ARCHIVE_UNUSABLE, saying why.
+ * Writes the archive's state as the first snapshot of the new data directory, the same for every member. It counts only
+ * once the whole archive has been verified. Index and term are kept; the members are the new cluster's. Rejects with
+ * NODE_ARCHIVE_UNUSABLE, saying why.
  */
 export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
   const { archive, aside, snapshots, log, isCopy } = options;
@@ -112,7 +115,10 @@ async function unusable(archive: string, error: unknown, isCopy = false): Promis
   );
 }
 
-/** Most files that cannot be read are damaged archives, or archives of other programs. Verifying the file gives the error that says so. */
+/**
+ * Most files that cannot be read are damaged archives, or archives of other programs. Verifying the file gives the
+ * error that says so.
+ */
 async function betterReason(archive: string): Promise<undefined> {
   if (await isSavedState(archive)) return;
   const { meta } = await verifyArchiveFile(archive);

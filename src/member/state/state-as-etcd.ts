@@ -1,7 +1,7 @@
 /**
- * Sends a state as the database file of an etcd. The file is made while it is sent, so that only the part on its way is in memory. It
- * begins with its length and the places of its trees, so its pages are counted first. That takes a look at each change, but not at its
- * value.
+ * Sends a state as the database file of an etcd. The file is made while it is sent, so that only the part on its way is
+ * in memory. It begins with its length and the places of its trees, so its pages are counted first. That takes a look
+ * at each change, but not at its value.
  */
 import { type Beside, makeBuckets, writeBeside } from '../../archives/format/etcd/backend-writer.ts';
 import { BoltPages } from '../../archives/format/etcd/bolt-pages.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads a state in pieces, with their checksums. A large one is read and summed up in a thread of its own, so that two processors share the
- * work: the member's own thread makes the keys.
+ * Reads a state in pieces, with their checksums. A large one is read and summed up in a thread of its own, so that two
+ * processors share the work: the member's own thread makes the keys.
  */
 import { on } from 'node:events';
 import { createReadStream } from 'node:fs';
@@ -31,8 +31,8 @@ export interface StateSource {
 }
 
 /**
- * From this size on, a thread is worth the tenths of a second that it takes to start while other members start as well. A snapshot is only summed
- * up, and the others are unpacked, too.
+ * From this size on, a thread is worth the tenths of a second that it takes to start while other members start as well.
+ * A snapshot is only summed up, and the others are unpacked, too.
  */
 const worthThread = { snapshot: 128 * 1024 * 1024, stream: 32 * 1024 * 1024, archive: 32 * 1024 * 1024 } as const;
 
@@ -90,8 +90,8 @@ export async function* piecesFromThread(source: StateSource): AsyncGenerator<Sta
 }
 
 /**
- * Whether V8 counts memory outside its heap separately. The pieces are there. If it does, it walks its heap for every few dozen megabytes
- * of them.
+ * Whether V8 counts memory outside its heap separately. The pieces are there. If it does, it walks its heap for every
+ * few dozen megabytes of them.
  */
 function countMemoryApart(isApart: boolean): void {
   setFlagsFromString(`--${isApart ? 'no-' : ''}external-memory-accounted-in-global-limit`);

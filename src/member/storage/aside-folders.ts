@@ -5,7 +5,9 @@ import type { Disk } from './disk.ts';
 
 export const asideName = (lineage: number): string => `before-${lineage}`;
 
-/** The lineage of the data in a folder of this name. A second folder of one lineage has a suffix, such as `before-1.2`. */
+/**
+ * The lineage of the data in a folder of this name. A second folder of one lineage has a suffix, such as `before-1.2`.
+ */
 export function lineageAside(name: string): number | undefined {
   const lineage = /^before-(\d+)(\.\d+)?$/.exec(name)?.[1];
   return lineage === undefined ? undefined : Number(lineage);
@@ -25,7 +27,10 @@ export function findSourceLineage(lineage: Lineage | undefined): number | undefi
 /** A folder has this suffix while it is being deleted, so that no start takes a part of it for whole data. */
 const gone = '.gone';
 
-/** Deletes the folders of the lineages that `goes` names, and what an interrupted deletion has left. Resolves to their names. */
+/**
+ * Deletes the folders of the lineages that `goes` names, and what an interrupted deletion has left. Resolves to their
+ * names.
+ */
 export async function deleteAside(root: string, goes: (lineage: number) => boolean, disk: Disk): Promise<string[]> {
   const names = await disk.list(root);
   for (const name of names) if (name.startsWith('before-') && name.endsWith(gone)) await disk.remove(join(root, name));

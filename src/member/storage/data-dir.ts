@@ -38,8 +38,9 @@ export interface DataLock {
 }
 
 /**
- * Locks the folder for this process. The kernel holds the lock and drops it when the process dies, in whatever container
- * it ran: no lock file with a process id to go stale. Node has no `flock`; SQLite, which is built in, locks its file.
+ * Locks the folder for this process. The kernel holds the lock and drops it when the process dies, in whatever
+ * container it ran: no lock file with a process id to go stale. Node has no `flock`; SQLite, which is built in, locks
+ * its file.
  */
 export async function lockDataDir(paths: DataPaths): Promise<DataLock> {
   try {

@@ -41,8 +41,9 @@ export interface OpenFile {
   /** The same, in another thread. */
   readLater(into: Uint8Array, at: number): Promise<number>;
   /**
-   * Reads many short pieces in another thread, in their order, and resolves to the number that `take` got. It ends early if the disk is
-   * slow, if a read fails, or if that thread does not run. The caller then reads the rest with `readLater`.
+   * Reads many short pieces in another thread, in their order, and resolves to the number that `take` got. It ends
+   * early if the disk is slow, if a read fails, or if that thread does not run. The caller then reads the rest with
+   * `readLater`.
    */
   gather(pieces: readonly FilePiece[], take: TakePiece): Promise<number>;
   /** Does not reject. */
@@ -57,8 +58,8 @@ export interface NamelessFile extends OpenFile {
 }
 
 /**
- * The file operations that a member needs. Tests have a disk that crashes at any point. Names (created, renamed, removed) are durable only
- * after `syncFolder`. Until then, a crash can lose any of them.
+ * The file operations that a member needs. Tests have a disk that crashes at any point. Names (created, renamed,
+ * removed) are durable only after `syncFolder`. Until then, a crash can lose any of them.
  */
 export interface Disk {
   list(folder: string): Promise<string[]>;
@@ -71,7 +72,8 @@ export interface Disk {
   /** A file's bytes from `offset` on. A chunk's memory is used again for the next one. */
   stream(path: string, offset: number): AsyncIterable<Uint8Array>;
   /**
-   * Does nothing if the folder exists. Fails if the folder above does not exist: a disk that is gone must not be taken for an empty one.
+   * Does nothing if the folder exists. Fails if the folder above does not exist: a disk that is gone must not be taken
+   * for an empty one.
    */
   makeFolder(path: string): Promise<void>;
   /** Fails if the file exists. */
@@ -87,8 +89,8 @@ export interface Disk {
 }
 
 /**
- * Syncs a folder whose sync may have failed in an earlier process. The kernel takes such a folder for clean and writes it only after a
- * change, so this makes one.
+ * Syncs a folder whose sync may have failed in an earlier process. The kernel takes such a folder for clean and writes
+ * it only after a change, so this makes one.
  */
 export async function syncAnew(disk: Disk, folder: string): Promise<void> {
   const probe = `${folder}/probe.tmp`;
@@ -117,8 +119,9 @@ const toDiskSize = ({ bavail, bsize, blocks }: StatsFs): DiskSize | undefined =>
   blocks === 0 ? undefined : { free: bavail * bsize, total: blocks * bsize };
 
 /**
- * Whether a write failed because the disk, or the user's share of it, was full. Nothing is lost then, and all bytes of the write may be
- * written again. A sync that fails for lack of space does not count: it is a failed sync like any other.
+ * Whether a write failed because the disk, or the user's share of it, was full. Nothing is lost then, and all bytes of
+ * the write may be written again. A sync that fails for lack of space does not count: it is a failed sync like any
+ * other.
  */
 export function isDiskFull(error: unknown): boolean {
   const { code, syscall } = error as NodeJS.ErrnoException;
@@ -198,7 +201,10 @@ function openNameless(folder: string): NamelessFile {
   };
 }
 
-/** Uses one buffer for the whole file: new ones for every chunk would make V8 collect garbage, which stalls everything (D17). */
+/**
+ * Uses one buffer for the whole file: new ones for every chunk would make V8 collect garbage, which stalls everything
+ * (D17).
+ */
 async function* stream(path: string, offset: number): AsyncGenerator<Uint8Array> {
   const file = await open(path, 'r');
   try {
@@ -217,7 +223,10 @@ async function* stream(path: string, offset: number): AsyncGenerator<Uint8Array>
 /** A disk writes this much in some tenths of a second. */
 const writtenOutBytes = 32 << 20;
 
-/** Syncs the first bytes while more are written. Otherwise `sync` would have to wait for all of them, and take as long again. */
+/**
+ * Syncs the first bytes while more are written. Otherwise `sync` would have to wait for all of them, and take as long
+ * again.
+ */
 async function create(path: string): Promise<NewFile> {
   const file = await open(path, 'wx', 0o600);
   let size = 0;
@@ -256,7 +265,9 @@ async function writeNew(path: string, bytes: Uint8Array): Promise<void> {
 
 const zeros = Buffer.alloc(1 << 20);
 
-/** Two descriptors: records go through one with O_DSYNC, so that a batch costs one system call; zeros through the other. */
+/**
+ * Two descriptors: records go through one with O_DSYNC, so that a batch costs one system call; zeros through the other.
+ */
 async function openAppend(path: string): Promise<AppendFile> {
   const durable = await open(path, constants.O_WRONLY | constants.O_DSYNC);
   const plain = await open(path, constants.O_WRONLY);

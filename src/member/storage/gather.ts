@@ -1,6 +1,7 @@
 /**
- * Reads many short pieces of a file in one trip to another thread. Node's own threads take one read for each trip, which costs ten times
- * as much as a read from the page cache. The thread exists only while there is much work, and no call waits for its start.
+ * Reads many short pieces of a file in one trip to another thread. Node's own threads take one read for each trip,
+ * which costs ten times as much as a read from the page cache. The thread exists only while there is much work, and no
+ * call waits for its start.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -17,7 +18,10 @@ export type TakePiece = (bytes: Uint8Array, index: number) => void;
 /** The event loop checks this much in about a millisecond. */
 const TRIP_BYTES = 2 << 20;
 const IDLE_MS = 10_000;
-/** A thread's start costs as much as some hundred pieces without it. An occasional list stays well below this many in `IDLE_MS`. */
+/**
+ * A thread's start costs as much as some hundred pieces without it. An occasional list stays well below this many in
+ * `IDLE_MS`.
+ */
 const WORTH_A_THREAD = 2_048;
 
 /** The thread's file is beside this one, or beside the bundle that holds this one. */

@@ -4,8 +4,9 @@ import type { Disk } from './disk.ts';
 import { describeFailure, type MemberFolders, readMark } from './lineage-folders.ts';
 
 /**
- * The folder with the data that `lineage` replaces, while a member makes the new ones out of `from` or an archive. Undefined if that folder
- * is `from`, if the member was absent from the lineage before, or if it has deleted those data to make room.
+ * The folder with the data that `lineage` replaces, while a member makes the new ones out of `from` or an archive.
+ * Undefined if that folder is `from`, if the member was absent from the lineage before, or if it has deleted those data
+ * to make room.
  */
 export async function findGivenUp(
   folders: MemberFolders,
@@ -18,7 +19,9 @@ export async function findGivenUp(
   return (await disk.list(dirname(join(data, folders.mark)))).includes('wal') ? data : undefined;
 }
 
-/** The folder whose users the new data get. Undefined if they keep those of their source. Throws if the member lacks it. */
+/**
+ * The folder whose users the new data get. Undefined if they keep those of their source. Throws if the member lacks it.
+ */
 export async function findPresentUsers(
   folders: MemberFolders,
   lineage: Lineage,

@@ -1,6 +1,6 @@
 /**
- * Entries whose data stay in their segment until they are applied or sent. The log grows while a snapshot is written, so that of a large state
- * can have gigabytes. A segment is removed only after Raft has dropped its entries.
+ * Entries whose data stay in their segment until they are applied or sent. The log grows while a snapshot is written,
+ * so that of a large state can have gigabytes. A segment is removed only after Raft has dropped its entries.
  */
 import type { BlockSums } from './checked-bytes.ts';
 import type { Disk } from './disk.ts';

@@ -1,6 +1,7 @@
 /**
- * A member's disk has a folder for the data of each lineage. When a cluster gets other data, the member makes them beside the old ones, puts
- * those aside, and then moves the new ones into their place. So after a crash at any point, its next start goes on, and finds both whole.
+ * A member's disk has a folder for the data of each lineage. When a cluster gets other data, the member makes them
+ * beside the old ones, puts those aside, and then moves the new ones into their place. So after a crash at any point,
+ * its next start goes on, and finds both whole.
  */
 import { basename, dirname, join } from 'node:path';
 import { type BegunWith, begunWithFrom, formatLineageAhead, type Lineage } from '../../base/lineage.ts';
@@ -13,7 +14,10 @@ export interface MemberFolders {
   readonly root: string;
   /** The name of the folder with the present data. */
   readonly data: string;
-  /** The path, from a folder of data, of the file that names their lineage. The engine's log is the folder `wal` beside it. */
+  /**
+   * The path, from a folder of data, of the file that names their lineage. The engine's log is the folder `wal` beside
+   * it.
+   */
   readonly mark: string;
 }
 
@@ -32,14 +36,18 @@ export interface Begun {
 export type FirstUsers = Omit<BegunWith, 'lineage'>;
 
 /**
- * `present`: the data are of the wanted lineage. `new`: they have just been made. `none`: there are no data. `old`: they are of the earlier
- * lineage `found`, and do not lead to the wanted one for the reason `why`. So the member can only join the others, after `putAside`.
+ * `present`: the data are of the wanted lineage. `new`: they have just been made. `none`: there are no data. `old`:
+ * they are of the earlier lineage `found`, and do not lead to the wanted one for the reason `why`. So the member can
+ * only join the others, after `putAside`.
  */
 export type Entered =
   | { readonly state: 'present' | 'new' | 'none' }
   | { readonly state: 'old'; readonly found: number; readonly why: string };
 
-/** Has the member's data be of this lineage; undefined: of the first. Throws `LINEAGE_AHEAD`, and moves nothing, if they are of a later one. */
+/**
+ * Has the member's data be of this lineage; undefined: of the first. Throws `LINEAGE_AHEAD`, and moves nothing, if they
+ * are of a later one.
+ */
 export async function enterLineage(
   folders: MemberFolders,
   lineage: Lineage | undefined,
@@ -62,7 +70,10 @@ export async function enterLineage(
   return { state: 'new' };
 }
 
-/** Removes what interrupted starts have made for other lineages. If one ended between its two renames, its data become the present ones. */
+/**
+ * Removes what interrupted starts have made for other lineages. If one ended between its two renames, its data become
+ * the present ones.
+ */
 async function clearEarlierStarts(folders: MemberFolders, number: number, disk: Disk): Promise<void> {
   for (const name of await disk.list(folders.root)) {
     if (!name.startsWith('next-') || name === nextName(number)) continue;
@@ -83,7 +94,10 @@ async function replacePresent(folders: MemberFolders, name: string, disk: Disk):
   await disk.syncFolder(root);
 }
 
-/** The mark changes last. So a start that is interrupted leaves data of lineage `source`, aside or present, and the next one takes those. */
+/**
+ * The mark changes last. So a start that is interrupted leaves data of lineage `source`, aside or present, and the next
+ * one takes those.
+ */
 async function takeUntouched(folders: MemberFolders, number: number, source: number, disk: Disk): Promise<Entered> {
   const found = await presentLineage(folders, number, disk);
   if (found !== source) {
@@ -108,8 +122,8 @@ export const hasLog = async ({ root, data, mark }: MemberFolders, disk: Disk): P
   (await disk.list(dirname(join(root, data, mark)))).includes('wal');
 
 /**
- * Deletes the present data to make room, provided that the disk has those of lineage `source` aside. Resolves to whether it has. The mark
- * stays: it proves that the member has not taken part in a later lineage.
+ * Deletes the present data to make room, provided that the disk has those of lineage `source` aside. Resolves to
+ * whether it has. The mark stays: it proves that the member has not taken part in a later lineage.
  */
 export async function discardPresent(folders: MemberFolders, source: number, disk: Disk): Promise<boolean> {
   if (!(await disk.list(folders.root)).includes(asideName(source))) return false;
@@ -126,8 +140,8 @@ export async function discardPresent(folders: MemberFolders, source: number, dis
 }
 
 /**
- * The lineage of the present data; undefined if there are none. `number`: the lineage that the cluster is said to have. Changes nothing, and
- * throws `LINEAGE_AHEAD` if the data are of a later one.
+ * The lineage of the present data; undefined if there are none. `number`: the lineage that the cluster is said to have.
+ * Changes nothing, and throws `LINEAGE_AHEAD` if the data are of a later one.
  */
 export async function presentLineage(
   folders: MemberFolders,
@@ -141,8 +155,8 @@ export async function presentLineage(
 }
 
 /**
- * Has the present data, if there are any, be of this lineage as they are. `adapt` is called first, and again if the start was interrupted. It
- * must leave data that each earlier lineage could go on with.
+ * Has the present data, if there are any, be of this lineage as they are. `adapt` is called first, and again if the
+ * start was interrupted. It must leave data that each earlier lineage could go on with.
  */
 export async function keepData(
   folders: MemberFolders,
@@ -213,8 +227,9 @@ async function makeNext(
 }
 
 /**
- * Makes a whole folder of data for the next start. It takes the place of the present one by `enterLineage`. If that fails for any reason,
- * nothing of the folder is left, and this resolves to the reason. Only the damage of a survivor is thrown.
+ * Makes a whole folder of data for the next start. It takes the place of the present one by `enterLineage`. If that
+ * fails for any reason, nothing of the folder is left, and this resolves to the reason. Only the damage of a survivor
+ * is thrown.
  */
 export async function beginLineage(
   { root, mark }: MemberFolders,
@@ -277,7 +292,9 @@ interface Mark {
   readonly endedKeys?: number | undefined;
 }
 
-/** The mark of the present data. Undefined if their folder holds nothing. Data without a mark are of the first lineage. */
+/**
+ * The mark of the present data. Undefined if their folder holds nothing. Data without a mark are of the first lineage.
+ */
 export async function readMark({ root, data, mark }: MemberFolders, disk: Disk): Promise<Mark | undefined> {
   const path = join(root, data, mark);
   const names = await listIfThere(dirname(path), disk);

@@ -4,7 +4,10 @@ import type { LogEntry, LogEntryKind, LogIdentity, SnapshotMark, StoredHardState
 export const entryKinds: readonly LogEntryKind[] = ['normal', 'noop', 'configuration'];
 export const entryHeaderBytes = 17;
 
-/** The first record of every segment. It repeats what is still valid from the segments before it, since those may be deleted. */
+/**
+ * The first record of every segment. It repeats what is still valid from the segments before it, since those may be
+ * deleted.
+ */
 export interface SegmentHead extends LogIdentity {
   readonly format: 1;
   readonly segment: number;
@@ -37,7 +40,10 @@ export function writeEntry(entry: LogEntry, bytes: Buffer, at: number): void {
   bytes.set(entry.data, at + entryHeaderBytes);
 }
 
-/** The data are not copied, since a start may read hundreds of megabytes. So a segment stays in memory until its last entry is dropped. */
+/**
+ * The data are not copied, since a start may read hundreds of megabytes. So a segment stays in memory until its last
+ * entry is dropped.
+ */
 export function decodeEntry(payload: Uint8Array): LogEntry {
   const bytes = view(payload);
   const kind = entryKinds[bytes[0] ?? -1];

@@ -3,11 +3,11 @@
  *
  *     length u32 | crc u32 | batch u32 | type+flags u8 | mask u8 | header check u16 | payload … | filler 0xA5 …
  *
- * Little-endian; records begin at multiples of 16, so that no header straddles a disk sector. The checks are seeded with
- * the segment's number and the record's offset: stale or misplaced bytes never pass as a record. The filler is not
- * under the checksum: it only shows, by not being zeros, that the record was written to its end. A payload that would hold a whole
- * sector of zeros is masked, so that "a sector of zeros" always means "never written": this is what tells a torn write
- * from damage (see `segment.ts`).
+ * Little-endian; records begin at multiples of 16, so that no header straddles a disk sector. The checks are seeded
+ * with the segment's number and the record's offset: stale or misplaced bytes never pass as a record. The filler is not
+ * under the checksum: it only shows, by not being zeros, that the record was written to its end. A payload that would
+ * hold a whole sector of zeros is masked, so that "a sector of zeros" always means "never written": this is what tells
+ * a torn write from damage (see `segment.ts`).
  */
 import { crc32 } from 'node:zlib';
 import { entryHeaderBytes, writeEntry } from './payload.ts';
@@ -45,8 +45,8 @@ const crcTable = Uint32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /**
- * CRC-32 of `bytes[from..to)`, continued from `seed`, with the same result as `crc32` of `node:zlib`. For so few bytes, a call out of
- * JavaScript takes longer than the work.
+ * CRC-32 of `bytes[from..to)`, continued from `seed`, with the same result as `crc32` of `node:zlib`. For so few bytes,
+ * a call out of JavaScript takes longer than the work.
  */
 function shortCrc32(bytes: Uint8Array, from: number, to: number, seed: number): number {
   let crc = ~seed;
@@ -87,8 +87,8 @@ export const payloadBytes = (record: NewRecord): number =>
   'kind' in record ? entryHeaderBytes + record.data.length : record.payload.length;
 
 /**
- * The bytes of one batch, to be written at `offset` of segment `segment`. The last record is flagged as its end. Every byte is written only
- * once, since this runs for each write of a client, on every member.
+ * The bytes of one batch, to be written at `offset` of segment `segment`. The last record is flagged as its end. Every
+ * byte is written only once, since this runs for each write of a client, on every member.
  */
 export function encodeBatch(records: readonly NewRecord[], segment: number, offset: number, batch: number): Buffer {
   let total = 0;

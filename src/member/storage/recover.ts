@@ -16,16 +16,19 @@ type Log = Pick<WalContents, 'entries' | 'snapshots' | 'hardState'>;
 export interface RecoverOptions {
   /** Restores the state from the snapshot, and rejects if that is damaged. Then the next older one is tried. */
   readonly load: (snapshot: UncheckedSnapshot) => Promise<void>;
-  /** For a log that was opened with `trailingEntries`. Called before any snapshot is tried that is older than the newest mark. */
+  /**
+   * For a log that was opened with `trailingEntries`. Called before any snapshot is tried that is older than the newest
+   * mark.
+   */
   readonly readWholeLog?: () => Promise<WalContents>;
   readonly warn: (message: string, pairs: Record<string, unknown>) => void;
 }
 
 /**
- * Tries the snapshots from newest to oldest (HR-35). It takes only those that the log has a mark of (RA-19), and after which the log goes
- * on without a gap. Undefined if there never was a snapshot (RA-18): then the log must begin at its beginning. Fails with SNAPSHOT_UNUSABLE
- * if there were some and none loads: starting empty would forget acknowledged writes. Snapshots without a mark are removed once the member
- * can start without them.
+ * Tries the snapshots from newest to oldest (HR-35). It takes only those that the log has a mark of (RA-19), and after
+ * which the log goes on without a gap. Undefined if there never was a snapshot (RA-18): then the log must begin at its
+ * beginning. Fails with SNAPSHOT_UNUSABLE if there were some and none loads: starting empty would forget acknowledged
+ * writes. Snapshots without a mark are removed once the member can start without them.
  */
 export async function recoverSnapshot(
   store: FolderSnapshotStore,
@@ -74,7 +77,10 @@ export async function recoverSnapshot(
   throw new StorageError('SNAPSHOT_UNUSABLE', `failed to load any existing snapshots (${why})`);
 }
 
-/** Removes snapshots that the log has no mark of. They would count among the retained ones, and displace those that a start can use. */
+/**
+ * Removes snapshots that the log has no mark of. They would count among the retained ones, and displace those that a
+ * start can use.
+ */
 async function removeUnrecorded(
   store: FolderSnapshotStore,
   stored: readonly StoredSnapshotMeta[],

@@ -81,7 +81,8 @@ class Replayed {
   }
 
   takeEntry(entry: LogEntry): void {
-    // The entries that this one replaces may have been in segments that were deleted. What is left of the log has no gaps.
+    // The entries that this one replaces may have been in segments that were deleted. What is left of the log has no
+    // gaps.
     if (entry.index > this.lastIndex + 1) {
       throw new RangeError(`entry ${entry.index} where entry ${this.lastIndex + 1} must follow`);
     }
@@ -113,10 +114,15 @@ const defaultKeptBytes = 32 << 20;
 /** Fewer segments are read in the time that threads take to start. */
 const segmentsWorthThreads = 12;
 
-/** As much as a running member keeps for its followers (`maxKeptBytes`). By their number alone, trailing entries could take gigabytes. */
+/**
+ * As much as a running member keeps for its followers (`maxKeptBytes`). By their number alone, trailing entries could
+ * take gigabytes.
+ */
 const defaultTrailingBytes = 64 << 20;
 
-/** How many of the oldest segments hold only entries that the newest snapshot covers. The rule is that of `Wal.release`. */
+/**
+ * How many of the oldest segments hold only entries that the newest snapshot covers. The rule is that of `Wal.release`.
+ */
 function countCovered(
   segments: readonly Segment[],
   last: ReadSegment,

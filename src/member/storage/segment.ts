@@ -1,7 +1,8 @@
 /**
- * One segment of the log: its name, and how it is read. A segment that others follow must be whole. The last one may end in a batch that
- * was being written when the member died. That batch was never acknowledged, so it is cut off. Anything else that does not match its
- * checksum is damage, and is refused: cutting it off could lose what this member has acknowledged.
+ * One segment of the log: its name, and how it is read. A segment that others follow must be whole. The last one may
+ * end in a batch that was being written when the member died. That batch was never acknowledged, so it is cut off.
+ * Anything else that does not match its checksum is damage, and is refused: cutting it off could lose what this member
+ * has acknowledged.
  */
 import { join } from 'node:path';
 import { decodeHead, type SegmentHead } from './payload.ts';
@@ -151,8 +152,8 @@ function judgeTail({ path, file, segment, end, at, found, nextBatch }: Tail): nu
 const zeros = [4_096, 64, 1].map((length) => Buffer.alloc(length));
 
 /**
- * Where the zeros at the file's end begin, but not before `least`. It compares whole buffers. V8 would optimise a loop over a million
- * bytes, which takes longer than the loop itself, and 5 MiB for good.
+ * Where the zeros at the file's end begin, but not before `least`. It compares whole buffers. V8 would optimise a loop
+ * over a million bytes, which takes longer than the loop itself, and 5 MiB for good.
  */
 function endOfData(file: Buffer, least: number): number {
   let end = file.length;

@@ -1,6 +1,6 @@
 /**
- * What every start of a member does first, whatever its engine: it deletes the data that its cluster has given up, and gets those of the
- * cluster's lineage. Afterwards the member starts, joins the others, or says why it can do neither.
+ * What every start of a member does first, whatever its engine: it deletes the data that its cluster has given up, and
+ * gets those of the cluster's lineage. Afterwards the member starts, joins the others, or says why it can do neither.
  */
 import { join } from 'node:path';
 import {
@@ -43,7 +43,9 @@ export interface DataFiles {
   readLogEnd(folder: string): Promise<{ readonly term: number; readonly index: number }>;
   /** The last revision that the data may have reached. */
   readLastRevision(folder: string): Promise<number>;
-  /** Whether the alarm that keeps clients out has ended, if only by an entry of the log that is not known as committed. */
+  /**
+   * Whether the alarm that keeps clients out has ended, if only by an entry of the log that is not known as committed.
+   */
   isDisarmed(folder: string): Promise<boolean>;
   /** Lets a survivor go on alone, in place. Absent: `make` makes its new data. */
   readonly continueAlone?: (folder: string) => Promise<void>;
@@ -73,8 +75,9 @@ export async function settleData(order: StartOrder, files: DataFiles, place: Sta
 }
 
 /**
- * The lineage of the present data, if a failed restore gives them up although clients could write to them. A client can end the alarm after
- * the operator's last look. An acknowledged write is in most members' logs, so those members stay, and the operator returns to their data.
+ * The lineage of the present data, if a failed restore gives them up although clients could write to them. A client can
+ * end the alarm after the operator's last look. An acknowledged write is in most members' logs, so those members stay,
+ * and the operator returns to their data.
  */
 async function findDisarmed(
   order: StartOrder,

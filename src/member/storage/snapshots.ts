@@ -55,7 +55,8 @@ export async function openSnapshotFolder(options: SnapshotFolderOptions): Promis
     await disk.makeFolder(folder);
     for (const name of await disk.list(folder)) if (name.endsWith(aside)) await disk.remove(join(folder, name));
     const probe = join(folder, `probe${aside}`);
-    // A full disk is no reason to refuse: the member can still answer reads, and it must run so that space can be freed.
+    // A full disk is no reason to refuse: the member can still answer reads, and it must run so that space can be
+    // freed.
     await disk.makeFolder(probe).catch((error: unknown) => {
       if (!isDiskFull(error)) throw error;
     });
@@ -108,11 +109,12 @@ export class FolderSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Keeps this snapshot until the log has a record of a newer one. The log has a record of this one, and goes on from it. A crash can leave
-   * newer snapshots that were never recorded: a start cannot use them, so they must not displace this one.
+   * Keeps this snapshot until the log has a record of a newer one. The log has a record of this one, and goes on from
+   * it. A crash can leave newer snapshots that were never recorded: a start cannot use them, so they must not displace
+   * this one.
    *
-   * An older snapshot changes nothing here. Its record can come after that of an installed one, but the log goes on only from the installed
-   * one.
+   * An older snapshot changes nothing here. Its record can come after that of an installed one, but the log goes on
+   * only from the installed one.
    */
   hold({ index, term }: Pick<StoredSnapshotMeta, 'index' | 'term'>): void {
     if (this.#held === undefined || index > this.#held.index) this.#held = { index, term };

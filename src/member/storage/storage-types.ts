@@ -1,6 +1,6 @@
 /**
- * What a member keeps on its disk, for the rooms that use it. Storage knows no Raft: terms and indexes are plain numbers here, and a
- * configuration is JSON that it does not interpret.
+ * What a member keeps on its disk, for the rooms that use it. Storage knows no Raft: terms and indexes are plain
+ * numbers here, and a configuration is JSON that it does not interpret.
  */
 
 export type LogEntryKind = 'normal' | 'noop' | 'configuration';
@@ -19,7 +19,10 @@ export interface StoredHardState {
   readonly commit: number;
 }
 
-/** Says in the log that a snapshot is complete in the snapshot directory (RA-07); only such a snapshot is loaded (RA-19). */
+/**
+ * Says in the log that a snapshot is complete in the snapshot directory (RA-07); only such a snapshot is loaded
+ * (RA-19).
+ */
 export interface SnapshotMark {
   readonly index: number;
   readonly term: number;
@@ -51,7 +54,10 @@ export interface WalBatch {
 export interface WalContents {
   readonly identity: LogIdentity;
   readonly hardState: StoredHardState | undefined;
-  /** Contiguous, oldest first: all that was not superseded, replaced, released or skipped. May begin before the newest mark. */
+  /**
+   * Contiguous, oldest first: all that was not superseded, replaced, released or skipped. May begin before the newest
+   * mark.
+   */
   readonly entries: readonly LogEntry[];
   /** Oldest first. A mark beyond the commit index is left out: nothing was built on it. */
   readonly snapshots: readonly SnapshotMark[];
@@ -66,7 +72,10 @@ export interface WalOptions {
   readonly allocationBytes?: number;
   /** When the log is opened, entries stay in memory only from about this many bytes of its end. Default 32 MiB. */
   readonly keptBytes?: number;
-  /** When the log is opened, segments are skipped if they end this many entries before the newest snapshot. Default: all are read. */
+  /**
+   * When the log is opened, segments are skipped if they end this many entries before the newest snapshot. Default: all
+   * are read.
+   */
   readonly trailingEntries?: number;
   /** Those entries count only within about this many bytes of the log's end. Default 64 MiB. */
   readonly trailingBytes?: number;
@@ -112,7 +121,9 @@ export interface SnapshotSink {
   readonly size: number;
   /** `chunk` may be used again when it has resolved. `crc`: CRC-64 of the chunk alone, if the caller knows it. */
   write(chunk: Uint8Array, crc?: bigint): Promise<void>;
-  /** As `write`, but it only counts the chunk. The caller puts a synced file with all chunks at `path` before `close`. */
+  /**
+   * As `write`, but it only counts the chunk. The caller puts a synced file with all chunks at `path` before `close`.
+   */
   count(chunk: Uint8Array, crc?: bigint): void;
   /** Of what was written so far; see `StoredSnapshotMeta.crc`. */
   checksum(): string;
@@ -125,8 +136,8 @@ export interface SnapshotSink {
 export interface OpenSnapshot {
   readonly meta: StoredSnapshotMeta;
   /**
-   * The bytes of state.bin from `offset` on. It can be called any number of times until `close`. A chunk's memory is used again for the
-   * next one, so callers copy the bytes that they keep.
+   * The bytes of state.bin from `offset` on. It can be called any number of times until `close`. A chunk's memory is
+   * used again for the next one, so callers copy the bytes that they keep.
    */
   read(offset?: number): AsyncIterable<Uint8Array>;
   /** From now on, the snapshot is removed if it is beyond the retained number (HR-07). Idempotent. */
@@ -141,7 +152,10 @@ export interface UncheckedSnapshot extends OpenSnapshot {
   read(): AsyncIterable<Uint8Array>;
   /** Without that check, for a caller that verifies the state's own checksum. */
   readPlain(): AsyncIterable<Uint8Array>;
-  /** For callers that read `path` themselves. Fails in the same way unless size and checksum are those of the stored state. */
+  /**
+   * For callers that read `path` themselves. Fails in the same way unless size and checksum are those of the stored
+   * state.
+   */
   expect(size: number, crc: string): void;
 }
 

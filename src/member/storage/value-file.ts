@@ -1,6 +1,7 @@
 /**
  * Keeps values on the disk that would otherwise take memory (ADR 16). Those that a snapshot has are read from its file.
- * Those that a start has replayed are read from the log. Newer ones go to a file without a name. That is never synced, since the log has them, too.
+ * Those that a start has replayed are read from the log. Newer ones go to a file without a name. That is never synced,
+ * since the log has them, too.
  */
 
 import type { Log } from '../../base/log.ts';
@@ -20,8 +21,8 @@ const MAX_OPEN_FILES = 512;
 const warnEveryMs = 600_000;
 
 /**
- * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/start/production.md),
- * and the file may take the rest. If that is little, it may still be a small file.
+ * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB
+ * (docs/start/production.md), and the file may take the rest. If that is little, it may still be a small file.
  */
 export const computeMaxBytes = (diskBytes: number, dataBytes: number): number =>
   Math.max(Math.min(diskBytes / 16, 128 * mebibyte), diskBytes - 4 * dataBytes - 512 * mebibyte);
@@ -32,10 +33,16 @@ export interface ValueFileOptions {
   readonly dataBytes: number;
   /** Bytes of the disk that stay free, beside the usual share. */
   readonly reservedBytes?: number;
-  /** Called if bytes cannot be read back as they were written: then nothing can be relied on any more. The read throws, too. */
+  /**
+   * Called if bytes cannot be read back as they were written: then nothing can be relied on any more. The read throws,
+   * too.
+   */
   readonly onFailure?: ((error: StorageError) => void) | undefined;
   readonly log?: Pick<Log, 'warn'>;
-  /** How many bytes of the newest values stay in memory: watchers and clients soon read most of them again. Default: 16 MiB. */
+  /**
+   * How many bytes of the newest values stay in memory: watchers and clients soon read most of them again. Default: 16
+   * MiB.
+   */
   readonly keptBytes?: number;
   /** Tests put faults here. */
   readonly disk?: Disk;
@@ -67,7 +74,10 @@ export class ValueFile {
   readonly #held = new FinalizationRegistry<{ readonly position: number; readonly room: number }>(
     ({ position, room }) => this.#release(position, room),
   );
-  /** Oldest first. A call or a watcher may still read a value that the state has dropped, so only V8 knows when one can be closed. */
+  /**
+   * Oldest first. A call or a watcher may still read a value that the state has dropped, so only V8 knows when one can
+   * be closed.
+   */
   readonly #adopted = new Set<AdoptedFile>();
   readonly #unread = new FinalizationRegistry<AdoptedFile>((adopted) => void this.#closeAdopted(adopted));
   /** The part of the log that is being replayed. `stored` is absent if there is no room to keep its segment open. */
@@ -89,7 +99,10 @@ export class ValueFile {
     return new ValueFile({ ...this.#options, ...rule, onFailure: undefined });
   }
 
-  /** Writes one after the other. `bytes` must not change until this resolves. Undefined if the disk has no room to spare. */
+  /**
+   * Writes one after the other. `bytes` must not change until this resolves. Undefined if the disk has no room to
+   * spare.
+   */
   write(bytes: Uint8Array): Promise<CheckedBytes | undefined> {
     const written = this.#writing.then(async () => {
       const position = this.#take(bytes);
@@ -115,7 +128,10 @@ export class ValueFile {
     return this.#keep(position, bytes);
   }
 
-  /** Opens a snapshot's file, so that values can be read from it. It stays open, and keeps its room, while any value refers to it. */
+  /**
+   * Opens a snapshot's file, so that values can be read from it. It stays open, and keeps its room, while any value
+   * refers to it.
+   */
   adopt(path: string, sizeBytes: number, from = path): CheckedBytes & { close(): Promise<void> } {
     this.#replayed = undefined;
     // V8 has nearly always closed them by now. If not, a pause for clients is better than a full disk.

@@ -132,8 +132,9 @@ export class Wal {
     const whole = Math.floor(allocated / allocationBytes) * allocationBytes;
     try {
       const file = await disk.openAppend(position.segments.at(-1)!.path);
-      // An earlier process may have died before its last write was durable. That write can be read now, and still be lost. So it is
-      // repeated with the zeros after it, and the folders are written and synced again, before the member relies on them.
+      // An earlier process may have died before its last write was durable. That write can be read now, and still be
+      // lost. So it is repeated with the zeros after it, and the folders are written and synced again, before the
+      // member relies on them.
       await file.write(lastWrite.bytes, lastWrite.at);
       await file.zero(end, whole);
       for (const names of [folder, dirname(folder)]) await syncAnew(disk, names);
@@ -164,7 +165,9 @@ export class Wal {
     this.#tryAgain?.();
   }
 
-  /** Resolves when the batch is durable. A hard state that only moves `commit` resolves at once and is written later. */
+  /**
+   * Resolves when the batch is durable. A hard state that only moves `commit` resolves at once and is written later.
+   */
   append(batch: WalBatch): Promise<void> {
     const refused = this.#failure ?? (this.#closed ? new StorageError('WAL_CLOSED', 'the log is closed') : undefined);
     if (refused) return Promise.reject(refused);
@@ -183,8 +186,8 @@ export class Wal {
   }
 
   /**
-   * Writes the commit index now. By itself it waits for the next entry, so that a member that is killed before that knows too little of what
-   * was committed. Only another member could tell it.
+   * Writes the commit index now. By itself it waits for the next entry, so that a member that is killed before that
+   * knows too little of what was committed. Only another member could tell it.
    */
   writeCommit(): Promise<void> {
     if (this.#unwrittenCommit === undefined || this.#failure || this.#closed) return Promise.resolve();
@@ -304,8 +307,8 @@ export class Wal {
   }
 
   /**
-   * Repeats a write until there is room. Each try writes all bytes, so it does not matter what the kernel has done with those of the last
-   * one.
+   * Repeats a write until there is room. Each try writes all bytes, so it does not matter what the kernel has done with
+   * those of the last one.
    */
   async #retryWhileFull(write: () => Promise<void>): Promise<void> {
     for (;;) {

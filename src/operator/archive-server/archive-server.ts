@@ -1,6 +1,6 @@
 /**
- * An archive server is a Job that gives members the objects of one restore over the network. Members run on several nodes, and could not
- * all mount a claim that attaches to one. Pure.
+ * An archive server is a Job that gives members the objects of one restore over the network. Members run on several
+ * nodes, and could not all mount a claim that attaches to one.
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';

@@ -1,4 +1,4 @@
-/** The manifests of an archive server. Pure. */
+/** The manifests of an archive server. */
 import { raftRestore } from '../../api/kinds.ts';
 import { SERVER_PORT } from '../../archives/contract/archive-server.ts';
 import { changesFlag, keyFlag } from '../../engines/member-containers.ts';

@@ -1,4 +1,4 @@
-/** Starts the archive server that an owner needs, tells whether it serves, and removes the owner's other servers. Pure. */
+/** Starts the archive server that an owner needs, tells whether it serves, and removes the owner's other servers. */
 import type { Job } from '../../kube/kinds.ts';
 import { isOwnedBy, type Live } from '../../kube/objects.ts';
 import type { JobManifest } from '../../kube/shapes.ts';

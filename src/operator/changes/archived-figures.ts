@@ -1,4 +1,4 @@
-/** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
+/** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. */
 import { type ChangesStatus, MAX_EARLIER_PERIODS, MAX_GAPS } from '../../api/changes.ts';
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
@@ -102,7 +102,7 @@ function recallStatus(
   monotonic: number,
   now: Date,
 ): Figures & Pick<Recorded, 'riskSince'> {
-  const status = policies.map(readOwnStatus).find((one) => one !== undefined);
+  const status = policies.map(readOwnStatus).find((own) => own !== undefined);
   const { updateTime, atRiskSeconds } = status ?? {};
   const since = atRiskSeconds === undefined ? undefined : Date.parse(updateTime ?? '') - atRiskSeconds * 1000;
   return { ...pickFigures(status), riskSince: monotonic - (since ? Math.max(0, now.getTime() - since) : 0) };
@@ -122,9 +122,9 @@ function readFigures(report: ClusterReport): Figures {
     newest.nextRevision = (report.archivedRevision ?? newest.nextRevision) + 1;
     newest.until = formatTime(report.safeUntil);
   }
-  const undated = report.undated?.slice(-MAX_GAPS).flatMap((one) => {
-    const from = formatTime(one.from);
-    const until = formatTime(one.until, Math.ceil);
+  const undated = report.undated?.slice(-MAX_GAPS).flatMap((stretch) => {
+    const from = formatTime(stretch.from);
+    const until = formatTime(stretch.until, Math.ceil);
     return from && until ? [{ from, until }] : [];
   });
   const { clusterId, beginning = 1 } = parseFolder(report.folder ?? '') ?? {};
@@ -141,9 +141,9 @@ function readFigures(report: ClusterReport): Figures {
 }
 
 function readEarlier(report: ClusterReport | undefined): ChangesStatus['earlier'] {
-  const periods = (report?.earlier ?? []).slice(-MAX_EARLIER_PERIODS).flatMap((one) => {
-    const from = formatTime(one.from, Math.ceil);
-    const until = formatTime(one.until);
+  const periods = (report?.earlier ?? []).slice(-MAX_EARLIER_PERIODS).flatMap((period) => {
+    const from = formatTime(period.from, Math.ceil);
+    const until = formatTime(period.until);
     return from && until && from <= until ? [{ from, until }] : [];
   });
   return periods.length === 0 ? undefined : periods;

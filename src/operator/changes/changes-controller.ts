@@ -1,4 +1,7 @@
-/** Keeps one Job for each store into which policies archive changes, asks its pod how far it is, and carries out the plan (changes-plan.ts). */
+/**
+ * Keeps one Job for each store into which policies archive changes, asks its pod how far it is, and carries out the
+ * plan (changes-plan.ts).
+ */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -64,7 +67,9 @@ export function changesController(deps: Dependencies): ChangesController {
   const secrets = new References(client, clock, (key) => manager.enqueue(NAME, key), hashContent);
   const refusals = new Refusals(clock);
   const refusedPods = new PodRefusals(deps, NAME);
-  /** By store: the Job or NetworkPolicy that Kubernetes has refused, and when to try it again, on the monotonic clock. */
+  /**
+   * By store: the Job or NetworkPolicy that Kubernetes has refused, and when to try it again, on the monotonic clock.
+   */
   const retries = new Map<Key, { readonly name: string; readonly at: number }>();
   /** By store: the last Job that was created. The cache may not show it yet. */
   const created = new Map<Key, Key>();
@@ -175,7 +180,10 @@ export function changesController(deps: Dependencies): ChangesController {
     }
   }
 
-  /** Reports wake the controller every few seconds. A Job that Kubernetes refuses is tried less and less often all the same. */
+  /**
+   * Reports wake the controller every few seconds. A Job that Kubernetes refuses is tried less and less often all the
+   * same.
+   */
   async function tryJob(
     key: Key,
     store: Live<RaftSnapshotStore>,
@@ -225,11 +233,14 @@ const listSecrets = ({ namespace, stores }: ChangesObserved): Reference[] =>
 /** With its uid, so that the hash on a Job helps no one to guess a key. */
 const hashContent = (secret: Live): string => hashOf([secret.metadata.uid, (secret as Live<Secret>).data]);
 
-/** The report was made between `from` and `until`. A pod that cannot reach the API server dates changes by its node's clock. */
+/**
+ * The report was made between `from` and `until`. A pod that cannot reach the API server dates changes by its node's
+ * clock.
+ */
 function compareClocks({ clusters, now }: FollowReport, from: number, until: number): FollowReport {
   const seconds = Math.round((now - Math.min(until, Math.max(from, now))) / 1000);
   if (Math.abs(seconds) < NOTABLE_SECONDS) return { clusters, now };
-  return { clusters: clusters.map((one) => ({ ...one, datesAheadSeconds: seconds })), now };
+  return { clusters: clusters.map((cluster) => ({ ...cluster, datesAheadSeconds: seconds })), now };
 }
 
 function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {
@@ -239,13 +250,19 @@ function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {
     .filter(({ spec }) => spec.storeName === name);
 }
 
-/** Changes when a snapshot of the cluster begins or ends, or its archive goes or returns. The pod then looks at the store at once. */
+/**
+ * Changes when a snapshot of the cluster begins or ends, or its archive goes or returns. The pod then looks at the
+ * store at once.
+ */
 function stampSnapshots(deps: Dependencies, store: Key, cluster: string): string {
   const own = listSnapshots(deps, store, cluster);
   const stamp = hashOf(
-    own.map((one) => `${one.metadata.uid} ${one.status?.completionTime} ${usesOf(one).isBase}`).sort(),
+    own
+      .map((snapshot) => `${snapshot.metadata.uid} ${snapshot.status?.completionTime} ${usesOf(snapshot).isBase}`)
+      .sort(),
   );
-  // The pod reads the notes beside archives again when this part changes. It covers all stores, since the pod also keeps the copies.
+  // The pod reads the notes beside archives again when this part changes. It covers all stores, since the pod also
+  // keeps the copies.
   const noted = deps.views.snapshots.cache
     .byIndex('cluster', keyOf({ ...refOf(store), name: cluster }))
     .flatMap(({ metadata, status }) => (status?.outvoted || status?.damaged ? [metadata.uid] : []));
@@ -277,7 +294,10 @@ function observeCluster({ views }: Dependencies, key: Key): ObservedCluster | un
   };
 }
 
-/** A store whose changes are archived is looked at every few seconds anyway. These watches start that, and spare people the wait. */
+/**
+ * A store whose changes are archived is looked at every few seconds anyway. These watches start that, and spare people
+ * the wait.
+ */
 function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
   const { own, managed } = selections(namespace);
   const ofPolicy = (policy: Live<RaftSnapshotPolicy>): readonly Key[] =>

@@ -1,4 +1,4 @@
-/** Plans the Jobs that archive changes into one store, and the status of the policies that ask for them. Pure. */
+/** Plans the Jobs that archive changes into one store, and the status of the policies that ask for them. */
 import { findCondition } from '../../api/conditions.ts';
 import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
 import { limitMoments } from '../resources/backups/restorable.ts';
@@ -30,15 +30,16 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
     'store' in found && (found.reason === undefined || isOnlyFull) && possible.length > 0
       ? makeFollowJob(observed, found.store, possible, planRenewal(observed, all, now))
       : undefined;
-  const isWanted = (one: Follower) => Number(one.job.metadata.name === job?.metadata.name);
+  const isWanted = (follower: Follower) => Number(follower.job.metadata.name === job?.metadata.name);
   const followers = all.toSorted((a, b) => isWanted(b) - isWanted(a));
-  const clusters = wanted.map((one) => ({
-    key: keyOf(one.cluster),
-    ...planCluster(observed, one, job, followers, now),
+  const clusters = wanted.map((archiving) => ({
+    key: keyOf(archiving.cluster),
+    ...planCluster(observed, archiving, job, followers, now),
   }));
-  // An outdated Job usually stays until it has stored what it holds, but its pod does not know that a store has become read-only.
-  const forbidden = followers.filter((one) =>
-    [storeName, ...readCopyStoreNames(one.job)].some((name) => stores.get(name)?.spec.readOnly),
+  // An outdated Job usually stays until it has stored what it holds, but its pod does not know that a store has become
+  // read-only.
+  const forbidden = followers.filter((follower) =>
+    [storeName, ...readCopyStoreNames(follower.job)].some((name) => stores.get(name)?.spec.readOnly),
   );
   const isNameTaken = observed.jobs.some(
     ({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp,
@@ -55,7 +56,7 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
         ({ job: { metadata } }) => ({ kind: 'deleteJob', name: metadata.name, uid: metadata.uid }) as const,
       ),
       ...planJobs(
-        followers.filter((one) => !forbidden.includes(one)),
+        followers.filter((follower) => !forbidden.includes(follower)),
         job,
         possible.map(({ name }) => name),
         now,
@@ -75,7 +76,7 @@ function planCluster(
   now: Date,
 ): { readonly recorded: Recorded; readonly actions: readonly ChangesAction[] } {
   const { name, policies } = wanted;
-  const own = followers.filter((one) => readClusterNames(one.job).includes(name));
+  const own = followers.filter((follower) => readClusterNames(follower.job).includes(name));
   const follower = chooseFollower(own, name);
   // The newest that answers: while two run, each is ahead by turns.
   const named = own.find(({ reports }) => reports.has(name)) ?? own[0];

@@ -1,4 +1,4 @@
-/** Decides when `status.changes` and the condition ChangesArchived of a policy are written, and with which events. Pure. */
+/** Decides when `status.changes` and the condition ChangesArchived of a policy are written, and with which events. */
 
 import { CHANGES_ARCHIVED, type ChangesStatus, describeRisk, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
 import type { AnyCluster } from '../../api/cluster.ts';
@@ -55,13 +55,13 @@ export function describeWorstRisk(
   clusters: readonly (AnyCluster | undefined)[],
   now: Date,
 ): string | undefined {
-  const byName = new Map(clusters.map((one) => [one?.metadata.name, one]));
+  const byName = new Map(clusters.map((cluster) => [cluster?.metadata.name, cluster]));
   const rows = policies
-    .flatMap((one) => changesRow(one, now.getTime(), { cluster: byName.get(one.spec.clusterName) }) ?? [])
+    .flatMap((policy) => changesRow(policy, now.getTime(), { cluster: byName.get(policy.spec.clusterName) }) ?? [])
     .filter(({ atRiskSeconds }) => atRiskSeconds !== undefined);
   const baseless = rows.find(({ anyMomentSince }) => anyMomentSince === undefined);
   if (baseless) return formatRisk(baseless);
-  return rows.length === 0 ? undefined : describeRisk(Math.max(...rows.map((one) => one.atRiskSeconds!)));
+  return rows.length === 0 ? undefined : describeRisk(Math.max(...rows.map((row) => row.atRiskSeconds!)));
 }
 
 function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): unknown {
@@ -69,7 +69,7 @@ function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): 
   const { clusterId, job, gaps, lastGaps, anyMomentSince, needsSnapshotAfter, atRiskSeconds } = changes;
   // The text of an error may differ at every try.
   const settings = reason === 'Archiving' ? message : undefined;
-  const has = [needsSnapshotAfter, atRiskSeconds].map((one) => one !== undefined);
+  const has = [needsSnapshotAfter, atRiskSeconds].map((value) => value !== undefined);
   const offered = [
     changes.historyId,
     changes.earlier,

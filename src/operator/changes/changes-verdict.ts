@@ -1,4 +1,4 @@
-/** What the condition ChangesArchived says of a cluster whose changes are to be archived. Pure. */
+/** What the condition ChangesArchived says of a cluster whose changes are to be archived. */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
@@ -107,7 +107,11 @@ function judgeArchiving(
 function findJobObstacle({ observed, wanted, job, followers }: Situation): ChangesVerdict | undefined {
   const { namespace, storeName, stores, refused } = observed;
   if (job === undefined) {
-    if (followers.some(({ job: one, stage }) => stage === 'silent' && readClusterNames(one).includes(wanted.name)))
+    if (
+      followers.some(
+        ({ job: followed, stage }) => stage === 'silent' && readClusterNames(followed).includes(wanted.name),
+      )
+    )
       return undefined;
     const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
     return found.reason && no(found.reason, `spec.storeName: ${found.message}`);
@@ -118,7 +122,7 @@ function findJobObstacle({ observed, wanted, job, followers }: Situation): Chang
     return no('TooManyClusters', message);
   }
   const { name } = job.metadata;
-  const current = followers.find((one) => one.job.metadata.name === name);
+  const current = followers.find((follower) => follower.job.metadata.name === name);
   const why = current ? current.obstacle : refused;
   return why === undefined
     ? undefined

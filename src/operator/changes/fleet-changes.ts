@@ -1,4 +1,4 @@
-/** Sums up how far the changes of all clusters are archived, for a policy that selects them. Pure. */
+/** Sums up how far the changes of all clusters are archived, for a policy that selects them. */
 
 import { CHANGES_ARCHIVED, type ChangesStatus, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
 import type { AnyCluster } from '../../api/cluster.ts';
@@ -11,7 +11,10 @@ import type { ChangesVerdict } from './wanted-changes.ts';
 
 const MAX_NAMED = 20;
 
-/** The policy's status with `changes` and the condition ChangesArchived. Each figure is that of the cluster with the worst. */
+/**
+ * The policy's status with `changes` and the condition ChangesArchived. Each figure is that of the cluster with the
+ * worst.
+ */
 export function sumUpChanges(
   { metadata, spec, status: old }: FleetPolicy,
   parts: readonly RaftSnapshotPolicy[],
@@ -43,7 +46,10 @@ export function sumUpChanges(
   return { ...old, conditions: [...conditions], changes: isRecent && !isNews ? old?.changes : changes };
 }
 
-/** Clusters without changes, such as those of Vault, do not count as long as there are others: a selector may well take in both. */
+/**
+ * Clusters without changes, such as those of Vault, do not count as long as there are others: a selector may well take
+ * in both.
+ */
 function judgeParts(parts: readonly RaftSnapshotPolicy[]): ChangesVerdict {
   const all = parts
     .flatMap(({ spec, status }) => {
@@ -68,6 +74,6 @@ function judgeParts(parts: readonly RaftSnapshotPolicy[]): ChangesVerdict {
     status = 'Unknown',
     reason = 'Starting',
     message = 'no changes are archived yet',
-  } = all.find((one) => one.status === 'Unknown') ?? all[0] ?? {};
+  } = all.find((condition) => condition.status === 'Unknown') ?? all[0] ?? {};
   return { status, reason, message };
 }

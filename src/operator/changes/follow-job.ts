@@ -1,4 +1,4 @@
-/** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. Pure. */
+/** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. */
 import { type AnyCluster, engineOf, isExternal } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -44,18 +44,19 @@ const SPARING_MEMORY = [
 ];
 
 const readList = ({ metadata }: Pick<Job, 'metadata'>, annotation: string): readonly string[] =>
-  metadata.annotations?.[annotation]?.split(',').filter((one) => one !== '') ?? [];
+  metadata.annotations?.[annotation]?.split(',').filter((entry) => entry !== '') ?? [];
 
 export const readClusterNames = (job: Pick<Job, 'metadata'>): readonly string[] => readList(job, CLUSTERS);
 export const readCopyStoreNames = (job: Pick<Job, 'metadata'>): readonly string[] =>
-  readList(job, COPIES).map((one) => one.split('/')[0]!);
+  readList(job, COPIES).map((copy) => copy.split('/')[0]!);
 
 const readAttempt = ({ metadata }: Pick<Job, 'metadata'>): number => Number(metadata.annotations?.[ATTEMPT]) || 0;
 
 const formatVersion = ({ metadata }: Store): string => `${metadata.name}/${metadata.generation}`;
 
 /**
- * Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the newest are left out.
+ * Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the
+ * newest are left out.
  */
 export function makeFollowJob(
   observed: ChangesObserved,
@@ -67,7 +68,7 @@ export function makeFollowJob(
   const copies = listCopyStores(observed, wanted);
   let bytes = 0;
   const entries = wanted
-    .map((one) => describeCluster(observed, one, store, copies))
+    .map((archiving) => describeCluster(observed, archiving, store, copies))
     .filter((entry) => {
       bytes += Buffer.byteLength(JSON.stringify(entry)) + 1;
       return bytes <= MAX_ARGUMENT_BYTES;
@@ -92,7 +93,7 @@ export function makeFollowJob(
     adapt: (template) => ({
       ...keepRunning(template),
       env: [
-        ...SPARING_MEMORY.filter(({ name }) => !template.env?.some((one) => one.name === name)),
+        ...SPARING_MEMORY.filter(({ name }) => !template.env?.some((variable) => variable.name === name)),
         ...(template.env ?? []),
       ],
       volumes: [
@@ -214,7 +215,7 @@ function mountCredentials(cluster: AnyCluster, at: number) {
 function keepRunning(template: PodTemplate): PodTemplate {
   const { tolerations = [], metadata } = template;
   const lostNode = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
-    .filter((key) => !tolerations.some((one) => one.key === key))
+    .filter((key) => !tolerations.some((toleration) => toleration.key === key))
     .map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: LOST_NODE_SECONDS }) as const);
   const annotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...metadata?.annotations };
   return { ...template, tolerations: [...tolerations, ...lostNode], metadata: { ...metadata, annotations } };

@@ -1,4 +1,4 @@
-/** The Jobs of a store with what their pods report, and which of these Jobs are still needed. Pure. */
+/** The Jobs of a store with what their pods report, and which of these Jobs are still needed. */
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
@@ -24,7 +24,10 @@ const MAX_WAITING_SECONDS = 24 * 3600;
 
 export interface Follower {
   readonly job: Live<Job>;
-  /** `unasked`: its pod runs, and the first polls have not ended. `podless`: it has no pod, not even one that is starting. */
+  /**
+   * `unasked`: its pod runs, and the first polls have not ended. `podless`: it has no pod, not even one that is
+   * starting.
+   */
   readonly stage: 'podless' | 'starting' | 'unasked' | 'silent' | 'answering';
   /** Why its pod does not run, if that is known. */
   readonly obstacle?: string | undefined;
@@ -59,7 +62,7 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
       controllerOf(pod)?.uid === job.metadata.uid && !podEnded(pod) && pod.metadata.deletionTimestamp === undefined,
   );
   // A pod whose container fails again and again is in the phase Running all the same.
-  const blocked = live.map(obstacleOf).find((one) => one !== undefined);
+  const blocked = live.map(obstacleOf).find((obstacle) => obstacle !== undefined);
   const [pod] = runningPods({ jobs: [job], pods: live }, now);
   if (pod === undefined || blocked !== undefined) {
     const state = readJob(job, pods, now, refusedPods);
@@ -76,12 +79,18 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
   if (failures >= SILENT_AFTER)
     return { ...without, stage: 'silent', silence: messageOf(error), deadNode: describeSilentNode([pod]) };
   if (value === undefined) return { ...without, stage: 'unasked' };
-  return { job, stage: 'answering', reports: new Map(value.clusters.map((one) => [one.name, one])), reportedAt: at };
+  return {
+    job,
+    stage: 'answering',
+    reports: new Map(value.clusters.map((cluster) => [cluster.name, cluster])),
+    reportedAt: at,
+  };
 }
 
 /**
- * Creates the wanted Job beside the others, and deletes each of these once it does nothing that a newer one does not. `wanted`: undefined if no
- * Job is needed, or none can be created now. `clusters`: the names of those whose changes are to be archived.
+ * Creates the wanted Job beside the others, and deletes each of these once it does nothing that a newer one does not.
+ * `wanted`: undefined if no Job is needed, or none can be created now. `clusters`: the names of those whose changes are
+ * to be archived.
  */
 export function planJobs(
   followers: readonly Follower[],
@@ -93,7 +102,7 @@ export function planJobs(
   const kept = current ? [current] : [];
   const deleted = current && (current.isMisplaced || isSpent(current, now)) ? [current] : [];
   const isMissing = current === undefined || deleted.length > 0;
-  const outdated = followers.filter((one) => one !== current);
+  const outdated = followers.filter((follower) => follower !== current);
   for (const [at, follower] of outdated.entries()) {
     const own = readClusterNames(follower.job).filter((name) => clusters.includes(name));
     // Without a wanted Job, such as while the store is away, the last one has to do.
@@ -106,11 +115,14 @@ export function planJobs(
   ];
 }
 
-/** Kubernetes gives a Job that has ended no further pod. And after each drain it waits twice as long as before, up to minutes. */
+/**
+ * Kubernetes gives a Job that has ended no further pod. And after each drain it waits twice as long as before, up to
+ * minutes.
+ */
 function isSpent({ job, stage }: Follower, now: Date): boolean {
   const { status } = job;
   const hasEnded = status?.conditions?.some(
-    (one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type),
+    (condition) => condition.status === 'True' && ['Complete', 'Failed'].includes(condition.type),
   );
   if (hasEnded) return isOlder(job, ENDED_JOB_AGE_MS, now) || isAhead(new Date(job.metadata.creationTimestamp), now);
   return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(job, HEALTHY_JOB_AGE_MS, now);

@@ -1,4 +1,6 @@
-/** When a Job that archives changes is followed by one that is just like it. The two overlap, so no change is missed. Pure. */
+/**
+ * When a Job that archives changes is followed by one that is just like it. The two overlap, so no change is missed.
+ */
 import { timestamp } from '../../api/timestamp.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { backoffMs } from '../../base/backoff.ts';
@@ -13,7 +15,9 @@ import { readCopyStoreNames } from './follow-job.ts';
 const CREDENTIALS = 'raftsman.dev/credentials';
 /** On the Job: how many Jobs in a row a store had refused before it. */
 const REFUSALS = 'raftsman.dev/refusals';
-/** On the Job: when it was created, by the operator's clock. Compared with another clock, each new Job could seem old. */
+/**
+ * On the Job: when it was created, by the operator's clock. Compared with another clock, each new Job could seem old.
+ */
 const BEGAN = 'raftsman.dev/began';
 
 const DENIED = 'STORE_ACCESS_DENIED';
@@ -31,14 +35,14 @@ export function planRenewal(observed: ChangesObserved, followers: readonly Repor
   const { credentials } = observed;
   const isOutdated = ({ metadata: { annotations = {} } }: Live<Job>) =>
     annotations[CREDENTIALS] !== credentials || now.getTime() - Date.parse(annotations[BEGAN] ?? '') >= MAX_AGE_MS;
-  const refused = followers.filter((one) => isRefused(observed, one) && countPauses(one.job, now) >= 1);
+  const refused = followers.filter((follower) => isRefused(observed, follower) && countPauses(follower.job, now) >= 1);
   const [newest] = followers;
   const isInARow =
     newest !== undefined && refused.includes(newest) && newest.job.metadata.annotations?.[CREDENTIALS] === credentials;
   // A Job that is refused from its start lasts for one pause. One that has lasted longer has worked.
   const refusals = isInARow ? 1 + (countPauses(newest.job, now) < 2 ? readRefusals(newest.job) : 0) : 0;
   return {
-    due: followers.filter((one) => refused.includes(one) || isOutdated(one.job)).map(({ job }) => job),
+    due: followers.filter((follower) => refused.includes(follower) || isOutdated(follower.job)).map(({ job }) => job),
     annotations: {
       ...(credentials !== undefined && { [CREDENTIALS]: credentials }),
       [REFUSALS]: String(refusals),
@@ -54,7 +58,10 @@ const countPauses = (job: Live<Job>, now: Date): number =>
   (now.getTime() - Date.parse(job.metadata.creationTimestamp)) /
   backoffMs(FIRST_RENEWAL_MS, MAX_RETRY_MS, readRefusals(job));
 
-/** By a store that the operator finds ready. A new pod may get another identity, or a newer Secret than the operator has seen. */
+/**
+ * By a store that the operator finds ready. A new pod may get another identity, or a newer Secret than the operator has
+ * seen.
+ */
 function isRefused({ stores, storeName }: ChangesObserved, { job, reports }: Reporting): boolean {
   const copies = readCopyStoreNames(job);
   const refusing = [...reports.values()].flatMap((report) => [

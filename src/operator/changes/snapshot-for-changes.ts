@@ -1,4 +1,4 @@
-/** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. Pure. */
+/** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. */
 
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -41,7 +41,8 @@ export function planSnapshotForChanges(
     .filter(isSound)
     .flatMap((run) => run.status ?? [])
     .filter((run) => run.clusterId === clusterId);
-  // Changes may begin on an earlier snapshot, which retention does not know as their base. And a silent pod cannot ask for one.
+  // Changes may begin on an earlier snapshot, which retention does not know as their base. And a silent pod cannot ask
+  // for one.
   const isFirst = series === undefined && (holds === 'True' || reason === 'PodNotAnswering');
   if (needsSnapshotAfter !== undefined || isFirst) {
     const unnoticed = complete

@@ -1,4 +1,4 @@
-/** Decides whose changes go into a store, and with which settings. Pure. */
+/** Decides whose changes go into a store, and with which settings. */
 import { fillChangesDefaults, MAX_KEEP_DAYS } from '../../api/changes.ts';
 import { type AnyCluster, hibernates, productOf } from '../../api/cluster.ts';
 import type { Observation } from '../../api/conditions.ts';
@@ -72,7 +72,10 @@ export function explainOnePod(store: RaftSnapshotStore | undefined): string | un
   return `the claim of RaftSnapshotStore "${store.metadata.name}" is ReadWriteOncePod, so a pod that archives changes would keep all snapshots out`;
 }
 
-/** The oldest cluster comes first. Several policies for one cluster share its changes, with settings that fulfil each of them. */
+/**
+ * The oldest cluster comes first. Several policies for one cluster share its changes, with settings that fulfil each of
+ * them.
+ */
 export function listWanted({ policies, clusters, stores }: ChangesObserved): readonly WantedArchiving[] {
   const asking = policies.filter(({ metadata, spec }) => spec.changes && metadata.deletionTimestamp === undefined);
   const wanted = [...Map.groupBy(asking, ({ spec }) => spec.clusterName)].flatMap(([name, all]): WantedArchiving[] => {

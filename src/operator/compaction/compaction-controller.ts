@@ -67,7 +67,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
   const ofCluster = (cluster: Key): readonly Key[] =>
     views.compactions.cache
       .byIndex('cluster', cluster)
-      .filter((one) => !hasEnded(one))
+      .filter((compaction) => !hasEnded(compaction))
       .map(keyOf);
   const ended = (before: Live<ScheduledRun>, after: Live<ScheduledRun>) =>
     before.status?.completionTime !== after.status?.completionTime;

@@ -1,4 +1,7 @@
-/** What the controller remembers of a run between reconciles. A new operator starts without it, and has to look once more. */
+/**
+ * What the controller remembers of a run between reconciles. A new operator starts without it, and has to look once
+ * more.
+ */
 import { type EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { OPERATOR_USER } from '../../engines/engine.ts';
 import { messageOf } from '../runtime/event-words.ts';
@@ -21,7 +24,8 @@ export interface StepFailure {
 }
 
 /**
- * After this many failures of a step in a row the run fails. Each try of a defragmentation costs its member a while, so there are fewer.
+ * After this many failures of a step in a row the run fails. Each try of a defragmentation costs its member a while, so
+ * there are fewer.
  */
 const MAX_FAILURES = 10;
 const MAX_FAILED_DEFRAGMENTATIONS = 3;

@@ -97,7 +97,10 @@ export function listArchiving({ views, changes }: Dependencies, key: Key): reado
     });
 }
 
-/** A restore of keys or objects may wait for its answer for days. And a full cluster takes no writes until it is compacted. */
+/**
+ * A restore of keys or objects may wait for its answer for days. And a full cluster takes no writes until it is
+ * compacted.
+ */
 function keepsHistory({ since }: PutBack, cluster: AnyCluster | undefined, nowMs: number): boolean {
   return !hasSpaceAlarm(cluster) && nowMs - Date.parse(since) < PUT_BACK_HISTORY_MS;
 }
@@ -117,7 +120,8 @@ function samplesOf(
 }
 
 /**
- * The members on the cluster's list: a removed one may still run. `countsFreed`: members first count their free space, which decides next.
+ * The members on the cluster's list: a removed one may still run. `countsFreed`: members first count their free space,
+ * which decides next.
  */
 async function askListed(
   deps: Dependencies,
@@ -139,7 +143,8 @@ async function askListed(
 }
 
 /**
- * Asks an external cluster. If two RaftClusters have the same members, only the first may compact them, because each has a lock of its own.
+ * Asks an external cluster. If two RaftClusters have the same members, only the first may compact them, because each
+ * has a lock of its own.
  */
 async function askTheirs(
   deps: Dependencies,

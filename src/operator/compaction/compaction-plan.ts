@@ -1,4 +1,4 @@
-/** Plans what to do for a RaftCompaction, from what was observed. Pure: no request, no clock. */
+/** Plans what to do for a RaftCompaction, from what was observed. */
 
 import {
   type AnyCluster,
@@ -75,7 +75,9 @@ export type CompactionAction =
 
 export type CompactionPlan = Plan<CompactionAction>;
 
-/** How long the lock is kept while members settle. Not longer, because the cluster's controller needs it to repair them. */
+/**
+ * How long the lock is kept while members settle. Not longer, because the cluster's controller needs it to repair them.
+ */
 const PATIENCE_MS = 60_000;
 /** A member does not answer while it is defragmented. This is the most that it may take. */
 export const DEFRAGMENT_TIMEOUT_MS = 600_000;
@@ -185,7 +187,8 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
 }
 
 /**
- * The compaction has run already, perhaps as an earlier object of the same name. Its record is completed, and the members are left alone.
+ * The compaction has run already, perhaps as an earlier object of the same name. Its record is completed, and the
+ * members are left alone.
  */
 function over(past: RunPast<RaftCompactionStatus>): CompactionAction[] {
   const text =
@@ -258,7 +261,10 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
   }
 }
 
-/** If a member's file has shrunk while the lock names that member, it was defragmented: the operator ended before it could record it. */
+/**
+ * If a member's file has shrunk while the lock names that member, it was defragmented: the operator ended before it
+ * could record it.
+ */
 function asFound(
   { compaction, cluster }: CompactionObserved,
   { present }: LiveView,

@@ -1,4 +1,4 @@
-/** What a RaftCompaction's status says. Pure. */
+/** What a RaftCompaction's status says. */
 
 import type {
   CompactedMember,
@@ -100,7 +100,7 @@ function defragmented({ members = [], reclaimedBytes = 0 }: RaftCompactionStatus
     name: live.present.find(({ status }) => status.memberId === id)?.name ?? (name || id),
     why: untouchable(live, id) ?? unrest,
   }));
-  const left = judged.filter((one) => one.why !== undefined && !done.includes(one.name));
+  const left = judged.filter((verdict) => verdict.why !== undefined && !done.includes(verdict.name));
   const byReason = Map.groupBy(left, ({ why }) => why);
   return [
     ...(done.length > 0 ? [`${were(done)} defragmented, ${formatSize(reclaimedBytes)} freed`] : []),

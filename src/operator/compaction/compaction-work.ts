@@ -1,4 +1,4 @@
-/** Decides what a compaction still has to do to its cluster, one step at a time. Pure: no request, no clock. */
+/** Decides what a compaction still has to do to its cluster, one step at a time. */
 
 import {
   type CompactedMember,
@@ -27,13 +27,19 @@ export interface LiveView {
   readonly leader?: PresentMember;
   /** The list that the leader and a quorum have. */
   readonly list: readonly Member[];
-  /** By ID: why a request may reach another member than this one. Nothing is done to such a member alone, and it need not answer. */
+  /**
+   * By ID: why a request may reach another member than this one. Nothing is done to such a member alone, and it need
+   * not answer.
+   */
   readonly elusive?: ReadonlyMap<string, string>;
 }
 
 /** The member with the newest data. */
 export function foremost({ leader, present }: LiveView): PresentMember {
-  return leader ?? present.reduce((one, other) => (other.status.appliedIndex > one.status.appliedIndex ? other : one));
+  return (
+    leader ??
+    present.reduce((member, other) => (other.status.appliedIndex > member.status.appliedIndex ? other : member))
+  );
 }
 
 export interface WorkInput {
@@ -119,7 +125,10 @@ const noSpaceAlarms = (live: LiveView): Alarm[] =>
 
 const isUrgent = ({ urgentBecause }: RaftCompactionSpec): boolean => urgentBecause !== undefined;
 
-/** Whether the free space in members decides the next step. It does until the first member is defragmented, which changes the figures. */
+/**
+ * Whether the free space in members decides the next step. It does until the first member is defragmented, which
+ * changes the figures.
+ */
 export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 'status'>): boolean {
   if (!spec.defragment || (deletesHistory(spec) && status?.compactedAt === undefined)) return false;
   return !status?.members?.some(({ result }) => result !== undefined);
@@ -175,8 +184,9 @@ function compaction({ spec, samples, live, now }: WorkInput): CompactionWork {
 }
 
 /**
- * Keeps the history that is not archived yet. The run waits only for the revision with which it began: on a busy cluster, the newest one is
- * never archived. A full cluster takes no writes until it is compacted, so its compaction does not wait.
+ * Keeps the history that is not archived yet. The run waits only for the revision with which it began: on a busy
+ * cluster, the newest one is never archived. A full cluster takes no writes until it is compacted, so its compaction
+ * does not wait.
  */
 function spareChanges(
   { spec, archiving = [], live, quota, status, now }: WorkInput,
@@ -212,7 +222,10 @@ function spareChanges(
 /** The policy that has archived the least of this cluster's present data, and up to which revision. */
 export function findSlowest(archiving: readonly Archiving[], clusterId: string | undefined) {
   return archiving
-    .map((one) => ({ policy: one.policy, archived: (one.clusterId === clusterId && one.archivedRevision) || 0 }))
+    .map((source) => ({
+      policy: source.policy,
+      archived: (source.clusterId === clusterId && source.archivedRevision) || 0,
+    }))
     .sort((a, b) => a.archived - b.archived)[0];
 }
 
@@ -232,8 +245,8 @@ function hasWaitedEnough({ spec, status, now }: WorkInput): boolean {
 }
 
 /**
- * A member whose space in use has shrunk since the last look. Members carry out a compaction little by little, no matter which client asked
- * for it, and count the result later still.
+ * A member whose space in use has shrunk since the last look. Members carry out a compaction little by little, no
+ * matter which client asked for it, and count the result later still.
  */
 function stillFalling(input: WorkInput): string | undefined {
   if (!weighsFreeSpace(input)) return undefined;
@@ -266,19 +279,19 @@ function findReasonToWait(live: LiveView): string | undefined {
 }
 
 const nameOf = ({ present, list }: LiveView, id: string | undefined): string | undefined =>
-  present.find(({ status }) => status.memberId === id)?.name ?? (list.find((one) => one.id === id)?.name || id);
+  present.find(({ status }) => status.memberId === id)?.name ?? (list.find((member) => member.id === id)?.name || id);
 
 /** Why a member is never defragmented, however much space that would free. */
 export function untouchable(live: LiveView, id: string): string | undefined {
   const { present, list, elusive } = live;
   const why = elusive?.get(id);
   if (why !== undefined) return why;
-  const voters = list.filter((one) => !one.isLearner);
-  const isHere = (one: Member) => present.some(({ status }) => status.memberId === one.id);
-  const hidden = voters.filter((one) => one.id !== id && !isHere(one) && elusive?.has(one.id));
-  const others = voters.filter((one) => one.id !== id && isHere(one));
+  const voters = list.filter((member) => !member.isLearner);
+  const isHere = (member: Member) => present.some(({ status }) => status.memberId === member.id);
+  const hidden = voters.filter((member) => member.id !== id && !isHere(member) && elusive?.has(member.id));
+  const others = voters.filter((member) => member.id !== id && isHere(member));
   if (hidden.length === 0 || others.length >= quorumOf(voters.length)) return undefined;
-  const names = hidden.map((one) => nameOf(live, one.id)).join(', ');
+  const names = hidden.map((member) => nameOf(live, member.id)).join(', ');
   return `a member does not serve while it is defragmented, and the operator cannot tell whether ${names} would serve meanwhile: ${elusive?.get(hidden[0]!.id)}`;
 }
 
@@ -321,9 +334,9 @@ function defragmentation(
 }
 
 /**
- * Whether members cannot tell how much was freed. They count it at their next write, and the alarm NoSpace keeps them from writing. If the
- * quota limits the file, only a smaller file ends that. It does not matter which client compacted them: etcd also does so by itself if it
- * is told to.
+ * Whether members cannot tell how much was freed. They count it at their next write, and the alarm NoSpace keeps them
+ * from writing. If the quota limits the file, only a smaller file ends that. It does not matter which client compacted
+ * them: etcd also does so by itself if it is told to.
  */
 function cannotCount({ live, quota }: WorkInput): boolean {
   return quota.bounds === 'sizeBytes' && noSpaceAlarms(live).length > 0;

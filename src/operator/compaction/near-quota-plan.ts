@@ -201,8 +201,8 @@ function hasGrown(spec: NearQuotaSpec, cluster: AnyCluster, fullest?: MemberSpac
 
 /**
  * Whether the file has only regained space that an earlier run freed. Clients that compact by themselves fill and free
- * the same pages in turn, so another defragmentation would only stop the members again. It does help once the file holds
- * clearly less data than that run left.
+ * the same pages in turn, so another defragmentation would only stop the members again. It does help once the file
+ * holds clearly less data than that run left.
  */
 function hasGrownBack(spec: NearQuotaSpec, observed: SpaceObserved, fullest: MemberSpace): boolean {
   const { cluster, answers, compactions } = observed;

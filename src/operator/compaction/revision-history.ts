@@ -1,6 +1,6 @@
 /**
- * Samples of which revision a cluster had reached at what time. Each says that the newest revision was then at least this one. So what
- * follows from them may keep too much history, and never too little. Pure.
+ * Samples of which revision a cluster had reached at what time. Each says that the newest revision was then at least
+ * this one. So what follows from them may keep too much history, and never too little.
  */
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionStatus, RevisionSample } from '../../api/compaction.ts';
@@ -17,7 +17,10 @@ const ms = ({ time }: RevisionSample): number => Date.parse(time);
 /** The clocks of machines differ, and samples are rounded up. */
 const SKEW_MS = 60_000;
 
-/** Leaves out samples from the future, noted by a clock that has been set back since. They would hold back all that follow. */
+/**
+ * Leaves out samples from the future, noted by a clock that has been set back since. They would hold back all that
+ * follow.
+ */
 export function past(samples: Samples, now: Date): Samples {
   return samples.filter((sample) => ms(sample) <= now.getTime() + SKEW_MS);
 }
@@ -37,8 +40,8 @@ export function merge(...sources: readonly Samples[]): Samples {
 }
 
 /**
- * Leaves out samples that are closer together than their age / `divisor`, except for the newest: days then take few samples, not one a
- * minute. A revision that was current some time ago is known to within that part of the time.
+ * Leaves out samples that are closer together than their age / `divisor`, except for the newest: days then take few
+ * samples, not one a minute. A revision that was current some time ago is known to within that part of the time.
  */
 export function thin(samples: Samples, now: Date, divisor: number): Samples {
   const kept: RevisionSample[] = [];
@@ -63,7 +66,7 @@ export type RevisionLookup =
 
 /** A revision that is no newer than the one that was current `keepSeconds` ago. */
 export function currentBefore(samples: Samples, keepSeconds: number, now: Date): RevisionLookup {
-  const sample = samples.findLast((one) => ms(one) <= now.getTime() - keepSeconds * 1000);
+  const sample = samples.findLast((sample) => ms(sample) <= now.getTime() - keepSeconds * 1000);
   if (sample) return { kind: 'known', sample };
   const [oldest] = samples;
   return oldest ? { kind: 'unknown', from: new Date(ms(oldest) + keepSeconds * 1000) } : { kind: 'unknown' };
@@ -74,14 +77,20 @@ export function sampleOf(revision: number, now: Date): RevisionSample {
   return { time: timestamp(new Date(Math.ceil(now.getTime() / 1000) * 1000)), revision };
 }
 
-/** The revision that the data had when a run began. The status rounds the time down to the second, so one second is added. */
+/**
+ * The revision that the data had when a run began. The status rounds the time down to the second, so one second is
+ * added.
+ */
 export function runSamples(status: RaftCompactionStatus | undefined, clusterId: string): Samples {
   const { startTime, revision } = status ?? {};
   if (startTime === undefined || revision === undefined || status?.clusterId !== clusterId) return [];
   return [sampleOf(revision, new Date(Date.parse(startTime) + 1000))];
 }
 
-/** Half of these are never thinned out: an hour of a cluster that changes between any two polls, and far longer for a quiet one. */
+/**
+ * Half of these are never thinned out: an hour of a cluster that changes between any two polls, and far longer for a
+ * quiet one.
+ */
 const KEPT = 2_400;
 /** Thinning reads all samples, so it waits until this many more have come. */
 const SLACK = 200;
@@ -111,7 +120,10 @@ export class RevisionMemory {
     this.#load = load;
   }
 
-  /** Notes that the members with this cluster ID have this revision now. Returns whether that is another revision than before. */
+  /**
+   * Notes that the members with this cluster ID have this revision now. Returns whether that is another revision than
+   * before.
+   */
   note(cluster: Cluster, clusterId: string, revision: number, now: Date): boolean {
     const seconds = Math.ceil(now.getTime() / 1000);
     const series = this.#seriesOf(cluster) ?? { numbers: [], clusterId, since: seconds * 1000 };
@@ -121,12 +133,13 @@ export class RevisionMemory {
     while (series.numbers.length > 0 && series.numbers.at(-2)! >= seconds) series.numbers.length -= 2;
     const [lastSeconds = 0, lastRevision = 0] = series.numbers.slice(-2);
     if (clusterId !== series.clusterId) {
-      // A restore by Raftsman raises the revision. Otherwise these are other data, whose revisions have nothing to do with the old ones.
+      // A restore by Raftsman raises the revision. Otherwise these are other data, whose revisions have nothing to do
+      // with the old ones.
       if (revision <= lastRevision) series.numbers = [];
       Object.assign(series, { clusterId, since: seconds * 1000 });
     } else if (revision < lastRevision) {
       if (seconds - lastSeconds < BEHIND_SECONDS) return false;
-      series.numbers = series.numbers.map((one, at) => (at % 2 === 0 ? one : Math.min(one, revision)));
+      series.numbers = series.numbers.map((number, at) => (at % 2 === 0 ? number : Math.min(number, revision)));
     }
     series.since = Math.min(series.since, seconds * 1000);
     append(series.numbers, seconds, revision);
@@ -165,7 +178,9 @@ export class RevisionMemory {
   }
 }
 
-/** A revision gets two samples: when it was first and last seen. Between these, the cluster certainly had no other one. */
+/**
+ * A revision gets two samples: when it was first and last seen. Between these, the cluster certainly had no other one.
+ */
 function append(numbers: number[], seconds: number, revision: number): void {
   if (numbers.length >= 4) {
     const [first, earlier, last, latest] = numbers.slice(-4) as [number, number, number, number];

@@ -1,7 +1,7 @@
 /**
- * Notes which revision each cluster has at what time, from the answers that its members have given to the polls. A ConfigMap keeps the
- * samples for the next process. It is written only after the revision has changed: if the next process finds the same revision, it knows
- * that nothing has changed in between.
+ * Notes which revision each cluster has at what time, from the answers that its members have given to the polls. A
+ * ConfigMap keeps the samples for the next process. It is written only after the revision has changed: if the next
+ * process finds the same revision, it knows that nothing has changed in between.
  */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { pause } from '../../base/clock.ts';
@@ -78,7 +78,7 @@ export class RevisionSampler {
     await saving;
     const late = new AbortController();
     const cancel = clock.after(LAST_SAVES_MS, () => late.abort());
-    for (const one of this.#unsaved()) if (!late.signal.aborted) await this.#save(one, late.signal);
+    for (const unsaved of this.#unsaved()) if (!late.signal.aborted) await this.#save(unsaved, late.signal);
     cancel();
   }
 
@@ -126,9 +126,9 @@ export class RevisionSampler {
   async #saveDue(signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     const due = this.#unsaved().filter(({ notBefore }) => notBefore <= clock.monotonic());
-    for (const one of due.sort((a, b) => a.notBefore - b.notBefore)) {
+    for (const saving of due.sort((a, b) => a.notBefore - b.notBefore)) {
       if (signal.aborted) return;
-      await this.#save(one, signal);
+      await this.#save(saving, signal);
       await pause(clock, BETWEEN_SAVES_MS, signal);
     }
   }

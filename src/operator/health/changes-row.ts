@@ -1,4 +1,7 @@
-/** How far a policy has archived the changes of its cluster: the one answer for the web UI, the plugin, the column AT-RISK and the metrics. Pure. */
+/**
+ * How far a policy has archived the changes of its cluster: the one answer for the web UI, the plugin, the column
+ * AT-RISK and the metrics.
+ */
 import { CHANGES_ARCHIVED, fillChangesDefaults, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
 import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -18,7 +21,9 @@ const PAUSES: Readonly<Record<string, string>> = {
 /** After this time, a working operator would have written the status again. */
 const STALE_SECONDS = STATUS_EVERY_SECONDS.atRest + STATUS_EVERY_SECONDS.busy;
 
-/** Twice the interval is promised. The rest is for a slow store, and for the way of the pod's report to the operator. */
+/**
+ * Twice the interval is promised. The rest is for a slow store, and for the way of the pod's report to the operator.
+ */
 const limitRisk = (everySeconds: number) => Math.max(60, 2 * everySeconds + 40);
 
 export const findPause = ({ spec, status }: AnySnapshotPolicy): string | undefined =>
@@ -74,8 +79,8 @@ function readRow(
 const countSeconds = (since: string, now: number) => Math.max(0, Math.round((now - Date.parse(since)) / 1000));
 
 /**
- * The status of a cluster at rest is written rarely, so its age alone is no risk. But its figure holds only while the condition is true
- * and an operator keeps it up to date. Otherwise all the time since then counts.
+ * The status of a cluster at rest is written rarely, so its age alone is no risk. But its figure holds only while the
+ * condition is true and an operator keeps it up to date. Otherwise all the time since then counts.
  */
 function estimateRisk(
   { status }: RaftSnapshotPolicy,

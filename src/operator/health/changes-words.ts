@@ -1,4 +1,4 @@
-/** What the web UI and the plugin say of archived changes. The browser runs this too. Pure. */
+/** What the web UI and the plugin say of archived changes. The browser runs this too. */
 import type { ChangesRow, ClusterRow, GapRow } from './shown.ts';
 import { fromNow, spanWords } from './time-words.ts';
 
@@ -37,7 +37,9 @@ export function explainRisk(changes: ChangesRow, now: number): string | undefine
   return isStale ? 'or less: no operator has reported since then' : undefined;
 }
 
-/** In place of the earliest moment. Until a pod has reported, the store may have moments that the status does not tell. */
+/**
+ * In place of the earliest moment. Until a pod has reported, the store may have moments that the status does not tell.
+ */
 export const explainNoMoment = ({ safeUntil, archivedRevision, needsSnapshot }: ChangesRow): string =>
   needsSnapshot || (safeUntil ?? archivedRevision) !== undefined
     ? 'none yet, since changes need a snapshot to build on'

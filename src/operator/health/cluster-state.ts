@@ -1,4 +1,4 @@
-/** How clusters are named in commands and ordered in lists. Pure. */
+/** How clusters are named in commands and ordered in lists. */
 import { type KubeObject, keyOf } from '../../kube/objects.ts';
 import { type ClusterRow, findGroup, groups, type Named } from './shown.ts';
 

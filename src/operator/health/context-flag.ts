@@ -1,4 +1,4 @@
-/** What keeps an advised command at the Kubernetes cluster that it is about. The browser runs this too. Pure. */
+/** What keeps an advised command at the Kubernetes cluster that it is about. The browser runs this too. */
 
 /** A shell reads it as one word. */
 export const quoteWord = (word: string): string =>

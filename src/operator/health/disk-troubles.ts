@@ -1,4 +1,6 @@
-/** Members whose cure is a new or larger disk: they have diverged, hang, are full, or their claims are being deleted. */
+/**
+ * Members whose cure is a new or larger disk: they have diverged, hang, are full, or their claims are being deleted.
+ */
 
 import { type AnyCluster, isExternal, isOwn, type MemberStatus } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';

@@ -1,4 +1,4 @@
-/** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. Pure. */
+/** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. */
 
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
@@ -39,17 +39,17 @@ export interface Health {
 export function judgeCluster(cluster: AnyCluster, related: Related, now: number): Health {
   const patience = new Patience(now);
   const findings = listFindings(cluster, related, now, patience);
-  const findWith = (health: string) => findings.find((one) => weigh(one).health === health);
+  const findWith = (health: string) => findings.find((finding) => weigh(finding).health === health);
   const troubles = findings
-    .filter((one) => isTrouble(one) && !one.isRepeat)
+    .filter((finding) => isTrouble(finding) && !finding.isRepeat)
     .map((finding) => showTrouble(cluster, finding));
   const cause = troubles[0] ?? findWith('Changing');
-  const title = (cause ?? findings.find((one) => weigh(one).isInWhy))?.title;
+  const title = (cause ?? findings.find((finding) => weigh(finding).isInWhy))?.title;
   const summary = isLasting(cluster) ? title : `Restore test${title ? `. ${title}` : ''}`;
   // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
   const about = (troubles[0] ?? findings.find(({ id }) => id === 'TakingBackup'))?.about;
   const calm = findWith('Hibernated') ? 'Hibernated' : cause === undefined ? 'Healthy' : 'Changing';
-  const state = troubles[0] === undefined ? calm : troubles.some((one) => one.isOutage) ? 'Down' : 'Warning';
+  const state = troubles[0] === undefined ? calm : troubles.some((trouble) => trouble.isOutage) ? 'Down' : 'Warning';
   return { state, summary, command: cause?.command, about, troubles, findings, changesAt: patience.endsAt };
 }
 

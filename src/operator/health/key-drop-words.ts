@@ -1,4 +1,4 @@
-/** What people are told of a drop in the number of keys, and what they can type. Pure. */
+/** What people are told of a drop in the number of keys, and what they can type. */
 
 import type { KeyDrop } from '../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
@@ -26,13 +26,13 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   if (newest === undefined) return undefined;
   const { namespace = 'default' } = policy.metadata;
   const { snapshotName, keysBefore, keysAfter } = newest;
-  const isOverridden = snapshots.length > 0 && !snapshots.some((one) => isBeforeDrop(one, newest));
+  const isOverridden = snapshots.length > 0 && !snapshots.some((snapshot) => isBeforeDrop(snapshot, newest));
   const fate = isOverridden
     ? 'It was deleted by maxAgeDays, by maxTotalSize or by hand'
     : `It is held until ${timestamp(endOfHold(newest))}${describeLimits(policy)}`;
-  const earlier = drops.slice(0, -1).map((one) => `${one.snapshotName} (${one.keysBefore} to ${one.keysAfter})`);
+  const earlier = drops.slice(0, -1).map((drop) => `${drop.snapshotName} (${drop.keysBefore} to ${drop.keysAfter})`);
   const more = earlier.length === 0 ? '' : `. Held for earlier drops: ${earlier.join(', ')}`;
-  const taken = snapshots.filter((one) => one.spec.storeName === policy.spec.storeName);
+  const taken = snapshots.filter((snapshot) => snapshot.spec.storeName === policy.spec.storeName);
   const {
     ways,
     withoutList,

@@ -1,4 +1,4 @@
-/** What a person reads about archives that no encryption key opens, and the commands that bring the key back. Pure. */
+/** What a person reads about archives that no encryption key opens, and the commands that bring the key back. */
 import { findCondition } from '../../api/conditions.ts';
 import { DECRYPTS, type RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -32,10 +32,10 @@ export function describeLackingKeys(
   const { metadata, spec } = store;
   const acceptedUntil = readAccepted(store, now);
   const open = snapshots
-    .filter((one) => one.spec.storeName === metadata.name && lacksKey(one))
+    .filter((snapshot) => snapshot.spec.storeName === metadata.name && lacksKey(snapshot))
     .filter(({ status }) => !(Date.parse(status?.completionTime ?? '') <= (acceptedUntil ?? 0)))
     .sort(newestFirst);
-  const recent = open.filter((one) => reasonOf(one) !== KEY_REASONS.removedEarlier);
+  const recent = open.filter((snapshot) => reasonOf(snapshot) !== KEY_REASONS.removedEarlier);
   const lacking = recent.length > 0 ? recent : open;
   const [newest] = lacking;
   if (newest === undefined) return undefined;
@@ -44,7 +44,7 @@ export function describeLackingKeys(
   const ids = [...new Set(lacking.map(idOf))];
   const named = `${ids.length === 1 ? 'key' : 'keys'} ${ids.slice(0, MAX_NAMED).join(', ')}${ids.length > MAX_NAMED ? ' and more' : ''}`;
   const title = `${lacking.length === 1 ? '1 archive lacks' : `${lacking.length} archives lack`} the encryption ${named}`;
-  const count = lacking.filter((one) => idOf(one) === id).length;
+  const count = lacking.filter((snapshot) => idOf(snapshot) === id).length;
   const others = lacking.length - count;
   const isIgnored = acceptedUntil === undefined && metadata.annotations?.[ACCEPT_LOST_KEY] !== undefined;
   const sentences = [

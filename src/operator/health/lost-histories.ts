@@ -1,4 +1,4 @@
-/** Finds the backups of earlier clusters with the name of this one, which it does not continue. Pure. */
+/** Finds the backups of earlier clusters with the name of this one, which it does not continue. */
 import { type AnyCluster, isExternal, productOf } from '../../api/cluster.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -24,17 +24,18 @@ function listLost(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): read
   if (status?.clusterId === undefined || productOf(cluster) || isRestored(cluster)) return [];
   const created = Date.parse(metadata.creationTimestamp ?? '');
   const good = snapshots
-    .filter((one) => one.status?.clusterId && isTrue(one.status.conditions, 'Complete'))
+    .filter((snapshot) => snapshot.status?.clusterId && isTrue(snapshot.status.conditions, 'Complete'))
     .sort((a, b) => takenAt(b) - takenAt(a));
-  const own = good.filter((one) => takenAt(one) >= created);
-  const ownIds = [status.clusterId, ...own.map((one) => one.status!.clusterId)];
-  const earlier = good.filter((one) => takenAt(one) < created);
+  const own = good.filter((snapshot) => takenAt(snapshot) >= created);
+  const ownIds = [status.clusterId, ...own.map((snapshot) => snapshot.status!.clusterId)];
+  const earlier = good.filter((snapshot) => takenAt(snapshot) < created);
   // A cluster that is created again on its old volumes keeps its ID and its data.
-  if (earlier.some((one) => ownIds.includes(one.status!.clusterId))) return [];
+  if (earlier.some((snapshot) => ownIds.includes(snapshot.status!.clusterId))) return [];
   // Copies, and some stored snapshots, do not name their Kubernetes.
-  const named = good.filter((one) => one.status!.kubernetesId);
+  const named = good.filter((snapshot) => snapshot.status!.kubernetesId);
   const readId = ({ status }: RaftSnapshot) =>
-    status!.kubernetesId ?? named.find((one) => one.status!.clusterId === status!.clusterId)?.status?.kubernetesId;
+    status!.kubernetesId ??
+    named.find((snapshot) => snapshot.status!.clusterId === status!.clusterId)?.status?.kubernetesId;
   return listBeforeKubernetes(own[0] && readId(own[0]), earlier, readId);
 }
 

@@ -1,4 +1,4 @@
-/** Whether a majority of the members is left after the loss of one place, such as a node or a zone. Pure. */
+/** Whether a majority of the members is left after the loss of one place, such as a node or a zone. */
 import type { AnyCluster, MemberStatus } from '../../api/cluster.ts';
 import { quorumOf } from '../../engines/engine.ts';
 

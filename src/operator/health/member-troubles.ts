@@ -1,4 +1,4 @@
-/** What a cluster's status says is wrong with its members. Pure. */
+/** What a cluster's status says is wrong with its members. */
 
 import {
   type AnyCluster,
@@ -146,7 +146,10 @@ const describeHeldAlarm = (absence: Trouble): Trouble => ({
   follows: [],
 });
 
-/** The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change has stalled. */
+/**
+ * The logs are the last resort. A member on a dead node has none, and the status says why one has diverged or a change
+ * has stalled.
+ */
 function chooseWhereToLook(cluster: AnyCluster): string {
   const { members = [], conditions } = cluster.status ?? {};
   const nodes = new Set(members.flatMap(({ node, nodeSilent }) => (nodeSilent && node) || []));
@@ -292,7 +295,8 @@ export function findRefusedClients({ status }: AnyCluster): Trouble | undefined 
   const { refused = [] } = status?.clientCertificates ?? {};
   if (refused[0] === undefined) return undefined;
   // The plugin runs this on Node.js 20, which has no `Map.groupBy`.
-  const addressesOf = (reason: string) => refused.flatMap((one) => (one.reason === reason ? one.address : []));
+  const addressesOf = (reason: string) =>
+    refused.flatMap((refusal) => (refusal.reason === reason ? refusal.address : []));
   const reasons = new Set(refused.map(({ reason }) => reason));
   const causes = [...reasons].map((reason) => `${addressesOf(reason).join(', ')}: ${reason}`);
   return {

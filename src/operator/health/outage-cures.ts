@@ -1,4 +1,4 @@
-/** The one cure of each outage. `status` prints its command, and messages add the form for kubectl alone. Pure. */
+/** The one cure of each outage. `status` prints its command, and messages add the form for kubectl alone. */
 import type { AnyCluster, MemberStatus, RaftCluster } from '../../api/cluster.ts';
 import { wantsUsers } from '../resources/clients/users-state.ts';
 import { CONFIRMED, REPLACE } from '../resources/labels.ts';

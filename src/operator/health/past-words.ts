@@ -32,8 +32,8 @@ export function describeRestore(
 }
 
 /**
- * What a restore of all data has brought back. An undo, or a restore from the members' own history, counts no keys: `after` is the cluster
- * as it is now. Undefined if neither keys nor time are known.
+ * What a restore of all data has brought back. An undo, or a restore from the members' own history, counts no keys:
+ * `after` is the cluster as it is now. Undefined if neither keys nor time are known.
  */
 export function describeRestoredData(
   restore: RaftRestore,
@@ -56,7 +56,7 @@ export function findDataTime({ spec, status }: RaftRestore, runs: readonly Run[]
   const key = status?.archive?.key;
   const time = status?.moment?.time;
   if (spec.source.moment || key === undefined) return time ?? spec.source.moment?.time;
-  const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((one) => one.status?.key === key);
+  const snapshot = runs.filter((run) => run.kind === 'RaftSnapshot').find((snapshot) => snapshot.status?.key === key);
   const taken = snapshot && takenAt(snapshot);
   return time ?? (taken ? new Date(taken).toISOString() : undefined);
 }

@@ -1,4 +1,4 @@
-/** How long a state may last before it needs a person. Pure. */
+/** How long a state may last before it needs a person. */
 import { MINUTE_MS } from '../../base/time-units.ts';
 
 export const limitsMs = {

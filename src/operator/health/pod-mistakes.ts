@@ -1,4 +1,4 @@
-/** Pod settings that Kubernetes accepts, but that keep members from starting. Pure. */
+/** Pod settings that Kubernetes accepts, but that keep members from starting. */
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { findWrongUnits } from '../resources/pods/wrong-units.ts';
 import { kubectlCommand, namedAs } from './cluster-state.ts';

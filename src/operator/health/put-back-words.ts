@@ -1,4 +1,4 @@
-/** What lists say of a restore that puts some keys or objects back. They have counts, and no names. Pure. */
+/** What lists say of a restore that puts some keys or objects back. They have counts, and no names. */
 
 import { explainPutBackReason, explainUnknownQuota } from '../../api/put-back-reasons.ts';
 import { type RaftRestore, targetName } from '../../api/restore.ts';

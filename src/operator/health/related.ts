@@ -1,4 +1,4 @@
-/** The objects beside a cluster that its findings depend on. Pure. */
+/** The objects beside a cluster that its findings depend on. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { listStoreNames } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -30,7 +30,7 @@ export function selectOwn({ metadata: { name } }: AnyCluster, related: Related):
   const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
   const used = new Set([
     ...runs.flatMap((run) => (run.kind === 'RaftSnapshot' ? run.spec.storeName : [])),
-    ...policies.flatMap((one) => (one.kind === 'RaftSnapshotPolicy' ? listStoreNames(one) : [])),
+    ...policies.flatMap((policy) => (policy.kind === 'RaftSnapshotPolicy' ? listStoreNames(policy) : [])),
   ]);
   return { runs, policies, stores: (related.stores ?? []).filter(({ metadata }) => used.has(metadata.name)) };
 }

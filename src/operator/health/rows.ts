@@ -1,4 +1,4 @@
-/** One line for each snapshot, run, policy and store. Pure. */
+/** One line for each snapshot, run, policy and store. */
 
 import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../api/changes.ts';
 import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.ts';
@@ -132,7 +132,7 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
       time: status?.verification?.time,
     },
     archive: judgeArchive(snapshot),
-    restoresFrom: sources.map((one) => one.spec.storeName),
+    restoresFrom: sources.map((source) => source.spec.storeName),
     copies: copies.map((copy) => ({
       store: copy.spec.storeName,
       outcome: outcomeOf(copy),
@@ -143,7 +143,7 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
 
 export function findPolicyProblem({ status }: Policy): Condition | undefined {
   const fails = (type: string, is: Condition['status']) =>
-    status?.conditions?.find((one) => one.type === type && one.status === is);
+    status?.conditions?.find((condition) => condition.type === type && condition.status === is);
   return fails('Ready', 'False') ?? fails('Degraded', 'True') ?? fails('Copied', 'False');
 }
 

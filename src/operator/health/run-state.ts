@@ -1,4 +1,4 @@
-/** Whether a snapshot, restore, recovery or compaction that has not ended works, waits, or needs a person. Pure. */
+/** Whether a snapshot, restore, recovery or compaction that has not ended works, waits, or needs a person. */
 
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -23,7 +23,10 @@ export interface RunState {
   readonly reason: string;
   readonly message: string;
   readonly isWaiting: boolean;
-  /** Set if it needs a person. `problem` follows its name, as in `waits: volumes too small`. `stores`: those that hold it up. */
+  /**
+   * Set if it needs a person. `problem` follows its name, as in `waits: volumes too small`. `stores`: those that hold
+   * it up.
+   */
   readonly need?: { readonly problem: string; readonly command: string; readonly stores?: readonly string[] };
 }
 
@@ -50,7 +53,10 @@ function stepBegan(run: Run): string | undefined {
   return run.kind === 'RaftRecovery' ? run.status?.replacement?.since : undefined;
 }
 
-/** The time that these steps take grows with the data. A Job that cannot start has the same reason, but has read nothing. */
+/**
+ * The time that these steps take grows with the data. A Job that cannot start has the same reason, but has read
+ * nothing.
+ */
 function movesData(run: Run, reason: string): boolean {
   if (run.kind !== 'RaftRestore') return reason === 'Running' || reason === 'Settling';
   return (

@@ -1,5 +1,6 @@
 /**
- * What people are shown of Raftsman's objects, by the page and by `kubectl raftsman`. This is also the JSON of both. Times are RFC 3339.
+ * What people are shown of Raftsman's objects, by the page and by `kubectl raftsman`. This is also the JSON of both.
+ * Times are RFC 3339.
  */
 
 import type { ClientList } from '../../api/client.ts';
@@ -224,7 +225,7 @@ export const isAbout = ({ about }: Pick<Finding, 'about'>, run: RunRow): boolean
 
 /** The runs that have not ended, without those that a trouble tells of. */
 export const listOtherRuns = (cluster: ClusterDetails): RunRow[] =>
-  cluster.runs.filter((run) => findingsAt(cluster, 'run').some((one) => isAbout(one, run)));
+  cluster.runs.filter((run) => findingsAt(cluster, 'run').some((finding) => isAbout(finding, run)));
 
 export interface PolicyRow extends Named {
   readonly kind: string;
@@ -275,7 +276,10 @@ export const groupKeptAside = ({ keptAside }: ClusterDetails): { title: string; 
     { title: 'Kept aside', rows: keptAside.filter(({ isForUndo }) => !isForUndo) },
   ].filter(({ rows }) => rows.length > 0);
 
-/** What the screens show. While a cluster is down, a client that is Ready and a plan for tomorrow would read as good news. */
+/**
+ * What the screens show. While a cluster is down, a client that is Ready and a plan for tomorrow would read as good
+ * news.
+ */
 export const trimIfDown = <T extends ClusterDetails>(cluster: T): T =>
   cluster.state === 'Down' ? { ...cluster, clients: undefined, upcoming: [] } : cluster;
 
@@ -349,14 +353,20 @@ export interface ClusterDetails extends ClusterRow {
   readonly users?: string;
   /** Absent for an external cluster, and until the operator has turned users on or off. */
   readonly usersState?: 'on' | 'off' | 'not managed';
-  /** Present while root's Secret is missing or wrong. The commands, one after the other, give root the password of that Secret. */
+  /**
+   * Present while root's Secret is missing or wrong. The commands, one after the other, give root the password of that
+   * Secret.
+   */
   readonly rootPassword?: { readonly message: string; readonly commands: readonly string[] };
   /** A RaftClient to begin with, as YAML. Absent for an external cluster. */
   readonly clientManifest?: string;
   /** What the cluster needs before it takes RaftClients. */
   readonly clientAdvice?: string;
   readonly clients?: ClientList;
-  /** Users whose connection has a certificate that ends within a week. That is no trouble: some issuers sign only for a day. */
+  /**
+   * Users whose connection has a certificate that ends within a week. That is no trouble: some issuers sign only for a
+   * day.
+   */
   readonly expiringUsers?: readonly string[];
   readonly revision?: number;
   readonly quotaBytes?: number;
@@ -388,7 +398,10 @@ export interface ClusterDetails extends ClusterRow {
   }[];
   /** All drops whose snapshots are held, also if their keys are back. The oldest first. */
   readonly drops?: readonly DropRow[];
-  /** Known only to the active operator, and only if a policy takes snapshots. `changes`: its last large steps, the oldest first. */
+  /**
+   * Known only to the active operator, and only if a policy takes snapshots. `changes`: its last large steps, the
+   * oldest first.
+   */
   readonly keyCount?: {
     readonly keys: number;
     readonly changes: readonly { readonly time: string; readonly keys: number }[];

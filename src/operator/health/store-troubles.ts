@@ -1,4 +1,4 @@
-/** One broken store stops backups, snapshots and changes. Their findings name it, so that its cure is told once. Pure. */
+/** One broken store stops backups, snapshots and changes. Their findings name it, so that its cure is told once. */
 
 import { findCondition } from '../../api/conditions.ts';
 import type { AnySnapshotPolicy } from '../../api/policy.ts';
@@ -35,7 +35,10 @@ export function withStoreCure(finding: Finding, stores: readonly RaftSnapshotSto
   return { ...finding, command, steps: [...own, { words, command }] };
 }
 
-/** `message`: that of `BackedUp`. After a failed snapshot, it has the failure in place of the store's message, which is the one to act on. */
+/**
+ * `message`: that of `BackedUp`. After a failed snapshot, it has the failure in place of the store's message, which is
+ * the one to act on.
+ */
 export function blameStoresOf(policies: readonly AnySnapshotPolicy[], message: string) {
   const waiting = policies.filter(waitsForStore);
   const unquoted = waiting

@@ -1,4 +1,4 @@
-/** Spans of time as people say them. The browser runs this too. Pure. */
+/** Spans of time as people say them. The browser runs this too. */
 
 const units = [
   ['year', 365 * 86_400_000],

@@ -87,7 +87,7 @@ export function heartbeatController({
   function listClusters(policy: Live<AnySnapshotPolicy>) {
     if (!isFleet(policy)) return [anyCluster(views, keyBeside(policy, policy.spec.clusterName)) ?? []].flat();
     return allClusters(views).filter(
-      (one) => one.metadata.namespace === policy.metadata.namespace && isSelected(policy, one),
+      (cluster) => cluster.metadata.namespace === policy.metadata.namespace && isSelected(policy, cluster),
     );
   }
 

@@ -1,4 +1,4 @@
-/** Whether a policy may tell the outside that all is well. Pure. */
+/** Whether a policy may tell the outside that all is well. */
 import { type AnyCluster, hibernates } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { listFindings } from '../health/findings/list-findings.ts';
@@ -22,9 +22,9 @@ export function explainSilence(
     return isFleet(policy)
       ? 'it selects no RaftCluster that runs'
       : `RaftCluster "${policy.spec.clusterName}" does not exist`;
-  for (const one of awake) {
-    const trouble = findTrouble(one, now);
-    if (trouble !== undefined) return `RaftCluster "${one.cluster.metadata.name}": ${trouble}`;
+  for (const cluster of awake) {
+    const trouble = findTrouble(cluster, now);
+    if (trouble !== undefined) return `RaftCluster "${cluster.cluster.metadata.name}": ${trouble}`;
   }
   return undefined;
 }
@@ -32,6 +32,8 @@ export function explainSilence(
 /** Ignores the recorded health, so that a backup also becomes overdue while no controller writes the status. */
 function findTrouble({ cluster, related }: WatchedCluster, now: number): string | undefined {
   const { health: _, ...status } = cluster.status ?? {};
-  const stopping = listFindings({ ...cluster, status }, related, now).filter((one) => weigh(one).stopsHeartbeat);
+  const stopping = listFindings({ ...cluster, status }, related, now).filter(
+    (finding) => weigh(finding).stopsHeartbeat,
+  );
   return (stopping.find(({ isRepeat }) => !isRepeat) ?? stopping[0])?.title;
 }

@@ -74,13 +74,13 @@ export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftClus
   // Credentials that may only write are a sound choice, unless spec.autoRestore promises a restore from their store.
   const isDispensable = ({ copyOf, silence }: SilentStore) =>
     silence.isDenied ? copyOf !== undefined || spec.autoRestore === undefined : copyOf?.every(hasBackup);
-  const silent = answers.filter((one): one is SilentStore => one.silence !== undefined);
+  const silent = answers.filter((answer): answer is SilentStore => answer.silence !== undefined);
   const pending = answers.find(({ found, silence }) => !found && !silence);
   if (pending) return { kind: 'Looking', storeName: pending.name };
   // The backup of an earlier empty start would be another empty start.
   const passesOverBlank = spec.autoRestore === undefined || spec.autoRestore.whenEmpty === 'Wait';
   const verdict: Verdict = passesOverBlank && holders.every(isBlank) ? { kind: 'Empty' } : compare(holders, answers);
-  const needed = silent.find((one) => !isDispensable(one));
+  const needed = silent.find((store) => !isDispensable(store));
   if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
   const awaited = silent.find(({ silence }) => !silence.isDenied && !silence.isOverdue);
   if (awaited && verdict.kind === 'Restore') return { kind: 'Looking', storeName: awaited.name };
@@ -118,11 +118,11 @@ function compare(holders: readonly Holder[], answers: readonly StoreAnswer[]): V
   if (spanIn(best, newest!)!.lacksSnapshot && !newest!.id.startsWith(found.clusterId))
     return unclear(`RaftSnapshotStore "${best.name}": it has changes of history ${newest!.id}, but no snapshot of it`);
   const rival = histories.find(
-    (one) => one !== newest && (isPastFork(newest!, one) || (!hasJudged(best, one) && isRival(newest!, one))),
+    (span) => span !== newest && (isPastFork(newest!, span) || (!hasJudged(best, span) && isRival(newest!, span))),
   );
   if (rival === undefined) return { kind: 'Restore', storeName: best.name, found, history: newest! };
-  const describe = (one: HistorySpan) =>
-    `${one.id} (until ${new Date(one.until).toISOString()}, in "${findFurthest(holders, one)!.name}")`;
+  const describe = (span: HistorySpan) =>
+    `${span.id} (until ${new Date(span.until).toISOString()}, in "${findFurthest(holders, span)!.name}")`;
   return unclear(`its stores: history ${describe(newest!)} does not continue ${describe(rival)}`);
 }
 
@@ -153,36 +153,36 @@ function hasJudged(store: Holder, history: HistorySpan): boolean {
 /** What all stores together know of each history. The one that ended last comes first. */
 function mergeSpans(holders: readonly Holder[]): HistorySpan[] {
   const merged = new Map<string, HistorySpan>();
-  for (const one of holders.flatMap(({ spans }) => spans)) {
-    const known = merged.get(one.id) ?? one;
-    merged.set(one.id, {
-      id: one.id,
-      from: Math.min(known.from, one.from),
-      until: Math.max(known.until, one.until),
-      revision: Math.max(known.revision, one.revision),
-      createdAt: known.createdAt ?? one.createdAt,
-      isRestored: known.isRestored || one.isRestored,
-      fork: (one.until > known.until && !one.lacksSnapshot) || known.lacksSnapshot ? one.fork : known.fork,
-      lacksSnapshot: known.lacksSnapshot && one.lacksSnapshot,
+  for (const span of holders.flatMap(({ spans }) => spans)) {
+    const known = merged.get(span.id) ?? span;
+    merged.set(span.id, {
+      id: span.id,
+      from: Math.min(known.from, span.from),
+      until: Math.max(known.until, span.until),
+      revision: Math.max(known.revision, span.revision),
+      createdAt: known.createdAt ?? span.createdAt,
+      isRestored: known.isRestored || span.isRestored,
+      fork: (span.until > known.until && !span.lacksSnapshot) || known.lacksSnapshot ? span.fork : known.fork,
+      lacksSnapshot: known.lacksSnapshot && span.lacksSnapshot,
     });
   }
   return [...merged.values()].sort((a, b) => b.until - a.until);
 }
 
-const spanIn = ({ spans }: Holder, { id }: HistorySpan) => spans.find((one) => one.id === id);
+const spanIn = ({ spans }: Holder, { id }: HistorySpan) => spans.find((span) => span.id === id);
 
 /** The store that has the most of a history. Among equals, one without doubts. */
 function findFurthest(holders: readonly Holder[], history: HistorySpan): Holder | undefined {
   const isUnclear = ({ found }: Holder) => Number(found.kind === 'Unclear');
   return holders
-    .filter((one) => spanIn(one, history))
+    .filter((holder) => spanIn(holder, history))
     .sort((a, b) => spanIn(b, history)!.revision - spanIn(a, history)!.revision || isUnclear(a) - isUnclear(b))[0];
 }
 
 function offerHistories(holders: readonly Holder[], histories: readonly HistorySpan[]): Offer[] {
   const offers = histories.flatMap((history) => {
     const store = findFurthest(
-      holders.filter((one) => !spanIn(one, history)?.lacksSnapshot),
+      holders.filter((holder) => !spanIn(holder, history)?.lacksSnapshot),
       history,
     );
     return store ? [{ storeName: store.name, clusterId: history.id }] : [];

@@ -105,7 +105,7 @@ export function watchForMissedData(surveyor: Surveyor, restores: readonly RaftRe
 }
 
 function noteAnswers({ stores }: FirstStart, surveys: readonly Survey[]): FirstStart['stores'] {
-  const byName = new Map(stores.map((one) => [one.name, one]));
+  const byName = new Map(stores.map((store) => [store.name, store]));
   for (const survey of surveys) {
     const { name } = survey;
     const answer = noteAnswer(survey);
@@ -125,8 +125,8 @@ function noteMissed(
   const acceptedUntil = isAccepted ? before.time : record.acceptedUntil;
   const shown = surveys.flatMap(({ name, found, copyOf }) =>
     listSpans(found)
-      .filter((one) => isMissed(cluster, record, one, copyOf !== undefined))
-      .map((one) => describeData(name, one)),
+      .filter((span) => isMissed(cluster, record, span, copyOf !== undefined))
+      .map((span) => describeData(name, span)),
   );
   const [missed] = [...(before ? [before] : []), ...shown]
     .filter(({ time }) => time > (acceptedUntil ?? ''))

@@ -1,4 +1,6 @@
-/** The stores that may have a cluster's backups: that of `spec.autoRestore`, and those of its policies and their copies. Pure. */
+/**
+ * The stores that may have a cluster's backups: that of `spec.autoRestore`, and those of its policies and their copies.
+ */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isSelected } from '../resources/backups/selected-clusters.ts';
@@ -17,7 +19,7 @@ export interface SearchedStore {
 export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapshotPolicy[]): SearchedStore[] {
   const { metadata, spec } = cluster;
   const policies = all
-    .filter((one) => (isFleet(one) ? isSelected(one, cluster) : one.spec.clusterName === metadata.name))
+    .filter((policy) => (isFleet(policy) ? isSelected(policy, cluster) : policy.spec.clusterName === metadata.name))
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   const namedBy = (policy: AnySnapshotPolicy, field: string) => ({
     field: `${field} of RaftSnapshotPolicy "${policy.metadata.name}"`,
@@ -32,14 +34,14 @@ export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapsh
   };
   const named: SearchedStore[] = [
     ...(own ? [own] : []),
-    ...policies.map((one) => ({ name: one.spec.storeName, ...namedBy(one, 'spec.storeName') })),
-    ...policies.flatMap((one) =>
-      (one.spec.copies ?? []).map(({ storeName: name }) => ({
+    ...policies.map((policy) => ({ name: policy.spec.storeName, ...namedBy(policy, 'spec.storeName') })),
+    ...policies.flatMap((policy) =>
+      (policy.spec.copies ?? []).map(({ storeName: name }) => ({
         name,
-        ...namedBy(one, 'spec.copies'),
+        ...namedBy(policy, 'spec.copies'),
         copyOf: originalsOf(name),
       })),
     ),
   ];
-  return named.filter((one) => named.find(({ name }) => name === one.name) === one);
+  return named.filter((store) => named.find(({ name }) => name === store.name) === store);
 }

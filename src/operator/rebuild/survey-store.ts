@@ -1,4 +1,4 @@
-/** Asks a store for the backups of a cluster by a Job, and asks again when the answer is old. Pure. */
+/** Asks a store for the backups of a cluster by a Job, and asks again when the answer is old. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -143,7 +143,7 @@ export const removeJobs = (jobs: readonly Live<Job>[]): JobAction[] =>
 
 /** The actions of these surveys. Jobs that none of them needs are deleted. */
 export const listActions = ({ jobs }: SurveysObserved, surveys: readonly Survey[]): JobAction[] => [
-  ...removeJobs(jobs.filter((one) => !surveys.some(({ job }) => job === one))),
+  ...removeJobs(jobs.filter((candidate) => !surveys.some(({ job }) => job === candidate))),
   ...surveys.flatMap(({ actions }) => actions),
 ];
 

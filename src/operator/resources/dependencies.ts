@@ -129,15 +129,18 @@ export interface Dependencies {
 
 export interface Views {
   /**
-   * Clusters whose members this operator runs. No others are in this view, so that code that creates and changes members
-   * never sees them.
+   * Clusters whose members this operator runs. No others are in this view, so that code that creates and changes
+   * members never sees them.
    */
   readonly clusters: Latest<RaftCluster>;
   /** External clusters: this operator does not run their members. */
   readonly external: Latest<ExternalCluster>;
   readonly stores: Latest<RaftSnapshotStore>;
   readonly snapshots: Latest<RaftSnapshot>;
-  /** Policies for one cluster each. Policies that select clusters are in `fleets`, so code that uses this view need not know of them. */
+  /**
+   * Policies for one cluster each. Policies that select clusters are in `fleets`, so code that uses this view need not
+   * know of them.
+   */
   readonly policies: Latest<RaftSnapshotPolicy>;
   readonly fleets: Latest<FleetPolicy>;
   readonly restores: Latest<RaftRestore>;
@@ -186,7 +189,10 @@ function byName<T extends KubeObject>(nameOf: (object: Live<T>) => string | unde
   };
 }
 
-/** Records on an object what its spec says and this operator does not know (`metadata.unknownFields`). No other code looks for that. */
+/**
+ * Records on an object what its spec says and this operator does not know (`metadata.unknownFields`). No other code
+ * looks for that.
+ */
 function markUnknownFields<T extends KubeObject>(kind: AnyKind): (object: Live<T>) => Live<T> {
   return (object) => {
     const why = describeUnknownFields(kind, object);
@@ -194,7 +200,10 @@ function markUnknownFields<T extends KubeObject>(kind: AnyKind): (object: Live<T
   };
 }
 
-/** The reason of `Verified` while a Job or a restore runs for a proof. The operator limits how many run at the same time. */
+/**
+ * The reason of `Verified` while a Job or a restore runs for a proof. The operator limits how many run at the same
+ * time.
+ */
 export const PROVING = 'Proving';
 
 /** An index with one value: the snapshots whose proof is running. */
@@ -215,11 +224,11 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   const clusters = manager.cache(raftCluster as ResourceType<AnyCluster>, {
     ...own,
     indexes: {
-      store: (one) =>
-        isExternal(one)
+      store: (indexed) =>
+        isExternal(indexed)
           ? []
-          : [firstArchiveOf(one), one.spec.autoRestore].flatMap((named) =>
-              named ? keyBeside(one, named.storeName) : [],
+          : [firstArchiveOf(indexed), indexed.spec.autoRestore].flatMap((named) =>
+              named ? keyBeside(indexed, named.storeName) : [],
             ),
       /** In all namespaces. */
       clusterId: ({ status }) => (status?.clusterId === undefined ? [] : [status.clusterId]),
@@ -229,10 +238,10 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   const policies = manager.cache(raftSnapshotPolicy as ResourceType<AnySnapshotPolicy>, {
     ...own,
     indexes: {
-      cluster: byName((one) => (isFleet(one) ? undefined : one.spec.clusterName)),
+      cluster: byName((policy) => (isFleet(policy) ? undefined : policy.spec.clusterName)),
       store: byName(({ spec }) => spec.storeName),
       /** Also those for copies. */
-      anyStore: (one) => listStoreNames(one).map((name) => keyBeside(one, name)),
+      anyStore: (policy) => listStoreNames(policy).map((name) => keyBeside(policy, name)),
       fleet: byLabel(FLEET),
     },
     transform: markUnknownFields(raftSnapshotPolicy),
@@ -260,7 +269,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         copyOf: byName(({ spec }) => spec.copyOf),
         copiedBy: byLabel(COPIED_BY),
         policy: byLabel(POLICY),
-        runningOfFleet: (one) => (one.status?.completionTime === undefined ? byLabel(FLEET)(one) : []),
+        runningOfFleet: (snapshot) => (snapshot.status?.completionTime === undefined ? byLabel(FLEET)(snapshot) : []),
         proof: isProving,
       },
       (snapshot) => asDeletedIfExpired(markSnapshot(snapshot)),
@@ -298,7 +307,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     clients: latest<RaftClient>(
       raftClient,
       own,
-      { cluster: (one) => [clusterKeyOf(one)] },
+      { cluster: (client) => [clusterKeyOf(client)] },
       markUnknownFields(raftClient),
     ),
     statefulSets: latest<StatefulSet>(statefulSets, managed, { cluster }),
@@ -335,7 +344,9 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   };
 }
 
-/** The same kind, for code that only handles external clusters. Its type lacks the fields by which members are created. */
+/**
+ * The same kind, for code that only handles external clusters. Its type lacks the fields by which members are created.
+ */
 export const externalCluster = raftCluster as unknown as ResourceType<ExternalCluster>;
 
 /** The API server refuses the write (409 Conflict) if the object has changed meanwhile. */

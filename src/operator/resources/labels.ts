@@ -20,7 +20,10 @@ export const readFormerPolicy = (label: string): string | undefined => /^former_
 export const TAKEN_AT = 'raftsman.dev/taken-at';
 /** On the policies that a policy with a `clusterSelector` makes, and on their snapshots: the name of that policy. */
 export const FLEET = 'raftsman.dev/fleet';
-/** The name of the object that a user has declared. A policy that selects clusters writes the specs of its parts, and sends their heartbeat. */
+/**
+ * The name of the object that a user has declared. A policy that selects clusters writes the specs of its parts, and
+ * sends their heartbeat.
+ */
 export const declaredNameOf = ({ metadata }: KubeObject): string => metadata.labels?.[FLEET] ?? metadata.name;
 /** Set by users on a RaftCluster: policies with a `clusterSelector` leave it out, unless the value is `false`. */
 export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
@@ -47,11 +50,17 @@ export const followerLabels = (cluster: string): Labels => ({ [FOLLOWS + cluster
 /** The clusters whose changes a pod with these labels archives. */
 export const listFollowed = (labels: Labels = {}): string[] =>
   Object.keys(labels).flatMap((label) => (label.startsWith(FOLLOWS) ? label.slice(FOLLOWS.length) : []));
-/** On snapshots and their copies: archived changes may have no other snapshot to build on, so it is kept as long as they are. */
+/**
+ * On snapshots and their copies: archived changes may have no other snapshot to build on, so it is kept as long as they
+ * are.
+ */
 export const BASE = 'raftsman.dev/base';
 /** On snapshots and their copies: it was taken only to make restores shorter, so retention counts it apart. */
 export const INTERIM = 'raftsman.dev/interim';
-/** On a snapshot that was taken because the newest archive no longer restored: how many were taken for that reason in a row. */
+/**
+ * On a snapshot that was taken because the newest archive no longer restored: how many were taken for that reason in a
+ * row.
+ */
 export const REPLACEMENT = 'raftsman.dev/replacement';
 
 /** On snapshots of a policy: the scheduled time (RFC 3339), however late the snapshot was created. */
@@ -70,7 +79,10 @@ export const FIND_ARCHIVES = 'raftsman.dev/find-archives';
 export const ACCEPT_KEY_DROP = 'raftsman.dev/accept-key-drop';
 /** Set by users on a RaftSnapshotStore: a time. It is accepted that no encryption key opens the archives up to then. */
 export const ACCEPT_LOST_KEY = 'raftsman.dev/accept-lost-key';
-/** The keys that an object has from `spec.inheritedMetadata`, separated by commas. Only these are changed or removed with that field. */
+/**
+ * The keys that an object has from `spec.inheritedMetadata`, separated by commas. Only these are changed or removed
+ * with that field.
+ */
 export const INHERITED = {
   labels: 'raftsman.dev/inherited-labels',
   annotations: 'raftsman.dev/inherited-annotations',
@@ -80,8 +92,8 @@ export const BROUGHT_BACK = 'velero.io/restore-name';
 export const isFromVelero = (object: Pick<KubeObject, 'metadata'> | undefined): boolean =>
   object?.metadata.labels?.[BROUGHT_BACK] !== undefined;
 /**
- * Keeps an object out of Velero's backups. It is for work that cannot continue after a restore: the operator deletes such an object when it
- * comes back, and Velero would then wait for hours to fill its volumes.
+ * Keeps an object out of Velero's backups. It is for work that cannot continue after a restore: the operator deletes
+ * such an object when it comes back, and Velero would then wait for hours to fill its volumes.
  */
 export const NOT_BACKED_UP: Labels = { 'velero.io/exclude-from-backup': 'true' };
 /** For the objects of a cluster: those of a restore test stay out of Velero's backups. */
@@ -92,9 +104,13 @@ export const RESTORE_UID = 'raftsman.dev/restore-uid';
 export const TOKEN = 'raftsman.dev/cluster-token';
 /** On disks: all members have once served together, so an empty disk beside this one belongs to a lost member. */
 export const FORMED = 'raftsman.dev/formed';
-/** On disks: `<cluster id>/<member id>` of the member whose data it holds. A member that was removed leaves it behind. */
+/**
+ * On disks: `<cluster id>/<member id>` of the member whose data it holds. A member that was removed leaves it behind.
+ */
 export const MEMBER = 'raftsman.dev/member';
-/** On disks: the versions that members last ran on them. A cluster that is created again has no status that could tell. */
+/**
+ * On disks: the versions that members last ran on them. A cluster that is created again has no status that could tell.
+ */
 export const DATA_VERSION = 'raftsman.dev/data-version';
 /** On disks: the engine and TLS mode with which a member has last served on it. */
 export const SERVED_WITH = 'raftsman.dev/served-with';
@@ -102,7 +118,10 @@ export const SERVED_WITH = 'raftsman.dev/served-with';
 export const RESTORES = 'raftsman.dev/restores';
 /** Set by users on root's Secret, to "true": root gets the password in it, once for each password. */
 export const SET_PASSWORD = 'raftsman.dev/set-password';
-/** Set by users on a RaftRestore or RaftRecovery that has replaced the data of a cluster: the members need not keep what was there before. */
+/**
+ * Set by users on a RaftRestore or RaftRecovery that has replaced the data of a cluster: the members need not keep what
+ * was there before.
+ */
 export const CONFIRMED = 'raftsman.dev/confirmed';
 /** On member pods and disks: the lineage of their data (lineage.ts). Absent: the first. */
 export const LINEAGE = 'raftsman.dev/lineage';
@@ -122,7 +141,9 @@ export const ACCEPT_LOSS = 'raftsman.dev/accept-loss';
 export const ANY_LOSS = 'all';
 
 export const acceptsAnyLoss = ({ metadata }: KubeObject): boolean => metadata.annotations?.[ACCEPT_LOSS] === ANY_LOSS;
-/** Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older. */
+/**
+ * Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older.
+ */
 export const REPLACE = 'raftsman.dev/replace-';
 /** Set by users on a RaftCluster, to "true" or to the time of one order: members get new disks without an extra one. */
 export const NO_EXTRA_MEMBER = 'raftsman.dev/no-extra-member';
@@ -136,7 +157,9 @@ export const EXTRA = 'raftsman.dev/extra';
 export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 /** On member pods: a hash of the CAs that they trust, if members read those only when they start. */
 export const TRUST = 'raftsman.dev/trust';
-/** On the Secret of a cluster's CAs: `caGeneration` of the newest, and when the last step of a replacement was taken. */
+/**
+ * On the Secret of a cluster's CAs: `caGeneration` of the newest, and when the last step of a replacement was taken.
+ */
 export const CA_GENERATION = 'raftsman.dev/ca-generation';
 export const CA_SINCE = 'raftsman.dev/ca-since';
 /** On the operator's copy of these CAs: the namespace and name of their cluster. */
@@ -165,8 +188,8 @@ export function memberSelector(cluster: string): Labels {
 }
 
 /**
- * The labels by which a StatefulSet selects its pods, and which it puts on their disks. They do not include the label by
- * which Argo CD recognizes the objects of an application.
+ * The labels by which a StatefulSet selects its pods, and which it puts on their disks. They do not include the label
+ * by which Argo CD recognizes the objects of an application.
  */
 export function ownSelector(cluster: string): Labels {
   return { [CLUSTER]: cluster, [COMPONENT]: 'member' };
@@ -219,5 +242,7 @@ export const RESTORE_REVISION = 'raftsman.dev/restore-revision';
 export const BEFORE_VERSION = 'raftsman.dev/before-version';
 /** On a RaftSnapshot that was created for an existing archive: the UID of the RaftSnapshotStore that had it. */
 export const FOUND_BY = 'raftsman.dev/found-by-store';
-/** On a RaftSnapshot that takes the place of the lost object that wrote its archive: the UID of its RaftSnapshotStore. */
+/**
+ * On a RaftSnapshot that takes the place of the lost object that wrote its archive: the UID of its RaftSnapshotStore.
+ */
 export const INHERITED_IN = 'raftsman.dev/inherited-in-store';

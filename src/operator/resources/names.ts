@@ -1,6 +1,6 @@
 /**
- * The names of all objects that are created for a resource, and the addresses of members. They depend on the resource alone.
- * So a retry, a restarted operator or a second leader finds the same object, and never creates a duplicate.
+ * The names of all objects that are created for a resource, and the addresses of members. They depend on the resource
+ * alone. So a retry, a restarted operator or a second leader finds the same object, and never creates a duplicate.
  */
 import { maxClusterName, type RaftCluster } from '../../api/cluster.ts';
 import type { Member } from '../../engines/engine.ts';
@@ -87,16 +87,16 @@ export function schemeOf({ spec }: Pick<RaftCluster, 'spec'>): 'http' | 'https' 
 }
 
 /**
- * The key of a snapshot's archive in its store. It contains the object's UID. So a snapshot never overwrites the archive of
- * another one, even if that had the same name.
+ * The key of a snapshot's archive in its store. It contains the object's UID. So a snapshot never overwrites the
+ * archive of another one, even if that had the same name.
  */
 export function archiveKey(snapshot: { namespace: string; cluster: string; name: string; uid: string }): string {
   return `${snapshot.namespace}/${snapshot.cluster}/${snapshot.name}-${snapshot.uid.slice(0, 8)}.snap`;
 }
 
 /**
- * The names of the Jobs of a snapshot or restore. The API limits the names of these to 52 characters, so that a Job's name
- * fits into a label of its pods.
+ * The names of the Jobs of a snapshot or restore. The API limits the names of these to 52 characters, so that a Job's
+ * name fits into a label of its pods.
  */
 export const jobNames = {
   save: (snapshot: string) => `${snapshot}-save`,
@@ -126,6 +126,9 @@ export function verificationName(snapshot: string): string {
   return `${name.slice(0, maxClusterName - hash.length - 1).replace(/-+$/, '')}-${hash}`;
 }
 
-/** The command with which a user gives up a member's disk. Kubernetes keeps a claim until its pod is gone, so both go together. */
+/**
+ * The command with which a user gives up a member's disk. Kubernetes keeps a claim until its pod is gone, so both go
+ * together.
+ */
 export const formatDiskDeletion = (namespace: string, member: string): string =>
   `kubectl delete --namespace=${namespace} --wait=false pvc/${diskOf(member)} pod/${member}`;

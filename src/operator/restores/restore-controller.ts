@@ -151,7 +151,9 @@ export function restoreController(
   };
 }
 
-/** The cluster that the restore has locked, and is about to change. Only the API server knows whether it still exists. */
+/**
+ * The cluster that the restore has locked, and is about to change. Only the API server knows whether it still exists.
+ */
 function findTargetToConfirm(views: Views, restore: Live<RaftRestore>): Live<RaftCluster> | undefined {
   if (!restore.status?.orderedFor || hasEnded(restore) || isUnderway(restore)) return undefined;
   const target = anyCluster(views, keyBeside(restore, targetName(restore))) as Live<RaftCluster> | undefined;
@@ -164,7 +166,10 @@ interface Observers {
   readonly revisions: Pick<RevisionMemory, 'ofAllLineages'>;
 }
 
-/** Collects what the plan of a restore needs: from the caches, from Jobs and members and, if a cache may be behind, from the API server. */
+/**
+ * Collects what the plan of a restore needs: from the caches, from Jobs and members and, if a cache may be behind, from
+ * the API server.
+ */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
 async function observe(
   deps: Dependencies,
@@ -215,8 +220,9 @@ async function observe(
     changesStores: isInPlace ? listChangesStores(views, target) : [],
     report:
       source.moment &&
-      deps.changes.inStores(keyBeside(restore, source.moment.clusterName)).find((one) => one.storeName === storeName)
-        ?.report,
+      deps.changes
+        .inStores(keyBeside(restore, source.moment.clusterName))
+        .find((archived) => archived.storeName === storeName)?.report,
     earlierRestores: views.restores
       .byIndex('target', targetKey)
       .filter(({ metadata }) => metadata.uid !== restore.metadata.uid),
@@ -237,7 +243,10 @@ const isUnderway = ({ status }: RaftRestore): boolean =>
 const isChanging = ({ replacement, putBack, completionTime }: RaftRestoreStatus): boolean =>
   replacement !== undefined || (putBack !== undefined && isWriting(putBack) && completionTime === undefined);
 
-/** After its end, the cluster's controller still has to record what the restore has kept aside. It does so when it releases the lock. */
+/**
+ * After its end, the cluster's controller still has to record what the restore has kept aside. It does so when it
+ * releases the lock.
+ */
 function isNeeded(views: Views, restore: Live<RaftRestore>): boolean {
   if (isUnderway(restore)) return true;
   const cluster = views.clusters.get(keyBeside(restore, targetName(restore)));
@@ -266,8 +275,8 @@ function hasEnded({ status }: Live<RaftRestore>): boolean {
 }
 
 /**
- * The RaftCluster with the target's name. A restore ends if another cluster has that name, or if its own cluster is deleted.
- * Before that, the API server is asked, since a cache may be behind.
+ * The RaftCluster with the target's name. A restore ends if another cluster has that name, or if its own cluster is
+ * deleted. Before that, the API server is asked, since a cache may be behind.
  */
 async function targetOf(
   { client, views }: Dependencies,
@@ -281,7 +290,10 @@ async function targetOf(
   return client.find<RaftCluster>(raftCluster, refOf(key), { signal });
 }
 
-/** Why the API server refuses the cluster, if it will always do so. If the name was taken meanwhile, the next reconcile sees that. */
+/**
+ * Why the API server refuses the cluster, if it will always do so. If the name was taken meanwhile, the next reconcile
+ * sees that.
+ */
 async function createCluster({ client, views }: Dependencies, cluster: Manifest): Promise<string | undefined> {
   try {
     views.clusters.wrote(await client.create<RaftCluster>(raftCluster, cluster as unknown as RaftCluster));
@@ -331,7 +343,8 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
     watch({
       kind: raftSnapshotStore,
       selector: own,
-      // A restore that waits for its snapshot's store has not recorded yet which one that is, so it looks at every change.
+      // A restore that waits for its snapshot's store has not recorded yet which one that is, so it looks at every
+      // change.
       keys: (store) =>
         views.restores.cache
           .list()
@@ -345,7 +358,9 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
   ];
 }
 
-/** Undefined unless a policy archives the changes of this cluster. Of several, the one that keeps them longest counts. */
+/**
+ * Undefined unless a policy archives the changes of this cluster. Of several, the one that keeps them longest counts.
+ */
 export function findChangesPolicy({ policies }: Pick<Views, 'policies'>, cluster: Key) {
   const keepDays = ({ spec }: RaftSnapshotPolicy) => fillChangesDefaults(spec.changes ?? {}).keepDays;
   return policies

@@ -1,5 +1,5 @@
 /**
- * Plans what to do for a RaftRestore: chooses its kind, whose folder has the plan. Pure.
+ * Plans what to do for a RaftRestore: chooses its kind, whose folder has the plan.
  *
  * The archive is verified whole before anything is created. After that, the data of every member are compared with it.
  * Success is reported only then, and once the cluster accepts writes.

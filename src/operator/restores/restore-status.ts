@@ -1,4 +1,4 @@
-/** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
+/** The status of a restore while it runs, waits and ends, and the event that goes with it. */
 
 import { productOf } from '../../api/cluster.ts';
 import { findCondition, type Observation, setCondition, setRun } from '../../api/conditions.ts';
@@ -129,7 +129,8 @@ export function planWait(
   now: Date,
   facts: RestoreFacts = {},
 ): RestorePlan {
-  // A user may take the wait for a refusal, and forget the restore. One into Vault and its kin asks before it changes anything.
+  // A user may take the wait for a refusal, and forget the restore. One into Vault and its kin asks before it changes
+  // anything.
   const runsLater =
     restore.spec.target.cluster && !restore.status?.replacement && !facts.acknowledge && !productOf(target);
   const message = runsLater ? `${why}. This restore will run by itself: delete it if you do not want that` : why;
@@ -201,7 +202,10 @@ export function describeAppliedChanges({ changes }: Archive = {}): string[] {
   return [`The data come from archive "${changes.baseKey}" and ${counted(changes.count, 'archived change')} after it`];
 }
 
-/** The end of the message of a restore that has found its moment in neither place. Empty if it has not asked the members. */
+/**
+ * The end of the message of a restore that has found its moment in neither place. Empty if it has not asked the
+ * members.
+ */
 export function describeMembersRefusal({ restore }: RestoreObserved): string {
   const { notInMembers } = restore.status ?? {};
   return notInMembers === undefined ? '' : `. The members do not have it either: ${notInMembers}`;

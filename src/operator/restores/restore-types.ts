@@ -54,12 +54,17 @@ export type RestoreAction =
   | ServerAction
   | { readonly kind: 'status'; readonly status: RaftRestoreStatus };
 
-/** The facts of an archive are recorded before a cluster is created from it, and a result before its Job may be deleted. */
+/**
+ * The facts of an archive are recorded before a cluster is created from it, and a result before its Job may be deleted.
+ */
 export type RestorePlan = Plan<RestoreAction>;
 
 export type Archive = NonNullable<RaftRestoreStatus['archive']>;
 
-/** What gets the data. Each kind of restore describes its own, and the code that reads the source asks nothing else about the kind. */
+/**
+ * What gets the data. Each kind of restore describes its own, and the code that reads the source asks nothing else
+ * about the kind.
+ */
 export interface RestoreTarget {
   readonly name: string;
   /** Of a new cluster as it will be created, or of an existing one as it is. */

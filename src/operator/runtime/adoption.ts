@@ -1,6 +1,6 @@
 /**
- * Takes back objects that have lost their owner. A tool such as Velero creates all objects of a namespace again, with new uids and without
- * owner references. Objects that the operator applies get their owner from the `Applier`.
+ * Takes back objects that have lost their owner. A tool such as Velero creates all objects of a namespace again, with
+ * new uids and without owner references. Objects that the operator applies get their owner from the `Applier`.
  */
 import type { KubeClient } from '../../kube/contract.ts';
 import {
@@ -16,8 +16,8 @@ import { isOwnerAlive } from '../../kube/owners.ts';
 import type { Latest } from './latest.ts';
 
 /**
- * Whether the operator may take the object back: it has these labels, and no owner reference at all. The caller has found it by the name
- * that it expects. An object of an earlier owner is no orphan: Kubernetes is about to delete it.
+ * Whether the operator may take the object back: it has these labels, and no owner reference at all. The caller has
+ * found it by the name that it expects. An object of an earlier owner is no orphan: Kubernetes is about to delete it.
  */
 export function isOrphan({ metadata }: KubeObject, labels: Readonly<Record<string, string>>): boolean {
   if (metadata.deletionTimestamp !== undefined || metadata.ownerReferences?.length) return false;
@@ -28,7 +28,10 @@ export function isOrphan({ metadata }: KubeObject, labels: Readonly<Record<strin
 export const mayManage = (owner: Live, object: KubeObject, labels: Readonly<Record<string, string>>): boolean =>
   controllerOf(object)?.uid === owner.metadata.uid || isOrphan(object, labels);
 
-/** Gives an orphan its owner, unless that is being deleted. The API server refuses this (409 Conflict) if the orphan has changed since. */
+/**
+ * Gives an orphan its owner, unless that is being deleted. The API server refuses this (409 Conflict) if the orphan has
+ * changed since.
+ */
 export async function adopt<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

@@ -14,7 +14,10 @@ export interface FilledCache<T extends KubeObject> extends Cache<T>, Sink<T> {
   addIndexes(indexes: IndexFunctions<T>): void;
 }
 
-/** How many objects of a list are stored in one go: they take less than the ten milliseconds after which other work has its turn. */
+/**
+ * How many objects of a list are stored in one go: they take less than the ten milliseconds after which other work has
+ * its turn.
+ */
 const AT_ONCE = 64;
 
 /**
@@ -29,7 +32,9 @@ export function createCache<T extends KubeObject>(
   const indexes = new Map<string, { of: (object: Live<T>) => readonly string[]; keys: Map<string, Set<Key>> }>();
   const listeners = new Set<Listener<T>>();
   const { transform = (object: Live<T>) => object } = options;
-  /** The object that was stored last. The next one shares equal parts with it: neighbours in a list have most in common. */
+  /**
+   * The object that was stored last. The next one shares equal parts with it: neighbours in a list have most in common.
+   */
   let latest: Live<T> | undefined;
   /** Where the first complete list is still missing: each namespace if there are several, else the whole. */
   const awaited = new Set<string | undefined>(severalIn(options.namespace) ?? [undefined]);
@@ -69,7 +74,8 @@ export function createCache<T extends KubeObject>(
     const sameObject = before?.metadata.uid === given.metadata.uid;
     if (before !== undefined) {
       const order = compareVersions(given.metadata.resourceVersion, before.metadata.resourceVersion);
-      // The same version again changes nothing. An older one is outdated: of this object, or of an earlier one with the same name.
+      // The same version again changes nothing. An older one is outdated: of this object, or of an earlier one with the
+      // same name.
       if (sameObject && order === 0) return;
       if (order === -1 && !rewound) return;
       unindex(key, before);

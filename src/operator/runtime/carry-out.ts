@@ -12,9 +12,10 @@ export interface Plan<A> {
 const AT_ONCE = 16;
 
 /**
- * Carries out a plan's actions in their order, and nothing after a failure. Neighbours of one kind do not depend on each other, so they go out side by side, and all of them end before anything else begins. If several fail, the
- * first in the plan's order is thrown, not the first to fail: the text about a failure must not change from try to try, because each change
- * of the status causes another try.
+ * Carries out a plan's actions in their order, and nothing after a failure. Neighbours of one kind do not depend on
+ * each other, so they go out side by side, and all of them end before anything else begins. If several fail, the first
+ * in the plan's order is thrown, not the first to fail: the text about a failure must not change from try to try,
+ * because each change of the status causes another try.
  */
 export async function carryOut<A extends { readonly kind: string }>(
   actions: readonly A[],
@@ -25,7 +26,7 @@ export async function carryOut<A extends { readonly kind: string }>(
     const after = actions.findIndex((action, at) => at > from && action.kind !== kind);
     const to = Math.min(from + AT_ONCE, after < 0 ? actions.length : after);
     const ended = await Promise.allSettled(actions.slice(from, to).map(perform));
-    const failed = ended.find((one) => one.status === 'rejected');
+    const failed = ended.find((result) => result.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
     from = to;
     // Actions that find nothing to do make no request, and would leave other work no turn.

@@ -66,7 +66,10 @@ export function createClaims(options: ClaimsOptions): Claims {
     changed(namespace);
   };
 
-  /** Deletes the Lease of a holder that seems to be gone. The holder may be about to renew it: the first of the two writes counts. */
+  /**
+   * Deletes the Lease of a holder that seems to be gone. The holder may be about to renew it: the first of the two
+   * writes counts.
+   */
   const takeBack = async (namespace: string): Promise<void> => {
     const claim = claims.get(namespace);
     if (claim === undefined) return;

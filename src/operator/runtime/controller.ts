@@ -29,7 +29,10 @@ export interface Controller {
 }
 
 const WORKERS = 4;
-/** A pod that starts or ends causes some ten changes, most of them within a few hundred milliseconds (docs/internals/performance.md). */
+/**
+ * A pod that starts or ends causes some ten changes, most of them within a few hundred milliseconds
+ * (docs/internals/performance.md).
+ */
 const REST_MS = 100;
 
 export function createController(options: ControllerOptions): Controller {
@@ -70,8 +73,8 @@ export function createController(options: ControllerOptions): Controller {
       if (cancel.aborted) return;
       const retryAfterMs = error instanceof ApiError ? error.retryAfterMs : undefined;
       const failures = queue.failures(key) + 1;
-      // Conflicts are normal with optimistic writes. So are refusals in a namespace that is being deleted. Any other error may be
-      // worth a person's look.
+      // Conflicts are normal with optimistic writes. So are refusals in a namespace that is being deleted. Any other
+      // error may be worth a person's look.
       if (isConflict(error)) lookLog.info('reconcile met a conflict; trying again', { failures });
       else if (namespaceEnds(error)) lookLog.debug('the namespace is being deleted', { failures });
       else lookLog.error('reconcile failed; trying again', { failures, error, stack: stackOf(error) });
@@ -143,7 +146,10 @@ export function createController(options: ControllerOptions): Controller {
     return ends;
   };
 
-  /** Existing objects count as new: level-based, so that a new leader misses nothing. What people change meanwhile comes first. */
+  /**
+   * Existing objects count as new: level-based, so that a new leader misses nothing. What people change meanwhile comes
+   * first.
+   */
   const queueAll = async (): Promise<void> => {
     for (const key of own.keys()) queue.addLast(key);
     for (const { watch, cache } of watched) {

@@ -7,7 +7,8 @@ import { ApiError } from '../../kube/errors.ts';
 const MAX_WORDS = 2_000;
 
 /**
- * Shortens the words of a server, a webhook or a process before they go into a status, so that the operator's advice always fits as well.
+ * Shortens the words of a server, a webhook or a process before they go into a status, so that the operator's advice
+ * always fits as well.
  */
 export function inShort(words: string): string {
   return upTo(MAX_WORDS, words);

@@ -77,8 +77,9 @@ export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
 }
 
 /**
- * The page as the registry would write it, but with one metric in each turn of the event loop: there may be thousands of values. It does
- * not queue behind work on many objects (`othersTurn`), because Prometheus waits for ten seconds only.
+ * The page as the registry would write it, but with one metric in each turn of the event loop: there may be thousands
+ * of values. It does not queue behind work on many objects (`othersTurn`), because Prometheus waits for ten seconds
+ * only.
  */
 async function pageOf(registry: Registry): Promise<string> {
   const metrics: string[] = [];

@@ -1,6 +1,7 @@
 /**
- * Remembers the operator's own writes until the watch shows them. A cache lags behind these by a moment. A reconcile in that moment would
- * decide by old state: write the same status again, or record the same event twice. Only the API server knows of others' writes.
+ * Remembers the operator's own writes until the watch shows them. A cache lags behind these by a moment. A reconcile in
+ * that moment would decide by old state: write the same status again, or record the same event twice. Only the API
+ * server knows of others' writes.
  */
 
 import type { Clock } from '../../base/clock.ts';
@@ -24,7 +25,9 @@ export class Latest<T extends KubeObject> {
   readonly #clock: Clock;
   readonly #isIn: (object: Live<T>) => boolean;
   readonly #written = new Map<Key, { readonly object: Live<T>; readonly at: number }>();
-  /** When the cache lost each object, by uid: the answer to a write may come after the watch has reported the deletion. */
+  /**
+   * When the cache lost each object, by uid: the answer to a write may come after the watch has reported the deletion.
+   */
   readonly #lost = new Map<string, number>();
 
   /** `isIn`: which objects `cache` takes, if it is a part of another one. */

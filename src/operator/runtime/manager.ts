@@ -25,7 +25,9 @@ export interface ManagerOptions {
   readonly routes?: FastifyPluginAsync | undefined;
   /** Called with the address of health and metrics. */
   readonly listening?: (url: string) => void;
-  /** What readers of `/readyz` should know about a process that is ready, such as that another operator acts instead. */
+  /**
+   * What readers of `/readyz` should know about a process that is ready, such as that another operator acts instead.
+   */
   readonly remarks?: () => readonly string[];
   /** How long reconciles under way may take to end after a stop, before their signal aborts. Default: 5 000 ms. */
   readonly graceMs?: number;
@@ -142,7 +144,7 @@ export function createManager(options: ManagerOptions): StartedManager {
     while (!signal.aborted && waitingFor().length > 0) {
       const changed = Promise.withResolvers<void>();
       const leave = namespaces.subscribe(changed.resolve);
-      const lists = listUnfilled().flatMap(({ reflectors }) => reflectors.map((one) => one.synced));
+      const lists = listUnfilled().flatMap(({ reflectors }) => reflectors.map((reflector) => reflector.synced));
       await Promise.race([...lists, changed.promise, aborted]);
       leave();
     }
@@ -172,11 +174,13 @@ export function createManager(options: ManagerOptions): StartedManager {
         throw error;
       }
     };
-    const parts = [...controllers.values()].map((one) => guarded(one.name, one.run(stop.signal, cancel.signal)));
+    const parts = [...controllers.values()].map((controller) =>
+      guarded(controller.name, controller.run(stop.signal, cancel.signal)),
+    );
     for (const { name, runnable } of runnables) parts.push(guarded(name, runnable(stop.signal)));
     try {
       const ended = await Promise.allSettled(parts);
-      const error = ended.find((one) => one.status === 'rejected');
+      const error = ended.find((result) => result.status === 'rejected');
       if (error !== undefined) throw error.reason;
       if (parts.length === 0) await new Promise<void>((resolve) => once(signal, resolve));
     } finally {

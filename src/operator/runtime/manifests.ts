@@ -17,8 +17,8 @@ export function hashOf(value: unknown): string {
 export function same(a: unknown, b: unknown): boolean {
   // Members' answers are compared thousands of times a minute, mostly with ones that have the same order of fields.
   if (a === b) return true;
-  const one = JSON.stringify(a);
+  const first = JSON.stringify(a);
   const other = JSON.stringify(b);
   // With another order of fields the text is just as long.
-  return one === other || (one?.length === other?.length && canonical(a) === canonical(b));
+  return first === other || (first?.length === other?.length && canonical(a) === canonical(b));
 }

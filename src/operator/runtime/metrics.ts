@@ -1,6 +1,8 @@
 import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
 
-/** What one process of the operator measures. Each manager has a registry of its own: tests run several side by side. */
+/**
+ * What one process of the operator measures. Each manager has a registry of its own: tests run several side by side.
+ */
 export interface RuntimeMetrics {
   readonly registry: Registry;
   readonly reconciles: Counter<'controller' | 'result'>;

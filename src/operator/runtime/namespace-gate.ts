@@ -1,4 +1,7 @@
-/** Keeps every controller off the namespaces that cannot be read, or that another operator manages. It reports the latter once on each RaftCluster there. */
+/**
+ * Keeps every controller off the namespaces that cannot be read, or that another operator manages. It reports the
+ * latter once on each RaftCluster there.
+ */
 import type { EventRecorder } from '../../kube/contract.ts';
 import { type Key, type KubeObject, type Live, refOf } from '../../kube/objects.ts';
 import type { Responsibility } from './responsibility.ts';
@@ -50,7 +53,8 @@ export class NamespaceGate {
         if (!responsibility.acts(namespace)) return pass();
         const running = { namespace, stop: new AbortController() };
         this.#running.add(running);
-        // Not AbortSignal.any: with a source that lives as long as this one, it keeps every signal that still has a listener.
+        // Not AbortSignal.any: with a source that lives as long as this one, it keeps every signal that still has a
+        // listener.
         const end = () => running.stop.abort(context.signal.reason);
         context.signal.addEventListener('abort', end, { once: true });
         if (context.signal.aborted) end();
@@ -69,8 +73,8 @@ export class NamespaceGate {
   }
 
   /**
-   * To be called when another operator has begun or ceased to act, in one namespace or in all. Ends reconciles where this operator no
-   * longer acts, and has all objects looked at again.
+   * To be called when another operator has begun or ceased to act, in one namespace or in all. Ends reconciles where
+   * this operator no longer acts, and has all objects looked at again.
    */
   changed(where: string | undefined): void {
     const { manager, responsibility } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * GET for servers that the operator does not trust, such as a pod that a user may have created. `fetch` would give their answers to
- * Node.js' decoders, whatever it has asked for.
+ * GET for servers that the operator does not trust, such as a pod that a user may have created. `fetch` would give
+ * their answers to Node.js' decoders, whatever it has asked for.
  */
 import { once } from 'node:events';
 import http from 'node:http';

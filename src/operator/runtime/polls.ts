@@ -1,6 +1,6 @@
 /**
- * Polls what no watch reports: members and running Jobs. Polls run beside the reconciles, a bounded number at a time and each for a bounded
- * time, so that one that hangs delays no other. A reconcile reads the last answers.
+ * Polls what no watch reports: members and running Jobs. Polls run beside the reconciles, a bounded number at a time
+ * and each for a bounded time, so that one that hangs delays no other. A reconcile reads the last answers.
  */
 
 import type { Clock } from '../../base/clock.ts';
@@ -9,14 +9,17 @@ import type { Key } from '../../kube/objects.ts';
 import { same } from './manifests.ts';
 
 /**
- * Regular polls are limited to a hundred a second: if there are more than some hundred questions, each is asked less often, but often
- * enough to keep its connection. A question that is asked more than once a second waits for something, and keeps its pace.
+ * Regular polls are limited to a hundred a second: if there are more than some hundred questions, each is asked less
+ * often, but often enough to keep its connection. A question that is asked more than once a second waits for something,
+ * and keeps its pace.
  */
 const EACH_MS = 10;
 const RAREST_MS = 20_000;
 const HASTY_MS = 1_000;
 
-/** One unanswered poll may be chance. A member that missed two hangs or is cut off, whatever its pod's condition says. */
+/**
+ * One unanswered poll may be chance. A member that missed two hangs or is cut off, whatever its pod's condition says.
+ */
 export const SILENT_AFTER = 2;
 
 export interface Question<T> {
@@ -62,7 +65,9 @@ interface Entry<T> {
   stale?: boolean;
 }
 
-/** The questions that are asked at one time. With a timer for each, V8 had to collect its old heap three times a minute. */
+/**
+ * The questions that are asked at one time. With a timer for each, V8 had to collect its old heap three times a minute.
+ */
 interface Beat<T> {
   readonly at: number;
   /** Includes those that have left the beat. */
@@ -236,7 +241,10 @@ export class Polls<T> {
   }
 }
 
-/** A silence that goes on is news only if its cause changes: a member that hangs needs other help than one that does not listen. */
+/**
+ * A silence that goes on is news only if its cause changes: a member that hangs needs other help than one that does not
+ * listen.
+ */
 function isNews<T>(before: PollAnswer<T>, after: PollAnswer<T>): boolean {
   if (after.failures > SILENT_AFTER) return causeOf(before.error) !== causeOf(after.error);
   return before.failures !== after.failures || !same(before.value, after.value);

@@ -2,7 +2,10 @@ import { createHistogram } from 'node:perf_hooks';
 import { Gauge, type Registry } from '@prometheus-io/client';
 import { NEVER_MS, registerDefaultMetrics } from '../../base/default-metrics.ts';
 
-/** The library would measure every ten milliseconds: half of what an operator at rest takes, and half a megabyte for the counts. */
+/**
+ * The library would measure every ten milliseconds: half of what an operator at rest takes, and half a megabyte for the
+ * counts.
+ */
 const lookMs = 500;
 const MAX_NANOSECONDS = 3600e9;
 

@@ -33,8 +33,8 @@ export interface QueueOptions {
   readonly clock?: Clock;
   readonly limiter?: RateLimiter;
   /**
-   * How long a key rests after work on it, in milliseconds: changes come in bursts, and one reconcile serves them all. The first change of
-   * a burst does not wait, and neither does a key that was added with a delay of its own.
+   * How long a key rests after work on it, in milliseconds: changes come in bursts, and one reconcile serves them all.
+   * The first change of a burst does not wait, and neither does a key that was added with a delay of its own.
    */
   readonly restMs?: number;
   /** Called with the time that a key has waited for a worker, in milliseconds. */

@@ -34,8 +34,8 @@ export class Refusals {
   }
 
   /**
-   * Notes a refusal, and returns when to look again: at once, so that the plan can report it, then less and less often. Throws any other
-   * error. `refusedMs`: how long the refusal had already lasted when this operator began.
+   * Notes a refusal, and returns when to look again: at once, so that the plan can report it, then less and less often.
+   * Throws any other error. `refusedMs`: how long the refusal had already lasted when this operator began.
    */
   note(key: Key, error: unknown, refusedMs = 0): Required<ReconcileResult> {
     if (!(error instanceof NameTakenError) && !isApiRefusal(error)) throw error;
@@ -43,7 +43,8 @@ export class Refusals {
     const now = this.#clock.monotonic();
     const reason = messageOf(error);
     this.#refusals.set(key, {
-      // A new text would be written into the status, and that write would wake the controller for another try, without end.
+      // A new text would be written into the status, and that write would wake the controller for another try, without
+      // end.
       reason: before && withoutIds(before.reason) === withoutIds(reason) ? before.reason : reason,
       since: before?.since ?? now - refusedMs,
     });

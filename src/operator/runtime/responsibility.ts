@@ -1,8 +1,10 @@
 /**
- * Decides which of several installations acts for a namespace. Each records where it acts, in Leases that the others can see:
+ * Decides which of several installations acts for a namespace. Each records where it acts, in Leases that the others
+ * can see:
  *
  * - an installation for certain namespaces holds a Lease in each of them;
- * - an installation for all namespaces holds a Lease in `default`, and keeps off every namespace that one of the former has.
+ * - an installation for all namespaces holds a Lease in `default`, and keeps off every namespace that one of the former
+ *   has.
  *
  * The pods of one installation agree on a leader by a Lease of their own. Only the pod that leads takes part here.
  */
@@ -23,11 +25,17 @@ export interface LeaseTimings {
   readonly retryPeriodMs: number;
   /** How long a look at a namespace allows writing there. An installation that stands by looks this often. */
   readonly lookMs: number;
-  /** How long an installation that claims a namespace waits before it acts: longer than `lookMs`, so that all others have looked. */
+  /**
+   * How long an installation that claims a namespace waits before it acts: longer than `lookMs`, so that all others
+   * have looked.
+   */
   readonly settleMs: number;
 }
 
-/** Long enough for a pod to move to another node and pull its image there. Otherwise it would lose its namespaces to another operator. */
+/**
+ * Long enough for a pod to move to another node and pull its image there. Otherwise it would lose its namespaces to
+ * another operator.
+ */
 export const PATIENCE: LeaseTimings = {
   leaseDurationMs: 300_000,
   renewDeadlineMs: 240_000,
@@ -36,7 +44,10 @@ export const PATIENCE: LeaseTimings = {
   settleMs: 10_000,
 };
 
-/** After this many refusals (403) in a row the Role is missing. One that was just granted is not known to every API server at once. */
+/**
+ * After this many refusals (403) in a row the Role is missing. One that was just granted is not known to every API
+ * server at once.
+ */
 const REFUSALS = 10;
 
 export interface ResponsibilityOptions {
@@ -102,7 +113,10 @@ export function createResponsibility(options: ResponsibilityOptions): Responsibi
     namespaces === undefined
       ? createClaims({ client, log, clock, operator, name: NAMESPACE_LEASE, leaseDurationMs, lookMs, changed })
       : undefined;
-  /** By the keys of `tenures`. Absent: nothing is done yet. alone: the operator may not see the Lease, so it acts as if there were no other. */
+  /**
+   * By the keys of `tenures`. Absent: nothing is done yet. alone: the operator may not see the Lease, so it acts as if
+   * there were no other.
+   */
   const views = new Map<string, 'open' | 'alone'>();
 
   const placeOf = (namespace: string) => (namespaces === undefined ? '' : namespace);

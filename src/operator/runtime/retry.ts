@@ -1,6 +1,6 @@
 /**
- * The one back-off for what keeps failing: the next wait is as long as it has failed already, from seconds to a few tries a day. Both ends
- * of that time are recorded in objects, so that a new operator goes on where the last one was.
+ * The one back-off for what keeps failing: the next wait is as long as it has failed already, from seconds to a few
+ * tries a day. Both ends of that time are recorded in objects, so that a new operator goes on where the last one was.
  */
 import { isAhead } from '../schedule/index.ts';
 
@@ -16,9 +16,9 @@ export function retryDelay(failingMs: number, maxMs: number = MAX_RETRY_MS): num
 }
 
 /**
- * When a failed Job is created again. `since`: when it was first wanted. `readySince`: since when the store that it needs is ready. If the
- * store became ready after the last try, the next try is due at once. So it is if the last Job's date is in the future, because a clock has
- * been set back.
+ * When a failed Job is created again. `since`: when it was first wanted. `readySince`: since when the store that it
+ * needs is ready. If the store became ready after the last try, the next try is due at once. So it is if the last Job's
+ * date is in the future, because a clock has been set back.
  */
 export function nextTry(
   since: string,

@@ -35,8 +35,10 @@ export interface Cache<T extends KubeObject> extends Store<T> {
   /** Keeps less of an object until it changes: `to` returns it without some of its fields. Calls no subscriber. */
   shrink(key: Key, to: (object: Live<T>) => Live<T>): void;
   /**
-   * Called on every change: `before` is absent for a new object, `after` for a deleted one. Returns a function that ends the subscription.
-   * `isWitnessed`: a watch has reported the deletion. Otherwise the object is only missing from a list, as after a restore of Kubernetes.
+   * Called on every change: `before` is absent for a new object, `after` for a deleted one. Returns a function that
+   * ends the subscription.
+   * `isWitnessed`: a watch has reported the deletion. Otherwise the object is only missing from a list, as after a
+   * restore of Kubernetes.
    */
   subscribe(
     listener: (before: Live<T> | undefined, after: Live<T> | undefined, isWitnessed?: true) => void,
@@ -92,8 +94,8 @@ export interface ControllerDefinition<T extends KubeObject = KubeObject> {
   /** Its requeues are times of a schedule. They also come when the clock was set, or the machine has slept. */
   readonly followsWallClock?: boolean;
   /**
-   * Makes the world as the object says. The key's object may be gone. An error is counted, logged and tried again with exponential delay,
-   * from 5 ms to 1000 s; an ApiError's `retryAfterMs` is honoured.
+   * Makes the world as the object says. The key's object may be gone. An error is counted, logged and tried again with
+   * exponential delay, from 5 ms to 1000 s; an ApiError's `retryAfterMs` is honoured.
    */
   reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult>;
 }
@@ -115,8 +117,8 @@ export interface Manager {
   /** Asks a controller to look at a key again, e.g. when something outside Kubernetes changed. */
   enqueue(controller: string, key: Key, afterMs?: number): void;
   /**
-   * Starts health and metrics, caches, election, and once leading the controllers. Resolves once `signal` has aborted and all work has
-   * ended; rejects with `LEADERSHIP_LOST` if the Lease was lost (the process must then exit).
+   * Starts health and metrics, caches, election, and once leading the controllers. Resolves once `signal` has aborted
+   * and all work has ended; rejects with `LEADERSHIP_LOST` if the Lease was lost (the process must then exit).
    */
   start(signal: AbortSignal): Promise<void>;
   readonly metrics: Registry;

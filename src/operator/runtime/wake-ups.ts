@@ -1,4 +1,7 @@
-/** One timer for each key. Unlike a requeue it can be put off or cancelled, so a time that no longer matters causes no reconcile. */
+/**
+ * One timer for each key. Unlike a requeue it can be put off or cancelled, so a time that no longer matters causes no
+ * reconcile.
+ */
 
 import type { Clock } from '../../base/clock.ts';
 import type { Key } from '../../kube/objects.ts';

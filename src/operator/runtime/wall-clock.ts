@@ -1,4 +1,6 @@
-/** The operator's clock. Timers count only the time in which the machine runs, so schedules also need the wall clock. */
+/**
+ * The operator's clock. Timers count only the time in which the machine runs, so schedules also need the wall clock.
+ */
 import { schedule } from 'node-cron';
 import { type Clock, systemClock } from '../../base/clock.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
@@ -40,7 +42,10 @@ function everyMinute(tick: () => void): () => void {
 
 export const wallClock: WallClock = { ...systemClock, everyMinute };
 
-/** The same clock with the API server's time. Kubernetes, Jobs and the plugin use that too, so a time means the same to all of them. */
+/**
+ * The same clock with the API server's time. Kubernetes, Jobs and the plugin use that too, so a time means the same to
+ * all of them.
+ */
 export const withServerTime = (clock: WallClock, client: { readonly aheadMs: number }): WallClock => ({
   ...clock,
   now: () => clock.now() - client.aheadMs,

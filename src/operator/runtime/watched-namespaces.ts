@@ -1,6 +1,7 @@
 /**
- * Which of the watched namespaces the operator can read. Its Role is deleted with a namespace, and the others must not wait for that one.
- * A namespace counts only once every kind is listed: with half of its objects, a controller would take the others for deleted.
+ * Which of the watched namespaces the operator can read. Its Role is deleted with a namespace, and the others must not
+ * wait for that one. A namespace counts only once every kind is listed: with half of its objects, a controller would
+ * take the others for deleted.
  */
 import type { Log } from '../../base/log.ts';
 
@@ -41,13 +42,16 @@ export class WatchedNamespaces {
   isReadable = (namespace: string): boolean => this.#stateOf(namespace) === 'listed';
 
   get refused(): string[] {
-    return [...this.#lists.keys()].filter((one) => this.#stateOf(one) === 'refused');
+    return [...this.#lists.keys()].filter((key) => this.#stateOf(key) === 'refused');
   }
 
-  /** The namespaces that work has to wait for. If all are refused, the operator lacks its rights, and must not seem ready. */
+  /**
+   * The namespaces that work has to wait for. If all are refused, the operator lacks its rights, and must not seem
+   * ready.
+   */
   get awaited(): string[] {
     const all = [...this.#lists.keys()];
-    return all.some(this.isReadable) ? all.filter((one) => this.#stateOf(one) === 'awaited') : all;
+    return all.some(this.isReadable) ? all.filter((namespace) => this.#stateOf(namespace) === 'awaited') : all;
   }
 
   /** Calls back when a namespace becomes readable, or is refused. Returns a function that ends this. */

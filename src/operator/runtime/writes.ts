@@ -31,7 +31,10 @@ interface WithStatus<S> extends KubeObject {
   readonly status?: S;
 }
 
-/** Replaces the status of `object` as it was read. The API server refuses this (409 Conflict) if another client has written since. */
+/**
+ * Replaces the status of `object` as it was read. The API server refuses this (409 Conflict) if another client has
+ * written since.
+ */
 export async function writeStatus<S, T extends WithStatus<S>>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -68,7 +71,8 @@ export async function createOnce<T extends KubeObject>(
 }
 
 /**
- * Deletes the object with this uid, and after it what it owns. One that was created again under the same name has another uid, and stays.
+ * Deletes the object with this uid, and after it what it owns. One that was created again under the same name has
+ * another uid, and stays.
  */
 export async function deleteCascading(
   client: KubeClient,

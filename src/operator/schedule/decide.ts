@@ -1,4 +1,4 @@
-/** Decides what a policy does at one moment. Pure: the clock, the policy and its runs are arguments. */
+/** Decides what a policy does at one moment. */
 import type { Schedule } from './cron.ts';
 import { countDue, latestDue, nextAfter } from './due.ts';
 
@@ -38,9 +38,9 @@ export type Decision =
       readonly next: Date | undefined;
     }
   /**
-   * A run is due: delete `replaces`, create `name`, then record `scheduled` as `lastScheduleTime`. If `name` already exists,
-   * an earlier try has created it: then only record it. `missed`: how many earlier times were due and are skipped (up to
-   * `missedLimit`).
+   * A run is due: delete `replaces`, create `name`, then record `scheduled` as `lastScheduleTime`. If `name` already
+   * exists, an earlier try has created it: then only record it. `missed`: how many earlier times were due and are
+   * skipped (up to `missedLimit`).
    */
   | {
       readonly kind: 'run';
@@ -96,9 +96,9 @@ function decideAt(situation: Situation): Decision {
 export const maxRunNameLength = 52;
 
 /**
- * The name of the run of a scheduled time: the policy's name, and the minutes since 1970. The same time gives the same name,
- * so a retry, or a second operator, creates nothing twice. A policy name that is too long is cut, and ends in a hash of the
- * whole name, so that two policies never share a run.
+ * The name of the run of a scheduled time: the policy's name, and the minutes since 1970. The same time gives the same
+ * name, so a retry, or a second operator, creates nothing twice. A policy name that is too long is cut, and ends in a
+ * hash of the whole name, so that two policies never share a run.
  */
 export function runName(policyName: string, scheduled: Date): string {
   const suffix = `-${Math.floor(scheduled.getTime() / 60_000)}`;
@@ -110,8 +110,8 @@ export function runName(policyName: string, scheduled: Date): string {
 }
 
 /**
- * A delay within this many minutes, in milliseconds, by whole seconds. One name always gets the same delay, and many names
- * are spread evenly.
+ * A delay within this many minutes, in milliseconds, by whole seconds. One name always gets the same delay, and many
+ * names are spread evenly.
  */
 export function delayWithin(minutes: number, name: string): number {
   return minutes === 0 ? 0 : (fnv1a(name) % (minutes * 60)) * 1000;

@@ -1,9 +1,12 @@
-/** Which snapshots are deleted, now and next. Pure. */
+/** Which snapshots are deleted, now and next. */
 
 import { DAY_MS } from '../../base/time-units.ts';
 import { goesOf, judge, type Kept, type Retention } from './retention.ts';
 
-/** How many future moments are considered. If a policy still keeps all snapshots after these, it deletes none for a long time. */
+/**
+ * How many future moments are considered. If a policy still keeps all snapshots after these, it deletes none for a long
+ * time.
+ */
 const MAX_MOMENTS = 64;
 
 /** The snapshots to delete, oldest first. */
@@ -12,8 +15,8 @@ export function expired<T extends Kept>(snapshots: readonly T[], retention: Rete
 }
 
 /**
- * The snapshots to delete if there is no room for the next one: also those that the next one would push out, but never the
- * last good one. Interim snapshots make room too.
+ * The snapshots to delete if there is no room for the next one: also those that the next one would push out, but never
+ * the last good one. Interim snapshots make room too.
  */
 export function expiredForSpace<T extends Kept>(
   snapshots: readonly T[],
@@ -25,9 +28,10 @@ export function expiredForSpace<T extends Kept>(
   const newest = [good[0], good.find(({ isInterim }) => !isInterim), good.find(({ lacksKey }) => !lacksKey)];
   const judged = [...judge(snapshots, retention, now, [now])].map(
     // A missing or cold archive takes no room that a new one could use.
-    ([one, reasons]) => [one, one.absence ? today.get(one)! : reasons.filter((why) => why !== 'interim')] as const,
+    ([snapshot, reasons]) =>
+      [snapshot, snapshot.absence ? today.get(snapshot)! : reasons.filter((why) => why !== 'interim')] as const,
   );
-  return goesOf(new Map(judged)).filter((one) => !newest.includes(one));
+  return goesOf(new Map(judged)).filter((snapshot) => !newest.includes(snapshot));
 }
 
 export interface Departure<T extends Kept> {
@@ -42,7 +46,9 @@ export function nextToGo<T extends Kept>(
   now: Date,
   runs: readonly Date[],
 ): Departure<T> | undefined {
-  const stay = [...judge(snapshots, retention, now)].flatMap(([one, reasons]) => (reasons.length > 0 ? [one] : []));
+  const stay = [...judge(snapshots, retention, now)].flatMap(([snapshot, reasons]) =>
+    reasons.length > 0 ? [snapshot] : [],
+  );
   const good = stay.filter(({ outcome }) => outcome === 'succeeded');
   const { maxAgeDays, momentDays } = retention;
   const limits = [

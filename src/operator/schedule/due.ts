@@ -1,7 +1,7 @@
 /**
- * When a schedule is due. Its fields name times that clocks show, and each of these times counts once. A time that is skipped
- * when clocks change runs when the change is over. A time that clocks show twice runs the first time. A schedule for every
- * hour of the day means a rhythm instead, and keeps it through the change.
+ * When a schedule is due. Its fields name times that clocks show, and each of these times counts once. A time that is
+ * skipped when clocks change runs when the change is over. A time that clocks show twice runs the first time. A
+ * schedule for every hour of the day means a rhythm instead, and keeps it through the change.
  */
 
 import { DAY_SECONDS, HOUR_SECONDS, MINUTE_SECONDS } from '../../base/time-units.ts';
@@ -62,8 +62,8 @@ export function nextAfter(schedule: Schedule, after: Date): Date | undefined {
 }
 
 /**
- * The latest due time in `(after, now]`. This takes some twenty evaluations, however long ago `after` is: weeks of missed
- * runs are not counted one by one.
+ * The latest due time in `(after, now]`. This takes some twenty evaluations, however long ago `after` is: weeks of
+ * missed runs are not counted one by one.
  */
 export function latestDue(schedule: Schedule, after: Date, now: Date): Date | undefined {
   const dueWithin = (from: number): Date | undefined => {

@@ -1,4 +1,4 @@
-/** Which snapshots are kept, for which reasons, and which have expired. Pure: the clock is an argument. */
+/** Which snapshots are kept, for which reasons, and which have expired. */
 
 import { DAY_MS } from '../../base/time-units.ts';
 import { isAhead } from './ahead.ts';
@@ -7,7 +7,10 @@ import type { Zone } from './zone.ts';
 
 export interface Kept {
   readonly name: string;
-  /** `succeeded`: good. `spoilt`: it was good, but is bad or absent now. `ended`: failed or rejected. `active`: not ended yet. */
+  /**
+   * `succeeded`: good. `spoilt`: it was good, but is bad or absent now. `ended`: failed or rejected. `active`: not
+   * ended yet.
+   */
   readonly outcome: 'succeeded' | 'spoilt' | 'ended' | 'active';
   /** Why no restore chooses its archive. It is still good if a copy restores, but no moment builds on it. */
   readonly absence?: 'missing' | 'cold' | 'outvoted' | undefined;
@@ -16,8 +19,8 @@ export interface Kept {
   /** When it was complete or, if it is not, created. Snapshots are in the order of this time. */
   readonly at: Date;
   /**
-   * When it was due: the day and the year that it stands for, however late it was taken. Absent if it was not scheduled: then
-   * `at` counts.
+   * When it was due: the day and the year that it stands for, however late it was taken. Absent if it was not
+   * scheduled: then `at` counts.
    */
   readonly due?: Date | undefined;
   /** Whether its deletion has begun: it no longer counts, and need not be deleted again. */
@@ -31,9 +34,14 @@ export interface Kept {
   readonly keys?: number | undefined;
   /** Whether a proof found everything in it that should be. */
   readonly proven?: boolean | undefined;
-  /** Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap. */
+  /**
+   * Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap.
+   */
   readonly isBase?: boolean | undefined;
-  /** Whether it was taken only to make restores shorter, or to judge a fall in the number of keys. The others are judged as if it did not exist. */
+  /**
+   * Whether it was taken only to make restores shorter, or to judge a fall in the number of keys. The others are judged
+   * as if it did not exist.
+   */
   readonly isInterim?: boolean | undefined;
   /** Whether most keys were gone in the next snapshot. Only the limits delete it. */
   readonly isHeld?: boolean | undefined;
@@ -51,7 +59,9 @@ export interface Retention {
   readonly last: number;
   /** How many failed or rejected ones to keep for people to look at. */
   readonly failed: number;
-  /** For how many hours, days and so on the newest good snapshot of each is kept, by the clocks and calendars of a zone. */
+  /**
+   * For how many hours, days and so on the newest good snapshot of each is kept, by the clocks and calendars of a zone.
+   */
   readonly periods?: ({ readonly zone: Zone } & { readonly [Rule in PeriodRule]?: number | undefined }) | undefined;
   /** All good snapshots that are younger than this are kept. */
   readonly youngerThanDays?: number | undefined;
@@ -77,11 +87,12 @@ export function ageless(retention: Retention): Retention {
 }
 
 /**
- * Why a snapshot stays. `last`, `hourly` to `yearly`, and `maxAgeDays`: this field keeps it. `moments`: archived changes build on it.
- * `interim`: it is one of the newest interim snapshots. `held`: see `isHeld`. `proven`: it is the last proven one. `earlier`:
- * it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted. `undated`: a clock
- * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
- * ended. `missing`: it shows a loss. `cold`: the rules would keep it if it could be read.
+ * Why a snapshot stays. `last`, `hourly` to `yearly`, and `maxAgeDays`: this field keeps it. `moments`: archived
+ * changes build on it.
+ * `interim`: it is one of the newest interim snapshots. `held`: see `isHeld`. `proven`: it is the last proven one.
+ * `earlier`: it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted.
+ * `undated`: a clock that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look
+ * at. `running`: it has not ended. `missing`: it shows a loss. `cold`: the rules would keep it if it could be read.
  */
 type Reason =
   | 'last'
@@ -101,17 +112,20 @@ type Reason =
   | 'outvoted'
   | 'running';
 
-/** The reasons of each snapshot, newest first. A snapshot without a reason is deleted. Those whose deletion has begun are left out. */
+/**
+ * The reasons of each snapshot, newest first. A snapshot without a reason is deleted. Those whose deletion has begun
+ * are left out.
+ */
 export type Judged<T extends Kept> = ReadonlyMap<T, readonly Reason[]>;
 
 /**
- * Judges the snapshots that one policy has of one cluster, in one store. `coming`: when further good ones will have been
- * taken by `now`. These count as the others do.
+ * Judges the snapshots that one policy has of one cluster, in one store. `coming`: when further good ones will have
+ * been taken by `now`. These count as the others do.
  *
- * Some snapshots always have a reason: the last good one, the last proven one, those that are in use or locked, and those
- * that run. Failed snapshots never take the place of a good one. Nor do spoilt ones; but they stay as long as they would as
- * good ones, since a proof that errs must not cost an archive. An absent archive costs no other snapshot its place.
- * Nor does one that lacks its encryption key, and that stays as long as it would with the key.
+ * Some snapshots always have a reason: the last good one, the last proven one, those that are in use or locked, and
+ * those that run. Failed snapshots never take the place of a good one. Nor do spoilt ones; but they stay as long as
+ * they would as good ones, since a proof that errs must not cost an archive. An absent archive costs no other snapshot
+ * its place. Nor does one that lacks its encryption key, and that stays as long as it would with the key.
  */
 export function judge<T extends Kept>(
   snapshots: readonly T[],
@@ -123,7 +137,9 @@ export function judge<T extends Kept>(
   const opening = snapshots.filter(({ lacksKey }) => !lacksKey);
   if (opening.length === snapshots.length) return withKeys;
   const alone = judgeWithAbsent(opening, retention, now, coming);
-  return new Map([...withKeys].map(([one, reasons]) => [one, [...new Set([...reasons, ...(alone.get(one) ?? [])])]]));
+  return new Map(
+    [...withKeys].map(([snapshot, reasons]) => [snapshot, [...new Set([...reasons, ...(alone.get(snapshot) ?? [])])]]),
+  );
 }
 
 function judgeWithAbsent<T extends Kept>(
@@ -135,20 +151,26 @@ function judgeWithAbsent<T extends Kept>(
   const judged = judgeAsFound(snapshots, retention, now, coming);
   if (snapshots.every(({ absence }) => absence === undefined)) return judged;
   const twins = new Map(
-    snapshots.map((one): [T, Kept] => [one, one.absence ? { ...one, outcome: 'succeeded', absence: undefined } : one]),
+    snapshots.map((snapshot): [T, Kept] => [
+      snapshot,
+      snapshot.absence ? { ...snapshot, outcome: 'succeeded', absence: undefined } : snapshot,
+    ]),
   );
   const asPresent = judgeAsFound([...twins.values()], retention, now, coming);
   let overdue = 0;
-  const amend = (one: T, reasons: readonly Reason[]): readonly Reason[] => {
-    const found = [...new Set([...reasons, ...asPresent.get(twins.get(one)!)!])];
-    if (one.absence === undefined) return found;
-    if (found.length === 0) return one.absence === 'missing' && ++overdue <= MAX_MISSING ? ['missing'] : [];
-    return one.outcome === 'succeeded' ? found : [one.absence];
+  const amend = (snapshot: T, reasons: readonly Reason[]): readonly Reason[] => {
+    const found = [...new Set([...reasons, ...asPresent.get(twins.get(snapshot)!)!])];
+    if (snapshot.absence === undefined) return found;
+    if (found.length === 0) return snapshot.absence === 'missing' && ++overdue <= MAX_MISSING ? ['missing'] : [];
+    return snapshot.outcome === 'succeeded' ? found : [snapshot.absence];
   };
-  return new Map([...judged].map(([one, reasons]) => [one, amend(one, reasons)]));
+  return new Map([...judged].map(([snapshot, reasons]) => [snapshot, amend(snapshot, reasons)]));
 }
 
-/** How many records of missing archives outlive the rules. A lifecycle rule would otherwise add one with each snapshot, for ever. */
+/**
+ * How many records of missing archives outlive the rules. A lifecycle rule would otherwise add one with each snapshot,
+ * for ever.
+ */
 export const MAX_MISSING = 100;
 
 function judgeAsFound<T extends Kept>(
@@ -159,7 +181,7 @@ function judgeAsFound<T extends Kept>(
 ): Judged<T> {
   const standing = snapshots.filter(({ deleting }) => !deleting).sort(newestFirst);
   const isUndated = ({ at }: Kept) => isAhead(at, now);
-  const dated = standing.filter((one) => !isUndated(one));
+  const dated = standing.filter((snapshot) => !isUndated(snapshot));
   const good = dated.filter(({ outcome }) => outcome === 'succeeded');
   const whole = dated.filter(({ outcome }) => outcome === 'succeeded' || outcome === 'spoilt');
   const ended = dated.filter(({ outcome }) => outcome === 'ended');
@@ -172,19 +194,19 @@ function judgeAsFound<T extends Kept>(
   const asGood = whole.length === good.length ? ruled : reasonsOf([...places, ...whole], guarded, retention, now);
   const failed = new Set<Kept>(ended.slice(0, wholeNumber(retention.failed)));
 
-  const judgement = (one: T): readonly Reason[] => {
-    const reasons: Reason[] = [...(ruled.get(one) ?? []), ...(guarded.get(one) ?? [])];
-    if (failed.has(one) || (one.outcome === 'spoilt' && asGood.has(one))) reasons.push('failed');
-    if (one.outcome === 'active') reasons.push('running');
-    if (isUndated(one)) reasons.push('undated');
+  const judgement = (snapshot: T): readonly Reason[] => {
+    const reasons: Reason[] = [...(ruled.get(snapshot) ?? []), ...(guarded.get(snapshot) ?? [])];
+    if (failed.has(snapshot) || (snapshot.outcome === 'spoilt' && asGood.has(snapshot))) reasons.push('failed');
+    if (snapshot.outcome === 'active') reasons.push('running');
+    if (isUndated(snapshot)) reasons.push('undated');
     return reasons;
   };
-  return new Map(standing.map((one) => [one, judgement(one)]));
+  return new Map(standing.map((snapshot) => [snapshot, judgement(snapshot)]));
 }
 
 /** The snapshots to delete: those without a reason, oldest first. */
 export function goesOf<T extends Kept>(judged: Judged<T>): readonly T[] {
-  return [...judged].flatMap(([one, reasons]) => (reasons.length === 0 ? [one] : [])).reverse();
+  return [...judged].flatMap(([snapshot, reasons]) => (reasons.length === 0 ? [snapshot] : [])).reverse();
 }
 
 function newestFirst(a: Kept, b: Kept): number {
@@ -199,15 +221,15 @@ function wholeNumber(count: number | undefined): number {
 function guardsOf(newestFirst: readonly Kept[], { last }: Retention, now: Date): ReadonlyMap<Kept, readonly Reason[]> {
   const good = newestFirst.filter(({ outcome }) => outcome === 'succeeded');
   const lists = [good, good.filter(({ isInterim }) => !isInterim)];
-  const proven = lists.map((list) => list.find((one) => one.proven === true));
+  const proven = lists.map((list) => list.find((snapshot) => snapshot.proven === true));
   const earlier = new Set(lists.flatMap((list) => [...lastOfEarlier(list, last)]));
-  const guards = newestFirst.map((one): [Kept, Reason[]] => [
-    one,
+  const guards = newestFirst.map((snapshot): [Kept, Reason[]] => [
+    snapshot,
     [
-      ...(proven.includes(one) ? (['proven'] as const) : []),
-      ...(earlier.has(one) ? (['earlier'] as const) : []),
-      ...(one.inUse ? (['in-use'] as const) : []),
-      ...(one.lockedUntil && one.lockedUntil > now ? (['locked'] as const) : []),
+      ...(proven.includes(snapshot) ? (['proven'] as const) : []),
+      ...(earlier.has(snapshot) ? (['earlier'] as const) : []),
+      ...(snapshot.inUse ? (['in-use'] as const) : []),
+      ...(snapshot.lockedUntil && snapshot.lockedUntil > now ? (['locked'] as const) : []),
     ],
   ]);
   return new Map(guards.filter(([, reasons]) => reasons.length > 0));
@@ -219,7 +241,10 @@ const isPresent = ({ absence }: Kept): boolean => absence === undefined;
 
 const isOlder = ({ at }: Kept, days: number, now: Date): boolean => now.getTime() - at.getTime() >= days * DAY_MS;
 
-/** The reasons that rules and limits give to good snapshots, newest first. Snapshots that have to be deleted are left out. */
+/**
+ * The reasons that rules and limits give to good snapshots, newest first. Snapshots that have to be deleted are left
+ * out.
+ */
 function reasonsOf(
   all: readonly Kept[],
   guarded: ReadonlyMap<Kept, unknown>,
@@ -231,15 +256,15 @@ function reasonsOf(
   const reasons = applyRules(good, retention, now);
 
   const [newest] = good;
-  for (const one of good) if (one !== newest && isOlder(one, maxAgeDays, now)) reasons.delete(one);
+  for (const snapshot of good) if (snapshot !== newest && isOlder(snapshot, maxAgeDays, now)) reasons.delete(snapshot);
 
-  const kept = good.filter((one) => reasons.has(one) || guarded.has(one));
+  const kept = good.filter((snapshot) => reasons.has(snapshot) || guarded.has(snapshot));
   let total = kept.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
-  for (const one of kept.toReversed()) {
+  for (const snapshot of kept.toReversed()) {
     if (total <= maxTotalBytes) break;
-    if (one === newest || guarded.has(one)) continue;
-    reasons.delete(one);
-    total -= one.sizeBytes ?? 0;
+    if (snapshot === newest || guarded.has(snapshot)) continue;
+    reasons.delete(snapshot);
+    total -= snapshot.sizeBytes ?? 0;
   }
   return new Map([...reasons, ...keepInterim(all, maxTotalBytes - total, retention, now)]);
 }
@@ -247,12 +272,13 @@ function reasonsOf(
 function applyRules(good: readonly Kept[], retention: Retention, now: Date): Map<Kept, Reason[]> {
   const { last, youngerThanDays } = retention;
   const reasons = new Map<Kept, Reason[]>();
-  const keep = (one: Kept, why: Reason) => reasons.set(one, [...(reasons.get(one) ?? []), why]);
-  for (const one of good.slice(0, Math.max(1, wholeNumber(last)))) keep(one, 'last');
-  for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
-  for (const one of good) if (youngerThanDays && !isOlder(one, youngerThanDays, now)) keep(one, 'maxAgeDays');
-  for (const one of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(one, 'moments');
-  for (const one of good.filter(({ isHeld }) => isHeld)) keep(one, 'held');
+  const keep = (snapshot: Kept, why: Reason) => reasons.set(snapshot, [...(reasons.get(snapshot) ?? []), why]);
+  for (const snapshot of good.slice(0, Math.max(1, wholeNumber(last)))) keep(snapshot, 'last');
+  for (const rule of periodRules) for (const snapshot of newestOfPeriods(good, rule, retention)) keep(snapshot, rule);
+  for (const snapshot of good)
+    if (youngerThanDays && !isOlder(snapshot, youngerThanDays, now)) keep(snapshot, 'maxAgeDays');
+  for (const snapshot of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(snapshot, 'moments');
+  for (const snapshot of good.filter(({ isHeld }) => isHeld)) keep(snapshot, 'held');
   return reasons;
 }
 
@@ -263,15 +289,19 @@ function keepInterim(all: readonly Kept[], spaceBytes: number, retention: Retent
   const present = all.filter(isPresent);
   const firstBases = listFirstBases(present, retention, start);
   const cuts = listPossibleCuts(present, retention, now);
-  const isBase = (one: Kept) =>
-    cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && one.at.getTime() > start - DAY_MS);
+  const isBase = (snapshot: Kept) =>
+    cuts.includes(snapshot) ||
+    ((snapshot.isBase === true || firstBases.includes(snapshot)) && snapshot.at.getTime() > start - DAY_MS);
   const reasons = new Map<Kept, Reason[]>();
   let leftBytes = spaceBytes;
-  for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
-    const { at, sizeBytes = 0 } = one;
-    const isWanted = isBase(one) || one.isHeld || one.showsDrop || (place < MAX_INTERIM && at.getTime() > start);
-    if (one !== all[0] && (!isWanted || isOlder(one, maxAgeDays, now) || sizeBytes > leftBytes)) continue;
-    reasons.set(one, [one.isHeld ? 'held' : isBase(one) && momentDays !== undefined ? 'moments' : 'interim']);
+  for (const [place, snapshot] of all.filter(({ isInterim }) => isInterim).entries()) {
+    const { at, sizeBytes = 0 } = snapshot;
+    const isWanted =
+      isBase(snapshot) || snapshot.isHeld || snapshot.showsDrop || (place < MAX_INTERIM && at.getTime() > start);
+    if (snapshot !== all[0] && (!isWanted || isOlder(snapshot, maxAgeDays, now) || sizeBytes > leftBytes)) continue;
+    reasons.set(snapshot, [
+      snapshot.isHeld ? 'held' : isBase(snapshot) && momentDays !== undefined ? 'moments' : 'interim',
+    ]);
     leftBytes -= sizeBytes;
   }
   return reasons;
@@ -287,8 +317,8 @@ function listPossibleCuts(present: readonly Kept[], { momentDays }: Retention, n
 }
 
 /**
- * The oldest moments build on the newest snapshot before the window. Within the window, the newest of each day keeps restores short. Bases
- * stay for a day longer, as the changes do.
+ * The oldest moments build on the newest snapshot before the window. Within the window, the newest of each day keeps
+ * restores short. Bases stay for a day longer, as the changes do.
  */
 function listBasesOfMoments(good: readonly Kept[], retention: Retention, now: Date): readonly Kept[] {
   const { momentDays } = retention;
@@ -298,26 +328,33 @@ function listBasesOfMoments(good: readonly Kept[], retention: Retention, now: Da
   const before = good.find(({ at }) => at.getTime() <= start);
   const firstBases = listFirstBases(good, retention, start);
   const days = new Set<string>();
-  return good.filter((one) => {
-    const at = one.at.getTime();
-    const day = `${Math.floor(at / DAY_MS)} ${one.of}`;
+  return good.filter((snapshot) => {
+    const at = snapshot.at.getTime();
+    const day = `${Math.floor(at / DAY_MS)} ${snapshot.of}`;
     const isNewestOfDay = at > start && !days.has(day);
     days.add(day);
     return (
-      one === before || isNewestOfDay || ((one.isBase === true || firstBases.includes(one)) && at > start - DAY_MS)
+      snapshot === before ||
+      isNewestOfDay ||
+      ((snapshot.isBase === true || firstBases.includes(snapshot)) && at > start - DAY_MS)
     );
   });
 }
 
-/** The first snapshot after each gap. And the oldest of each history within the window, since the base before it may be lost. */
+/**
+ * The first snapshot after each gap. And the oldest of each history within the window, since the base before it may be
+ * lost.
+ */
 function listFirstBases(
   good: readonly Kept[],
   { gapEnds = [] }: Retention,
   start: number,
 ): readonly (Kept | undefined)[] {
-  const oldest = new Map(good.map((one) => [one.of, one]));
+  const oldest = new Map(good.map((snapshot) => [snapshot.of, snapshot]));
   return [
-    ...gapEnds.map(({ of, revision }) => good.findLast((one) => one.of === of && (one.revision ?? 0) >= revision)),
+    ...gapEnds.map(({ of, revision }) =>
+      good.findLast((snapshot) => snapshot.of === of && (snapshot.revision ?? 0) >= revision),
+    ),
     ...[...oldest.values()].filter(({ of, at }) => of !== undefined && at.getTime() > start),
   ];
 }
@@ -327,39 +364,42 @@ function newestOfPeriods(good: readonly Kept[], rule: PeriodRule, { periods }: R
   const max = wholeNumber(periods?.[rule]);
   if (periods === undefined || max === 0) return [];
   const newest = new Map<number, Kept>();
-  for (const one of good) {
-    const period = identifyPeriod(rule, one.due ?? one.at, periods.zone);
-    if (!newest.has(period)) newest.set(period, one);
+  for (const snapshot of good) {
+    const period = identifyPeriod(rule, snapshot.due ?? snapshot.at, periods.zone);
+    if (!newest.has(period)) newest.set(period, snapshot);
   }
   return [...newest]
     .sort(([a], [b]) => b - a)
     .slice(0, max)
-    .map(([, one]) => one);
+    .map(([, snapshot]) => snapshot);
 }
 
 /** How many lost histories keep their last snapshot, also if `last` is lower. */
 const MIN_LOST_HISTORIES = 7;
 
 /**
- * The last good snapshot of each earlier history of this name, up to `max`. If a lost cluster is created again, empty, its
- * snapshots would otherwise push out all those of the old one, run by run. Neither do further empty or restored clusters.
+ * The last good snapshot of each earlier history of this name, up to `max`. If a lost cluster is created again, empty,
+ * its snapshots would otherwise push out all those of the old one, run by run. Neither do further empty or restored
+ * clusters.
  */
 function lastOfEarlier(good: readonly Kept[], max: number): ReadonlySet<Kept> {
   const [ends, lost]: [Kept[], Kept[]] = [[], []];
   const next = new Map<string, Kept>();
-  for (const [at, one] of good.entries()) {
-    if (one.of === undefined) continue;
+  for (const [at, snapshot] of good.entries()) {
+    if (snapshot.of === undefined) continue;
     // An etcd can begin again under its ID.
-    const isEnd = !next.has(one.of) || (next.get(one.of)!.revision ?? Number.POSITIVE_INFINITY) < (one.revision ?? 0);
-    next.set(one.of, one);
+    const isEnd =
+      !next.has(snapshot.of) ||
+      (next.get(snapshot.of)!.revision ?? Number.POSITIVE_INFINITY) < (snapshot.revision ?? 0);
+    next.set(snapshot.of, snapshot);
     if (!isEnd) continue;
-    ends.push(one);
-    const isContinued = (good[at - 1]?.raises ?? 0) > (one.raises ?? 0);
+    ends.push(snapshot);
+    const isContinued = (good[at - 1]?.raises ?? 0) > (snapshot.raises ?? 0);
     // Archived changes may build on an empty snapshot.
-    if (at > 0 && !isContinued && (one.keys || one.isBase)) lost.push(one);
+    if (at > 0 && !isContinued && (snapshot.keys || snapshot.isBase)) lost.push(snapshot);
   }
-  // The newest snapshot is of the present cluster, whose snapshots the rules keep. If it does not name its cluster, that may
-  // be the last one known here, or a later one.
+  // The newest snapshot is of the present cluster, whose snapshots the rules keep. If it does not name its cluster,
+  // that may be the last one known here, or a later one.
   const isKnown = good[0]?.of !== undefined;
   const withKeysFirst = [...lost.filter(({ keys }) => keys), ...lost.filter(({ keys }) => !keys)];
   return new Set([

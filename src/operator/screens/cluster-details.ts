@@ -1,4 +1,4 @@
-/** All that people are shown of one cluster. Pure. */
+/** All that people are shown of one cluster. */
 
 import {
   type AnyCluster,
@@ -64,7 +64,9 @@ export interface Surroundings extends Related {
 
 const MAX_RESTORES = 3;
 
-/** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
+/**
+ * The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts.
+ */
 export function clusterLine(
   cluster: AnyCluster,
   runs: readonly Run[],
@@ -99,7 +101,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
   const snapshots = markLost(cluster, taken, snapshotRows(taken));
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
-  const archiving = own.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
+  const archiving = own.filter((policy): policy is RaftSnapshotPolicy => policy.kind === 'RaftSnapshotPolicy');
   const health = judgeCluster(cluster, around, now);
   const changes = chooseChanges(archiving, now, {
     cluster,
@@ -159,7 +161,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       .map((run) => runRow(run, now))
       .map((row) => ({
         ...row,
-        message: findings.find((one) => one.id === 'RunOpen' && isAbout(one, row))?.message ?? row.message,
+        message: findings.find((finding) => finding.id === 'RunOpen' && isAbout(finding, row))?.message ?? row.message,
       })),
     restores: runs
       .filter((run) => run.kind === 'RaftRestore' && outcomeOf(run) !== 'Running')
@@ -217,7 +219,7 @@ function findRestoreTest(
     snapshots.length === 0
       ? testing.map(({ status }) => status?.verification?.lastTime)
       : snapshots
-          .filter((one) => !lacksKey(one))
+          .filter((snapshot) => !lacksKey(snapshot))
           .map(({ status }) => (status?.verification?.mode === 'Restore' ? status.verification.time : undefined));
   const lastPassed = passed.filter(Boolean).sort().at(-1);
   if (lastPassed === undefined && testing.length === 0) return undefined;
@@ -226,7 +228,7 @@ function findRestoreTest(
     lastPassed,
     seconds: snapshots
       .map(({ status }) => status?.verification)
-      .find((one) => one?.mode === 'Restore' && one.time === lastPassed)?.restoreSeconds,
+      .find((verification) => verification?.mode === 'Restore' && verification.time === lastPassed)?.restoreSeconds,
     next: testing.flatMap(({ status }) => status?.verification?.nextScheduleTime ?? []).sort()[0],
     every: byCount && (byCount.spec.verification?.every ?? 1),
   };

@@ -1,4 +1,4 @@
-/** A cluster's events for the web UI, whether the operator or the plugin has listed them. Pure. */
+/** A cluster's events for the web UI, whether the operator or the plugin has listed them. */
 import { raftCluster } from '../../api/kinds.ts';
 import type { Event } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';

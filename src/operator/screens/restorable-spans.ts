@@ -1,4 +1,4 @@
-/** The periods in which a restore to a time finds archived changes. A period in doubt is left out. Pure. */
+/** The periods in which a restore to a time finds archived changes. A period in doubt is left out. */
 import { MAX_GAPS } from '../../api/changes.ts';
 import { findLastMoment } from '../health/changes-words.ts';
 import type { ChangesRow, TimeSpan } from '../health/shown.ts';

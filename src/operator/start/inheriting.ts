@@ -1,6 +1,6 @@
 /**
- * Gives `spec.inheritedMetadata` to the objects that the operator creates, and keeps it up to date on them. An object that the operator applies
- * has it in its manifest instead, and so do the templates of pods and claims.
+ * Gives `spec.inheritedMetadata` to the objects that the operator creates, and keeps it up to date on them. An object
+ * that the operator applies has it in its manifest instead, and so do the templates of pods and claims.
  */
 import {
   raftCluster,
@@ -47,7 +47,8 @@ function inherit<T extends KubeObject>(views: Views, object: T): T['metadata'] {
   const { own, clusterName, storeName } = readAncestry(job ?? object);
   const cluster = clusterName === undefined ? undefined : anyCluster(views, keyBeside(object, clusterName));
   const store = storeName === undefined ? undefined : views.stores.get(keyBeside(object, storeName));
-  // A deleted cluster or store takes nothing back: its claims and snapshots must still pass an admission rule. A Job may have more ancestors.
+  // A deleted cluster or store takes nothing back: its claims and snapshots must still pass an admission rule. A Job
+  // may have more ancestors.
   const isUnsure = (clusterName && !cluster) || (storeName && !store) || (job ?? object).kind === jobs.kind;
   const kept = isUnsure ? { inheritedMetadata: readInherited(object.metadata) } : undefined;
   const inherited = mergeInherited(kept, own, cluster?.spec, store?.spec);

@@ -15,8 +15,8 @@ import type { PodSettings } from '../resources/pods/restricted.ts';
 export const DEFAULT_LEASE = 'raftsman-operator';
 
 /**
- * A release that does not start takes one member from each of this many clusters before a person notices, and all of them go on serving. A
- * good release has reached a hundred clusters within half an hour.
+ * A release that does not start takes one member from each of this many clusters before a person notices, and all of
+ * them go on serving. A good release has reached a hundred clusters within half an hour.
  */
 export const CLUSTERS_AT_ONCE = 3;
 
@@ -251,8 +251,8 @@ function oneOf<const Words extends readonly string[]>(name: string, value: strin
 }
 
 /**
- * The domain of Kubernetes' DNS. It is cluster.local nearly everywhere, and the API server does not tell it. The kubelet gives pods a search
- * path with it: `<namespace>.svc.<domain> svc.<domain> <domain>`.
+ * The domain of Kubernetes' DNS. It is cluster.local nearly everywhere, and the API server does not tell it. The
+ * kubelet gives pods a search path with it: `<namespace>.svc.<domain> svc.<domain> <domain>`.
  */
 export function domainFrom(resolvConf: string): string | undefined {
   const lines = resolvConf.split('\n').filter((line) => /^\s*search\s/.test(line));

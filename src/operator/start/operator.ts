@@ -87,7 +87,10 @@ export interface OperatorOptions {
   readonly clustersAtOnce?: number;
   /** How long clusters that cannot write during an update let others begin first; for tests. */
   readonly settleMs?: number;
-  /** The Lease by which the pods of this installation agree on a leader. Without it this process acts, even if others do as well. */
+  /**
+   * The Lease by which the pods of this installation agree on a leader. Without it this process acts, even if others do
+   * as well.
+   */
   readonly leader?: LeaderOptions;
   /** How installations wait for each other; for tests. */
   readonly patience?: LeaseTimings;
@@ -240,7 +243,8 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   const clusters = clusterController(deps);
   const certificates = tlsController(deps, (key) => {
     for (const controller of [CLUSTER_CONTROLLER, USERS_CONTROLLER]) manager.enqueue(controller, key);
-    for (const one of views.clients.cache.byIndex('cluster', key)) manager.enqueue(CLIENT_CONTROLLER, keyOf(one));
+    for (const raftClient of views.clients.cache.byIndex('cluster', key))
+      manager.enqueue(CLIENT_CONTROLLER, keyOf(raftClient));
   });
   const stores = storeController(deps, { secrets: options.storeSecrets });
   const revisions = openRevisionMemory(deps);
@@ -303,7 +307,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       try {
         await Promise.all([manager.start(signal).finally(() => ended.abort()), page?.keepSamples(ended.signal)]);
       } finally {
-        for (const one of [
+        for (const closable of [
           clusters,
           deps.external,
           certificates,
@@ -315,7 +319,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
           comparisons,
           changes,
         ])
-          one.close();
+          closable.close();
         for (const engine of engines.values()) engine.close();
         await events.flush();
       }
@@ -326,7 +330,10 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
 /** On every Lease of an operator, so that other operators recognize it. */
 const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/version': version.replace(/[^\w.-]/g, '_') };
 
-/** The size of the heap with some hundred clusters. It may be collected at once: an operator can well pause for a tenth of a second. */
+/**
+ * The size of the heap with some hundred clusters. It may be collected at once: an operator can well pause for a tenth
+ * of a second.
+ */
 const largestHeapBytes = 64 << 20;
 /** The operator asks all members at the same moment. For a thousand of them, that is a quarter of a second of work. */
 const lookEveryMs = 10_000;
@@ -404,8 +411,8 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
 const MAX_BYTES = 4096;
 
 /**
- * The body of one GET to a pod. Users may have created the pod, so its answer is not trusted: it has to be small, direct and soon. Rejects as
- * soon as the answer exceeds `maxBytes` or redirects, or when `signal` aborts.
+ * The body of one GET to a pod. Users may have created the pod, so its answer is not trusted: it has to be small,
+ * direct and soon. Rejects as soon as the answer exceeds `maxBytes` or redirects, or when `signal` aborts.
  */
 export async function readAnswer(url: string, signal: AbortSignal, maxBytes = MAX_BYTES): Promise<string> {
   const { status, text } = await plainGet(new URL(url), { signal, maxBytes }).catch((error: unknown) => {

@@ -16,7 +16,10 @@ const reviews: ResourceType<Review> = {
 };
 const TIMEOUT_MS = 10_000;
 
-/** The UID of its ServiceAccount. Undefined for any other user, who may have the same UID in several Kubernetes clusters. Never rejects. */
+/**
+ * The UID of its ServiceAccount. Undefined for any other user, who may have the same UID in several Kubernetes
+ * clusters. Never rejects.
+ */
 export async function readAccountUid(client: KubeClient, log: Log): Promise<string | undefined> {
   const review = { apiVersion: `${reviews.group}/${reviews.version}`, kind: reviews.kind, metadata: { name: '' } };
   try {

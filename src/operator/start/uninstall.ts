@@ -1,6 +1,6 @@
 /**
- * `raftsman uninstall`: the chart runs it before an operator is removed. No operator deletes archives afterwards, so no object may wait for
- * that any more. And another operator can take over without waiting for Leases to expire.
+ * `raftsman uninstall`: the chart runs it before an operator is removed. No operator deletes archives afterwards, so no
+ * object may wait for that any more. And another operator can take over without waiting for Leases to expire.
  */
 
 import { raftSnapshot } from '../../api/kinds.ts';
@@ -32,8 +32,9 @@ const DEADLINE_MS = 60_000;
 /** The holder that is written into the Lease of the operator's pods: none of them leads any more. */
 const HOLDER = 'uninstall';
 /**
- * How long pods of the operator that still run stand by. They do so even once the Lease is deleted, because they have seen it. If the
- * uninstallation was broken off, one of them goes on after that. Pods of a new installation have not seen the Lease.
+ * How long pods of the operator that still run stand by. They do so even once the Lease is deleted, because they have
+ * seen it. If the uninstallation was broken off, one of them goes on after that. Pods of a new installation have not
+ * seen the Lease.
  */
 const STAND_BY_SECONDS = 60;
 /** After this long a leader that lost its Lease no longer writes. */
@@ -57,10 +58,14 @@ export interface UninstallOptions {
   readonly leaderMs?: number;
 }
 
-/** Stops the operator, releases its snapshots, gives back its namespaces, and deletes its Leases. Returns how many snapshots were held. */
+/**
+ * Stops the operator, releases its snapshots, gives back its namespaces, and deletes its Leases. Returns how many
+ * snapshots were held.
+ */
 export async function letGo(options: UninstallOptions): Promise<number> {
   const { client, log, lease, operator, clock = systemClock, signal, leaderMs = LEADER_MS } = options;
-  // An operator that still runs would add the finalizer again. So the pod that leads loses the Lease, and no other pod gets it.
+  // An operator that still runs would add the finalizer again. So the pod that leads loses the Lease, and no other pod
+  // gets it.
   const led = await edit(client, lease, {
     holderIdentity: HOLDER,
     leaseDurationSeconds: STAND_BY_SECONDS,
@@ -79,8 +84,9 @@ export async function letGo(options: UninstallOptions): Promise<number> {
 }
 
 /**
- * Removes Raftsman's finalizer from all snapshots, of one namespace or of all. Resolves to the number that had it. Archives
- * stay where they are. Stop the operator first: while it runs, it adds the finalizer to snapshots that it begins.
+ * Removes Raftsman's finalizer from all snapshots, of one namespace or of all. Resolves to the number that had it.
+ * Archives stay where they are. Stop the operator first: while it runs, it adds the finalizer to snapshots that it
+ * begins.
  */
 export async function releaseAll(client: KubeClient, namespace?: string): Promise<number> {
   const remaining = await client

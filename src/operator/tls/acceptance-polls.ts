@@ -1,6 +1,7 @@
 /**
- * Asks members to prove that they have what the last step in a replacement of CAs gave them: they accept a certificate of the new CA, or
- * serve with one. This detects files that the kubelet has not updated yet, or that a process has not read.
+ * Asks members to prove that they have what the last step in a replacement of CAs gave them: they accept a certificate
+ * of the new CA, or serve with one. This detects files that the kubelet has not updated yet, or that a process has not
+ * read.
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -15,7 +16,9 @@ const TIMEOUT_MS = 2_500;
 const RETRY_MS = 5_000;
 
 export interface AcceptancePolls {
-  /** The members that have not accepted these credentials yet. Asks them from now on; without credentials it asks none. */
+  /**
+   * The members that have not accepted these credentials yet. Asks them from now on; without credentials it asks none.
+   */
   unproven(key: Key, cluster: Live<RaftCluster>, credentials: Credentials | undefined): readonly string[];
   forget(key: Key): void;
   close(): void;
@@ -51,7 +54,8 @@ export function acceptancePolls(deps: Dependencies, controller: string): Accepta
               try {
                 await engine.status(endpoint, { signal, timeoutMs: TIMEOUT_MS });
               } catch (error) {
-                // A member that answers that the operator has no rights has accepted its certificate, and shown its own.
+                // A member that answers that the operator has no rights has accepted its certificate, and shown its
+                // own.
                 const answered = error instanceof EngineError && error.code === 'ENGINE_FORBIDDEN';
                 if (!answered || error.reason === 'tls') throw error;
               }

@@ -1,6 +1,7 @@
 /**
- * The CAs of a cluster: how a Secret keeps them, and when one replaces the other. There are two, one for clients and servers and one for
- * peers, so that a client's certificate cannot pass for a member's. They are created and replaced together. Pure.
+ * The CAs of a cluster: how a Secret keeps them, and when one replaces the other. There are two, one for clients and
+ * servers and one for peers, so that a client's certificate cannot pass for a member's. They are created and replaced
+ * together.
  */
 import type { KeyObject } from 'node:crypto';
 import { timestamp } from '../../api/timestamp.ts';
@@ -28,8 +29,8 @@ export type AuthorityPairs = Readonly<Record<Realm, Pair>>;
 export type Authorities = Readonly<Record<Realm, Authority>>;
 
 /**
- * `current` signs. During a replacement there is one more: `next`, which is trusted already and does not sign yet, or `previous`, which is
- * still trusted and no longer signs.
+ * `current` signs. During a replacement there is one more: `next`, which is trusted already and does not sign yet, or
+ * `previous`, which is still trusted and no longer signs.
  */
 export interface AuthorityState {
   readonly current: Authorities;
@@ -62,11 +63,15 @@ export interface AuthorityPlan {
 /** The clocks of machines differ. */
 const SKEW_MS = 300_000;
 /**
- * How long a Secret may take to reach the files of every member, with time to spare: the kubelet updates a pod's volumes about once a
- * minute. The operator also asks members for proof, so the replacement does not rest on this alone.
+ * How long a Secret may take to reach the files of every member, with time to spare: the kubelet updates a pod's
+ * volumes about once a minute. The operator also asks members for proof, so the replacement does not rest on this
+ * alone.
  */
 export const SPREAD_MS = 120_000;
-/** This long before a CA ends the next one takes over, even if some members have not proven that they trust it: the others have by then. */
+/**
+ * This long before a CA ends the next one takes over, even if some members have not proven that they trust it: the
+ * others have by then.
+ */
 const LAST_HOUR_MS = 3_600_000;
 
 export function lifetimeOf(days: number, now: number, max = Number.POSITIVE_INFINITY): Lifetime {
@@ -146,7 +151,7 @@ export function after(
 
 /** The trusted CAs of a realm, as PEM. The one that signs comes first. */
 export function bundleOf({ current, next, previous }: AuthorityState, realm: Realm): string {
-  return [current, next, previous].flatMap((one) => (one ? one[realm].certificate : [])).join('');
+  return [current, next, previous].flatMap((generation) => (generation ? generation[realm].certificate : [])).join('');
 }
 
 const kinds = ['current', 'next', 'previous'] as const;
@@ -214,7 +219,10 @@ export function readAuthority(secret: Secret): AuthorityState {
   };
 }
 
-/** Throws unless the key can sign for this CA. No program would accept its certificates, and they would be issued again and again. */
+/**
+ * Throws unless the key can sign for this CA. No program would accept its certificates, and they would be issued again
+ * and again.
+ */
 function mustSign(certificate: string, key: string, certificateName: string, name: string): void {
   const [first] = certificatesOf(certificate);
   let parsed: KeyObject;

@@ -1,7 +1,7 @@
 /**
  * Takes members of etcd across a change of CA that another issuer has made in one step. They show a new certificate at
  * once, but trust a new CA only after a restart. So the operator keeps a copy of their certificates. During the change,
- * restarted members mount that copy, with both CAs. docs/internals/steps.md has the steps. Pure.
+ * restarted members mount that copy, with both CAs. docs/internals/steps.md has the steps.
  */
 import { carriedTrust, type Role } from '../resources/tls/certificates.ts';
 import { SPREAD_MS } from './authority.ts';
@@ -35,7 +35,7 @@ export function planCarry(
   now: Date,
 ): Carry {
   const done = { step: 'Kept', materials: given } as const;
-  const haveAll = (trust: string) => trusts.every((one) => one === trust);
+  const haveAll = (trust: string) => trusts.every((other) => other === trust);
   if (carry === undefined || haveAll(hashTrust(given))) return done;
   const { materials: kept } = carry;
   const areAccepted = ({ peer, operator }: Materials) =>

@@ -1,4 +1,4 @@
-/** The Certificates through which cert-manager fills the operator's Secrets. Pure. */
+/** The Certificates through which cert-manager fills the operator's Secrets. */
 import { isIP } from 'node:net';
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type Condition, findCondition } from '../../api/conditions.ts';
@@ -68,18 +68,20 @@ export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDom
 /** The roles whose certificates are not of the CA that has issued the newest one. */
 export function findOfOldCa(secrets: Readonly<Record<Role, Finding>>, now: Date): Role[] {
   const sound = roles.flatMap((role) => {
-    const one = secrets[role];
-    return one.kind === 'sound' ? [{ ...one, role, since: one.leaf.validFromDate.getTime() }] : [];
+    const finding = secrets[role];
+    return finding.kind === 'sound' ? [{ ...finding, role, since: finding.leaf.validFromDate.getTime() }] : [];
   });
   const [newest] = sound.toSorted((a, b) => b.since - a.since);
   // Self-signed certificates would never agree.
   if (newest === undefined || issued(newest.leaf, newest.leaf)) return [];
   return sound
-    .filter((one) => one.since < newest.since && !accepts(newest.material, one.material, now))
+    .filter((older) => older.since < newest.since && !accepts(newest.material, older.material, now))
     .map(({ role }) => role);
 }
 
-/** The patch of the status that orders a renewal, as `cmctl renew` does. Undefined while cert-manager is at it already. */
+/**
+ * The patch of the status that orders a renewal, as `cmctl renew` does. Undefined while cert-manager is at it already.
+ */
 export function renewalOf({ metadata, status }: Live<Certificate>, now: Date): Record<string, unknown> | undefined {
   const { conditions = [] } = status ?? {};
   if (findCondition(conditions, 'Issuing')) return undefined;

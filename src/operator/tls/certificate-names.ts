@@ -1,4 +1,4 @@
-/** The names and uses of certificates. Pure. */
+/** The names and uses of certificates. */
 import { isIPv6 } from 'node:net';
 import { OPERATOR_USER } from '../../engines/engine.ts';
 import { clusterNames } from '../resources/names.ts';
@@ -23,7 +23,10 @@ export interface MoreNames {
   readonly clusterDomain?: string | undefined;
 }
 
-/** The form that certificates use: without the brackets of a URL or the dot that ends a full name, and always spelled alike. */
+/**
+ * The form that certificates use: without the brackets of a URL or the dot that ends a full name, and always spelled
+ * alike.
+ */
 export function plainName(name: string): string {
   const plain = name.toLowerCase().replace(/^\[|\]$|\.$/g, '');
   return isIPv6(plain) ? new URL(`http://[${plain}]`).hostname.slice(1, -1) : plain;

@@ -1,4 +1,4 @@
-/** Checks the certificates in a Secret, and says what is wrong with them. Pure. */
+/** Checks the certificates in a Secret, and says what is wrong with them. */
 import type { X509Certificate } from 'node:crypto';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Secret } from '../../kube/kinds.ts';
@@ -34,7 +34,9 @@ export interface Fault {
 export interface Sound {
   readonly material: Material;
   readonly leaf: X509Certificate;
-  /** When the first certificate of the chain ends: the leaf, an intermediate one or the CA. In milliseconds since 1970. */
+  /**
+   * When the first certificate of the chain ends: the leaf, an intermediate one or the CA. In milliseconds since 1970.
+   */
   readonly until: number;
 }
 
@@ -128,7 +130,8 @@ export function inspect(
 
 function whyUntrusted(chain: readonly X509Certificate[], authorities: readonly X509Certificate[], now: Date): string {
   const stale = [...chain.slice(1), ...authorities].find(
-    (one) => !isValid(one, now) && chain.some((child) => child !== one && issued(one, child)),
+    (certificate) =>
+      !isValid(certificate, now) && chain.some((child) => child !== certificate && issued(certificate, child)),
   );
   if (!stale)
     return 'no CA in ca.crt has issued the certificate in tls.crt: put the CA that has into ca.crt, and intermediate certificates into tls.crt, after the certificate';
@@ -166,8 +169,9 @@ export function disagreement(
 }
 
 /**
- * Until when a leaf is trusted: until the first certificate of its chain ends. If several CAs have issued it, the chain that lasts longest
- * counts. `between`: intermediate certificates. In milliseconds since 1970; undefined if the leaf is not trusted now.
+ * Until when a leaf is trusted: until the first certificate of its chain ends. If several CAs have issued it, the chain
+ * that lasts longest counts. `between`: intermediate certificates. In milliseconds since 1970; undefined if the leaf is
+ * not trusted now.
  */
 export function trustedUntil(
   leaf: X509Certificate,
@@ -175,15 +179,15 @@ export function trustedUntil(
   authorities: readonly X509Certificate[],
   now: Date,
 ): number | undefined {
-  const left = between.filter((one) => isValid(one, now));
-  const trusted = authorities.filter((one) => isValid(one, now));
+  const left = between.filter((certificate) => isValid(certificate, now));
+  const trusted = authorities.filter((certificate) => isValid(certificate, now));
   const ends: number[] = [];
   let until = Number.POSITIVE_INFINITY;
   for (let at: X509Certificate | undefined = isValid(leaf, now) ? leaf : undefined; at !== undefined; ) {
     const child: X509Certificate = at;
     until = Math.min(until, child.validToDate.getTime());
     for (const ca of trusted) if (issued(ca, child)) ends.push(Math.min(until, ca.validToDate.getTime()));
-    const next = left.findIndex((one) => issued(one, child));
+    const next = left.findIndex((certificate) => issued(certificate, child));
     at = next < 0 ? undefined : left.splice(next, 1)[0];
   }
   return ends.length === 0 ? undefined : Math.max(...ends);
@@ -194,8 +198,8 @@ function isValid({ validFromDate, validToDate }: X509Certificate, now: Date): bo
 }
 
 /**
- * A certificate with less time left than this should have been renewed already: 7 days, a tenth of its life, or half of the time in which
- * it is to be renewed, whichever is shortest.
+ * A certificate with less time left than this should have been renewed already: 7 days, a tenth of its life, or half of
+ * the time in which it is to be renewed, whichever is shortest.
  */
 const SOON_MS = 7 * 86_400_000;
 

@@ -34,12 +34,18 @@ import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certifi
 import { FIRST_START, findOtherNamespace, markFirstStart, planSeeding, type Seeding, takesSeed } from './seed-plan.ts';
 import type { Pair } from './x509.ts';
 
-/** Loaded when a certificate is to be issued: the libraries behind it take 2 MB, and an operator may run for months without that. */
+/**
+ * Loaded when a certificate is to be issued: the libraries behind it take 2 MB, and an operator may run for months
+ * without that.
+ */
 const x509 = () => import('./x509.ts');
 
 export type OwnSecrets = { readonly [S in keyof typeof secretNames]?: Live<Secret> };
 
-/** One round for a CA, one for its certificates, one to see that nothing is left. More mean that another client undoes the changes. */
+/**
+ * One round for a CA, one for its certificates, one to see that nothing is left. More mean that another client undoes
+ * the changes.
+ */
 const MAX_ROUNDS = 6;
 
 interface Issued {
@@ -50,7 +56,10 @@ interface Issued {
 }
 
 export interface Issuer {
-  /** Acts until nothing is left to do now. Returns the last plan, and the Secrets by which it was made. Changes nothing in a paused cluster. */
+  /**
+   * Acts until nothing is left to do now. Returns the last plan, and the Secrets by which it was made. Changes nothing
+   * in a paused cluster.
+   */
   issue(cluster: Live<RaftCluster>, now: Date, signal: AbortSignal): Promise<Issued>;
   forget(key: Key): void;
 }
@@ -67,7 +76,9 @@ export async function withData(
 
 export function issuer(deps: Dependencies, acceptance: AcceptancePolls): Issuer {
   const { views } = deps;
-  /** Certificates that the operator only uses to ask members for proof, and never stores, with the CA that issued them. */
+  /**
+   * Certificates that the operator only uses to ask members for proof, and never stores, with the CA that issued them.
+   */
   const probes = new Map<Key, { readonly ca: string; readonly pair: Pair }>();
 
   async function ownSecrets(cluster: Live<RaftCluster>, signal: AbortSignal): Promise<OwnSecrets> {
@@ -165,7 +176,10 @@ export function issuer(deps: Dependencies, acceptance: AcceptancePolls): Issuer 
     return seeding;
   }
 
-  /** The credentials by which members prove that they have what the last step gave them. Undefined while there is nothing to prove. */
+  /**
+   * The credentials by which members prove that they have what the last step gave them. Undefined while there is
+   * nothing to prove.
+   */
   async function toProve(cluster: Live<RaftCluster>, own: OwnSecrets, now: Date): Promise<Credentials | undefined> {
     const state = own.authority && readable(own.authority);
     if (!state) return undefined;
@@ -225,7 +239,8 @@ export function issuer(deps: Dependencies, acceptance: AcceptancePolls): Issuer 
   ): Promise<void> {
     const write = async ({ role, bundle, issue }: LeafWrite) =>
       writeSecret(deps, cluster, leafSecret(cluster, role, await issueOrKeep(issue, own[role]), bundle), own[role]);
-    // A new cluster waits for its Secrets, so all are written at once. Later they are written one by one, in the plan's order.
+    // A new cluster waits for its Secrets, so all are written at once. Later they are written one by one, in the plan's
+    // order.
     if (writes.every(({ role }) => own[role] === undefined)) await Promise.all(writes.map(write));
     else for (const each of writes) await write(each);
     signal.throwIfAborted();
@@ -293,7 +308,10 @@ export function leafSecret(cluster: Live<RaftCluster>, role: Role, pair: Pair, b
   });
 }
 
-/** Takes back a Secret of the cluster that has lost its owner, unless the cluster is paused. Throws for a Secret of another owner. */
+/**
+ * Takes back a Secret of the cluster that has lost its owner, unless the cluster is paused. Throws for a Secret of
+ * another owner.
+ */
 export async function claimSecret(
   { client, views }: Dependencies,
   cluster: Live<RaftCluster>,
@@ -303,7 +321,10 @@ export async function claimSecret(
   return controllerOf(secret) || cluster.spec.paused ? secret : adopt(client, secrets, views.secrets, cluster, secret);
 }
 
-/** The API server refuses this (409) if another client has written since: two operators never mix their CAs and certificates. */
+/**
+ * The API server refuses this (409) if another client has written since: two operators never mix their CAs and
+ * certificates.
+ */
 export async function writeSecret(
   { client, views }: Dependencies,
   owner: Live,

@@ -1,4 +1,4 @@
-/** Decides whether the CAs of a cluster that has lost `<cluster>-ca` come back from the operator's seed. Pure. */
+/** Decides whether the CAs of a cluster that has lost `<cluster>-ca` come back from the operator's seed. */
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Secret } from '../../kube/kinds.ts';
@@ -44,7 +44,10 @@ export function planReturn(facts: LossFacts): Return {
   return isTrusted(state, facts) ? { kind: 'take', state } : lost('may have other CAs than the members trust');
 }
 
-/** The order counts, since the first CA signs: a seed that is one step behind has the same CAs, and would make the old one sign again. */
+/**
+ * The order counts, since the first CA signs: a seed that is one step behind has the same CAs, and would make the old
+ * one sign again.
+ */
 function isTrusted(state: AuthorityState, { cluster, server, peer }: LossFacts): boolean {
   const ofSeed = { server: { ca: bundleOf(state, 'client') }, peer: { ca: bundleOf(state, 'peer') } };
   const [ofServer, ofPeer] = [server, peer].map((secret) => listFingerprints(secret && textAt(secret, 'ca.crt')));

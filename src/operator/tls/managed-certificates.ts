@@ -1,4 +1,4 @@
-/** Plans what the operator's own CA of a cluster issues next. Pure. */
+/** Plans what the operator's own CA of a cluster issues next. */
 
 import type { X509Certificate } from 'node:crypto';
 import { timestamp } from '../../api/timestamp.ts';
@@ -61,12 +61,18 @@ export type ManagedPlan =
   /** The Secret of the CAs, or its seed, cannot be used, so nothing is changed. */
   | ({ readonly kind: 'fault' } & Progress);
 
-/** The order in which certificates are renewed. Members must be able to trust each other before clients see a new certificate. */
+/**
+ * The order in which certificates are renewed. Members must be able to trust each other before clients see a new
+ * certificate.
+ */
 const order: readonly Role[] = ['peer', 'client', 'operator', 'server'];
 /** A certificate is not replaced by one that lasts less than this much longer. */
 const WORTHWHILE_MS = 3_600_000;
 
-/** How long before its end a certificate is renewed: always early enough for it to reach the files of members, whatever spec says. */
+/**
+ * How long before its end a certificate is renewed: always early enough for it to reach the files of members, whatever
+ * spec says.
+ */
 export function renewMsOf({ certificateDays, renewBeforeDays }: TlsSpec['managed']): number {
   return Math.max(renewBeforeDays * DAY_MS, Math.min(DAY_MS, (certificateDays * DAY_MS) / 10));
 }
@@ -87,7 +93,8 @@ export function planManaged(input: ManagedInput): ManagedPlan {
   } catch (error) {
     return fault((error as Error).message);
   }
-  // No program accepts yet what this CA issues: the clock of the operator that created it was ahead, or this operator's clock is behind.
+  // No program accepts yet what this CA issues: the clock of the operator that created it was ahead, or this operator's
+  // clock is behind.
   const from = findValidFrom(state.current);
   if (now < from)
     return fault(
@@ -149,7 +156,7 @@ export function planLeaf({ role, leaf, secret, spec, now }: LeafInput, state: Au
       return { ...write, expiresAt, renewAt: isDue ? now.getTime() + WORTHWHILE_MS : renewAt };
     }
   }
-  const signer = signers.find((one): one is Pair => one.key !== undefined)!;
+  const signer = signers.find((authority): authority is Pair => authority.key !== undefined)!;
   return {
     write: { role, bundle, issue: { authority: signer, leaf, lifetime } },
     expiresAt: lifetime.notAfter,
@@ -172,7 +179,10 @@ function sameHosts(alternativeNames: string | undefined, hosts: readonly string[
   return names.toSorted().join() === hosts.toSorted().join();
 }
 
-/** The CAs that members trust although the Secret of the CAs is gone. A new CA must be added to these, not take their place. */
+/**
+ * The CAs that members trust although the Secret of the CAs is gone. A new CA must be added to these, not take their
+ * place.
+ */
 function orphansOf({ server, peer }: ManagedInput['secrets']): { orphans?: Authorities } {
   const trusted = (secret: Secret | undefined): string | undefined => {
     const pem = secret && textAt(secret, 'ca.crt');

@@ -1,6 +1,7 @@
 /**
- * Parses and compares certificates and keys once each. A look at the Secrets of one cluster needs the same ones a dozen times, and the
- * operator may look at a thousand clusters in one go. Only the latest are kept: parsed certificates take more memory than text.
+ * Parses and compares certificates and keys once each. A look at the Secrets of one cluster needs the same ones a dozen
+ * times, and the operator may look at a thousand clusters in one go. Only the latest are kept: parsed certificates take
+ * more memory than text.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 

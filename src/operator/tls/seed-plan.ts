@@ -1,4 +1,4 @@
-/** Decides when a cluster takes its CAs from its seed, and what becomes of the operator's copy of them. Pure. */
+/** Decides when a cluster takes its CAs from its seed, and what becomes of the operator's copy of them. */
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Secret, StatefulSet } from '../../kube/kinds.ts';
@@ -13,8 +13,8 @@ import { type AuthorityState, readAuthority } from './authority.ts';
 import { certificatesOf, textAt } from './inspect-secret.ts';
 
 /**
- * On `<cluster>-ca`: the UID of the cluster at whose first start it was written, and a hash of its seed. A CA that has come back from a backup
- * has another UID, so no seed replaces it.
+ * On `<cluster>-ca`: the UID of the cluster at whose first start it was written, and a hash of its seed. A CA that has
+ * come back from a backup has another UID, so no seed replaces it.
  */
 export const FIRST_START = 'raftsman.dev/ca-first-start';
 
@@ -22,9 +22,9 @@ export const markFirstStart = ({ metadata }: Live<RaftCluster>, seed?: Secret): 
   `${metadata.uid}/${seed ? hashOf(readCaFiles(seed)) : ''}`;
 
 /**
- * Whether a seed decides the CAs. It does until members are created, because a user may apply saved Secrets after the manifest, while the
- * cluster waits for its store. `hasMemberSecrets`: the Secrets that members mount exist, so lost-authority.ts can check the operator's own
- * seed against them.
+ * Whether a seed decides the CAs. It does until members are created, because a user may apply saved Secrets after the
+ * manifest, while the cluster waits for its store. `hasMemberSecrets`: the Secrets that members mount exist, so
+ * lost-authority.ts can check the operator's own seed against them.
  */
 export function takesSeed(
   cluster: Live<RaftCluster>,
@@ -108,7 +108,8 @@ export function isOtherCa(seed: Secret, authority: Secret): boolean {
 }
 
 /**
- * Blocks a cluster whose Secrets have come back into another namespace. With that CA, its certificates would open the original too.
+ * Blocks a cluster whose Secrets have come back into another namespace. With that CA, its certificates would open the
+ * original too.
  * `server`: the Secret with the members' certificate, whose names have the namespace.
  */
 export function findOtherNamespace(cluster: RaftCluster, server: Secret | undefined): Progress | undefined {

@@ -1,4 +1,6 @@
-/** Manages the certificates of RaftClusters: issues and renews them, or checks those that users or cert-manager provide. */
+/**
+ * Manages the certificates of RaftClusters: issues and renews them, or checks those that users or cert-manager provide.
+ */
 import { awaitsData, type RaftCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { pods, type Secret, secrets } from '../../kube/kinds.ts';
@@ -96,7 +98,8 @@ function watchesOf({ certificates, namespace, views }: Dependencies): Watch[] {
   };
   return [
     watch({ kind: secrets, selector: managed, keys: byLabel(CLUSTER) }),
-    // While CAs are replaced, members have to prove what they have, and new or moved pods are asked. At other times pods do not matter.
+    // While CAs are replaced, members have to prove what they have, and new or moved pods are asked. At other times
+    // pods do not matter.
     watch({
       kind: pods,
       selector: managed,
@@ -111,7 +114,10 @@ function concernsCertificates(before: Live<RaftCluster>, after: Live<RaftCluster
   return all(before) !== all(after);
 }
 
-/** The status changes with every step of the members. Only the size matters for the names in certificates, and the first start for the seed. */
+/**
+ * The status changes with every step of the members. Only the size matters for the names in certificates, and the first
+ * start for the seed.
+ */
 function factsFor(cluster: Live<RaftCluster>): string {
   const { metadata, status } = cluster;
   const start = [awaitsData(cluster), status?.formed];
@@ -126,8 +132,9 @@ interface Resting {
 }
 
 /**
- * Clusters in whose Secrets nothing is left to do until a certificate is due or something changes. Until then, the operator need not look
- * at the certificates, and does not keep them and their keys: they are a third of what it would keep of a cluster.
+ * Clusters in whose Secrets nothing is left to do until a certificate is due or something changes. Until then, the
+ * operator need not look at the certificates, and does not keep them and their keys: they are a third of what it would
+ * keep of a cluster.
  */
 export class Rest {
   readonly #secrets: Latest<Secret>;
@@ -174,7 +181,9 @@ function secretKeysOf(cluster: Live<RaftCluster>): readonly Key[] {
   return Object.values(secretNames).map((nameOf) => keyBeside(cluster, nameOf(cluster.metadata.name)));
 }
 
-/** Nodes learn of a changed Secret within this time. A member that restarts for the change must not read the old Secret. */
+/**
+ * Nodes learn of a changed Secret within this time. A member that restarts for the change must not read the old Secret.
+ */
 const SETTLE_MS = 10_000;
 
 /** Delays a change of the trusted CAs until nodes have it, too. Only then does it count for members' pods. */
@@ -182,7 +191,10 @@ export class TrustDelay {
   /** When a change was first seen, on the monotonic clock. */
   readonly #changes = new Map<Key, { readonly trust: string; readonly at: number }>();
 
-  /** The state that counts now, and for how long. `now`: on the monotonic clock. `before`: the state that counted so far. */
+  /**
+   * The state that counts now, and for how long. `now`: on the monotonic clock. `before`: the state that counted so
+   * far.
+   */
   current(
     key: Key,
     before: TlsState | undefined,

@@ -27,7 +27,10 @@ import { CALM_MS, type CertificateFindings, FAULT_MS, recheckMsOf, type TlsOutco
 
 /** How soon to look again while a watch has not begun. */
 const SYNC_MS = 1_000;
-/** How often to look for a user's seed while the cluster waits for its backup: less than the Jobs take that find and verify it. */
+/**
+ * How often to look for a user's seed while the cluster waits for its backup: less than the Jobs take that find and
+ * verify it.
+ */
 const SEED_MS = 2_000;
 
 const noCertManager =
@@ -137,7 +140,10 @@ async function listOwnSecrets(
   return Object.fromEntries(await Promise.all(ownSecrets));
 }
 
-/** The Secrets have the operator's labels, so that a watch reports them. The Certificates themselves are checked now and then. */
+/**
+ * The Secrets have the operator's labels, so that a watch reports them. The Certificates themselves are checked now and
+ * then.
+ */
 async function fromCertManager(
   deps: Dependencies,
   applied: Map<Key, Applied>,
@@ -155,7 +161,8 @@ async function fromCertManager(
   if (!fresh) applied.set(key, { uid, generation, at: clock.monotonic(), holdsMs, fault });
   const names = secretsOf(cluster);
   const ownSecrets = await listOwnSecrets(deps, cluster, signal);
-  // Certificates that have been issued count, whatever becomes of the next ones. Without one of its own the operator uses the clients'.
+  // Certificates that have been issued count, whatever becomes of the next ones. Without one of its own the operator
+  // uses the clients'.
   const whole = roles.every((role) => ownSecrets[role] !== undefined || role === 'operator');
   const found = {
     names,
@@ -171,7 +178,9 @@ async function fromCertManager(
   return { found, recheckMs: Math.min(fresh ? leftMs : holdsMs, recheckMsOf(found)) };
 }
 
-/** cert-manager renews each certificate at its own time. Clients and members would reject each other until the last one. */
+/**
+ * cert-manager renews each certificate at its own time. Clients and members would reject each other until the last one.
+ */
 async function renewOfOldCa(
   { client }: Dependencies,
   { metadata }: Live<RaftCluster>,
@@ -260,7 +269,8 @@ function findings(
   const of = (role: Role) =>
     inspect(role, names[role], ownSecrets[role], role === 'server' || role === 'peer' ? hosts : [], now);
   const client = of('client');
-  // A cluster may be older than the operator's own certificate. Until that has been issued, the operator uses the clients'.
+  // A cluster may be older than the operator's own certificate. Until that has been issued, the operator uses the
+  // clients'.
   const isClient = cluster.spec.tls.mode !== 'Secrets' && ownSecrets.operator === undefined;
   return { server: of('server'), peer: of('peer'), client, operator: isClient ? client : of('operator') };
 }

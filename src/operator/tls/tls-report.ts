@@ -1,4 +1,6 @@
-/** Turns what was found in a cluster's Secrets into the state that other controllers rely on, and a report for people. Pure. */
+/**
+ * Turns what was found in a cluster's Secrets into the state that other controllers rely on, and a report for people.
+ */
 
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -44,13 +46,18 @@ export interface CertificateFindings {
 export interface TlsOutcome {
   readonly found: CertificateFindings;
   readonly recheckMs: number;
-  /** Set if all that the operator's own CA has issued is in place. `dueAt`: when it has to do something next, in milliseconds since 1970. */
+  /**
+   * Set if all that the operator's own CA has issued is in place. `dueAt`: when it has to do something next, in
+   * milliseconds since 1970.
+   */
   readonly calm?: { readonly secrets: OwnSecrets; readonly dueAt: number };
 }
 
 export type On = Extract<TlsState, { kind: 'on' }>;
 
-/** How soon a fault is checked again. A certificate that is not valid yet becomes so by itself, and no watch reports it. */
+/**
+ * How soon a fault is checked again. A certificate that is not valid yet becomes so by itself, and no watch reports it.
+ */
 export const FAULT_MS = 10_000;
 
 /** How long all may go unchecked if there is no fault: no certificate ends unnoticed. */
@@ -62,7 +69,10 @@ export function recheckMsOf({ secrets }: CertificateFindings): number {
 
 type Checked = NonNullable<On['checked']>;
 
-/** All that decides whether the certificates of the operator's own CA are right, except the time. Another version may check more. */
+/**
+ * All that decides whether the certificates of the operator's own CA are right, except the time. Another version may
+ * check more.
+ */
 function hashOfChecked(cluster: Live<RaftCluster>, secrets: OwnSecrets, clusterDomain?: string) {
   const { metadata, spec, status } = cluster;
   const contents = Object.entries(secrets).map(([what, secret]) => {
@@ -98,7 +108,10 @@ export function buildTlsRecord(
   return { hash, trust, since: timestamp(now), until: timestamp(new Date(dueAt)) };
 }
 
-/** The state that an earlier operator has recorded, if nothing has changed since. To check the certificates of a thousand clusters takes seconds. */
+/**
+ * The state that an earlier operator has recorded, if nothing has changed since. To check the certificates of a
+ * thousand clusters takes seconds.
+ */
 export function recordedState(
   cluster: Live<RaftCluster>,
   secrets: OwnSecrets,

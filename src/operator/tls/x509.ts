@@ -64,7 +64,10 @@ const organizationId = '2.5.4.10';
 const ecdsaWithSha256 = '1.2.840.10045.4.3.2';
 const usageIds = { server: id_kp_serverAuth, client: id_kp_clientAuth } as const;
 
-/** A certificate authority that signs leaves only. Two with the same name have different keys, and chains are built by these. */
+/**
+ * A certificate authority that signs leaves only. Two with the same name have different keys, and chains are built by
+ * these.
+ */
 export function newAuthority(commonName: string, lifetime: Lifetime): Pair {
   const { privateKey, publicKey } = newKey();
   const certificate = certify(
@@ -179,14 +182,17 @@ export function buildName(commonName: string | undefined, organizations: readonl
   const part = (type: string, utf8String: string) =>
     new RelativeDistinguishedName([new AttributeTypeAndValue({ type, value: new AttributeValue({ utf8String }) })]);
   const user = commonName === undefined ? [] : [part(commonNameId, commonName)];
-  return new Name([...organizations.map((one) => part(organizationId, one)), ...user]);
+  return new Name([...organizations.map((organization) => part(organizationId, organization)), ...user]);
 }
 
 export function extension(extnID: string, value: unknown, critical = false): Extension {
   return new Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-/** The first 128 bits of the key's digest, made positive: unique as the key is, and never longer than RFC 5280 allows (20 octets). */
+/**
+ * The first 128 bits of the key's digest, made positive: unique as the key is, and never longer than RFC 5280 allows
+ * (20 octets).
+ */
 function serialOf(key: KeyObject): ArrayBuffer {
   const serial = new Uint8Array(digest(key)).slice(0, 16);
   serial[0] = (serial[0]! & 0x3f) | 0x40;

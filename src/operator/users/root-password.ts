@@ -1,8 +1,10 @@
 /**
- * Sets root's password from its Secret: after a restore in place, or if a user asks for that by an annotation, once for each value.
+ * Sets root's password from its Secret: after a restore in place, or if a user asks for that by an annotation, once for
+ * each value.
  *
- * The operator cannot remove the annotation: the Secret may belong to another tool, which would put it back. So it records the values that
- * it has used, in two places. A Secret of its own outlives the RaftCluster and a restore of older data. The members' data outlive the namespace.
+ * The operator cannot remove the annotation: the Secret may belong to another tool, which would put it back. So it
+ * records the values that it has used, in two places. A Secret of its own outlives the RaftCluster and a restore of
+ * older data. The members' data outlive the namespace.
  */
 import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -67,7 +69,10 @@ export async function fitRootToSecret(deps: Dependencies, target: UsersTarget): 
   return (await giveRoot(deps, target, password, 'since it had another one in the restored data')) ? 'holds' : 'wrong';
 }
 
-/** After a restore: gives root the password in the Secret, if the operator has signed in with an earlier one. Jobs know only that. */
+/**
+ * After a restore: gives root the password in the Secret, if the operator has signed in with an earlier one. Jobs know
+ * only that.
+ */
 export async function renewRootPassword(deps: Dependencies, target: UsersTarget): Promise<void> {
   const { cluster, users, endpoints, options } = target;
   const used = deps.certificates.rootOf(cluster)?.password;
@@ -89,7 +94,10 @@ async function giveRoot(deps: Dependencies, target: UsersTarget, password: strin
   return true;
 }
 
-/** `passwords`: the oldest first. A refusal is only reported: the users of RaftClients come next, and must not wait for it. */
+/**
+ * `passwords`: the oldest first. A refusal is only reported: the users of RaftClients come next, and must not wait for
+ * it.
+ */
 export async function recordPasswords(
   deps: Dependencies,
   target: UsersTarget,
@@ -99,8 +107,8 @@ export async function recordPasswords(
   const { inMembers, inSecret, secret } = await readRecords(deps, target);
   const added = await Promise.all([...new Set(passwords)].map((password) => hashOf(cluster, password)));
   // Only the Secret keeps the order, so the oldest come first.
-  const earlier = [...inMembers.filter((one) => !inSecret.includes(one)), ...inSecret];
-  const hashes = [...earlier.filter((one) => !added.includes(one)), ...added].slice(-MAX_RECORDED);
+  const earlier = [...inMembers.filter((known) => !inSecret.includes(known)), ...inSecret];
+  const hashes = [...earlier.filter((known) => !added.includes(known)), ...added].slice(-MAX_RECORDED);
   const data = { [KEY]: encode(hashes.join('\n')) };
   const report = (error: unknown) => {
     if (!isApiRefusal(error) && !isRefusedByMembers(error)) throw error;

@@ -37,9 +37,9 @@ export interface UsersTarget {
 }
 
 /**
- * Makes the operator an etcd user. There are three ways: root's password, if a user has put it into the Secret; the clients' certificate,
- * if it has all rights (the operator used it before it had one of its own, so people may have given rights to that name); and a certificate
- * for root, in a cluster that was restored.
+ * Makes the operator an etcd user. There are three ways: root's password, if a user has put it into the Secret; the
+ * clients' certificate, if it has all rights (the operator used it before it had one of its own, so people may have
+ * given rights to that name); and a certificate for root, in a cluster that was restored.
  */
 export async function askRoot(
   deps: Dependencies,
@@ -73,8 +73,8 @@ export async function askRoot(
 }
 
 /**
- * The password for root when users are turned on. It is stored before it is used: an operator that starts after an interruption finds it.
- * Undefined: root exists, as after a restore, and the operator does not know its password.
+ * The password for root when users are turned on. It is stored before it is used: an operator that starts after an
+ * interruption finds it. Undefined: root exists, as after a restore, and the operator does not know its password.
  */
 export async function chooseRootPassword(deps: Dependencies, target: UsersTarget): Promise<string | undefined> {
   const { cluster, users, endpoints, options } = target;
@@ -141,7 +141,10 @@ async function readRootPasswords(deps: Dependencies, cluster: Live<RaftCluster>,
   return { present: passwordIn(secret), old: passwordIn(secret, OLD_PASSWORD), isAnnotated: isAnnotated(secret) };
 }
 
-/** Without TLS, members know users only by passwords. From now on, every call to the cluster's members signs in with this one, or with none. */
+/**
+ * Without TLS, members know users only by passwords. From now on, every call to the cluster's members signs in with
+ * this one, or with none.
+ */
 export function useRootPassword(deps: Dependencies, cluster: Live<RaftCluster>, password: string | undefined): void {
   const otherUrls = () =>
     deps.views.pods
@@ -161,8 +164,8 @@ export function asRoot(deps: Dependencies, target: UsersTarget): UsersTarget {
 export type SignIn = 'accepted' | 'missing' | 'refused';
 
 /**
- * Finds the password that the members accept, and uses it. Root may have an earlier one in restored data, or if the Secret asks for a new
- * one. `known` are those that the members have accepted before.
+ * Finds the password that the members accept, and uses it. Root may have an earlier one in restored data, or if the
+ * Secret asks for a new one. `known` are those that the members have accepted before.
  */
 export async function findRootPassword(
   deps: Dependencies,
@@ -218,8 +221,8 @@ function pairIn(secret: Secret | undefined): Pair | undefined {
 }
 
 /**
- * A certificate for root in a restored cluster. The users came with the archive, and their root may have no password, or one that the
- * operator does not know. But members trust the operator's CA to say who a client is.
+ * A certificate for root in a restored cluster. The users came with the archive, and their root may have no password,
+ * or one that the operator does not know. But members trust the operator's CA to say who a client is.
  */
 async function rootOfArchive(
   deps: Dependencies,
@@ -247,8 +250,8 @@ export function findSecret(
 }
 
 /**
- * Creates the Secret with root's password. It has no owner, and outlives the cluster as the disks do: a new cluster of the same name takes
- * over the disks, and root's password with them.
+ * Creates the Secret with root's password. It has no owner, and outlives the cluster as the disks do: a new cluster of
+ * the same name takes over the disks, and root's password with them.
  */
 async function keepPassword(
   deps: Dependencies,

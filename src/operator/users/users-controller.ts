@@ -1,4 +1,7 @@
-/** Turns the users of members on and off as a RaftCluster says, and makes sure that the operator and the RaftClients are among them. */
+/**
+ * Turns the users of members on and off as a RaftCluster says, and makes sure that the operator and the RaftClients are
+ * among them.
+ */
 
 import { clusterKeyOf } from '../../api/client.ts';
 import type { RaftCluster } from '../../api/cluster.ts';
@@ -96,23 +99,23 @@ export function usersController(
       watch({
         kind: raftRestore,
         selector: selections(deps.namespace).own,
-        keys: (one) => keysOf(one, one.spec.target.cluster?.name),
+        keys: (restore) => keysOf(restore, restore.spec.target.cluster?.name),
         changed: hasNewStep,
       }),
       watch({
         kind: raftRecovery,
         selector: selections(deps.namespace).own,
-        keys: (one) => keysOf(one, one.spec.clusterName),
+        keys: (recovery) => keysOf(recovery, recovery.spec.clusterName),
         changed: hasNewStep,
       }),
       watch({
         kind: raftSnapshotPolicy,
         selector: selections(deps.namespace).own,
-        keys: (one) => (hasSeenUsersChange(one) ? keysOf(one, one.spec.clusterName) : []),
+        keys: (policy) => (hasSeenUsersChange(policy) ? keysOf(policy, policy.spec.clusterName) : []),
         changed: (before, after) => hasSeenUsersChange(before) !== hasSeenUsersChange(after),
       }),
       // A change of its status counts too: a client whose Secret was deleted waits for a user with a new password.
-      watch({ kind: raftClient, selector: selections(deps.namespace).own, keys: (one) => [clusterKeyOf(one)] }),
+      watch({ kind: raftClient, selector: selections(deps.namespace).own, keys: (client) => [clusterKeyOf(client)] }),
     ],
     workers: deps.workers,
     reconcile,
@@ -128,7 +131,8 @@ const hasNewStep = (before: Holder, after: Holder): boolean =>
   before.status?.replacement?.step !== after.status?.replacement?.step;
 
 /**
- * The clusters' controller is the first to see that a member refuses the operator, or no longer does. Its conditions wake this controller.
+ * The clusters' controller is the first to see that a member refuses the operator, or no longer does. Its conditions
+ * wake this controller.
  */
 function concernsUsers(before: Live<RaftCluster>, after: Live<RaftCluster>): boolean {
   const facts = ({ metadata, status }: Live<RaftCluster>) =>

@@ -1,4 +1,4 @@
-/** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
+/** Messages about users: how things are, and the command that corrects what is wrong. */
 
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
@@ -14,7 +14,10 @@ export const OLD_PASSWORD = 'old-password';
 const no = (reason: string, message: string): UsersReport => ({ status: 'False', reason, message });
 const yes = (reason: string, message: string): UsersReport => ({ status: 'True', reason, message });
 
-/** `words`: the member's own. `secret`: may hold root's password. `isWrong`: the members did not accept the password in it. */
+/**
+ * `words`: the member's own. `secret`: may hold root's password. `isWrong`: the members did not accept the password in
+ * it.
+ */
 export function shutOut(user: string, words: string, secret: string, isWrong: boolean): UsersReport {
   const password = isWrong
     ? `; the password in Secret "${secret}" is not root's`
@@ -65,7 +68,10 @@ export const nameless = (secret: string): UsersReport =>
 /** Whether the Secret of root has root's password. */
 export type RootSecret = 'holds' | 'missing' | 'wrong';
 
-/** What root's Secret is good for. `used`: it is wrong, and has set this password before. `refused`: the members do not take its password. */
+/**
+ * What root's Secret is good for. `used`: it is wrong, and has set this password before. `refused`: the members do not
+ * take its password.
+ */
 export type RootState = RootSecret | 'empty' | 'used' | 'refused';
 
 /** Ends with the commands that give root the password of its Secret, if there are any. */

@@ -26,9 +26,15 @@ export interface Memory {
   rootSecret?: RootSecret | undefined;
   /** The users that the members had when a restore began. */
   roster?: Roster | undefined;
-  /** Without TLS: the last passwords with which the operator has signed in, in any lineage. An undo brings one of them back. */
+  /**
+   * Without TLS: the last passwords with which the operator has signed in, in any lineage. An undo brings one of them
+   * back.
+   */
   passwords: readonly string[];
-  /** The last passwords in root's Secret that were root's, in any lineage, the oldest first. They are recorded with the next one. */
+  /**
+   * The last passwords in root's Secret that were root's, in any lineage, the oldest first. They are recorded with the
+   * next one.
+   */
   held: readonly string[];
   /** What the lineage before has left. Present until the users of this one are as spec says. */
   inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
@@ -63,7 +69,9 @@ export function remember(deps: Dependencies, cluster: Live<RaftCluster>, memory:
   const { areOn, written, rootSecret, use, isPasswordRefused } = found;
   if (areOn === false || rootSecret !== undefined) memory.rootSecret = rootSecret;
   if (rootSecret === 'holds' && written?.password !== undefined)
-    memory.held = [...memory.held.filter((one) => one !== written.password), written.password].slice(-MAX_PASSWORDS);
+    memory.held = [...memory.held.filter((password) => password !== written.password), written.password].slice(
+      -MAX_PASSWORDS,
+    );
   // Members that have refused the operator were asked again.
   const at = (found.entry === undefined ? memory.sure?.at : undefined) ?? deps.clock.monotonic();
   const sure = {
@@ -103,7 +111,10 @@ export function observeUsers(
   return { observed, endpoints };
 }
 
-/** Members of a deleted cluster of this name may still run, and accept the same CA. Their users say nothing about those of a new one. */
+/**
+ * Members of a deleted cluster of this name may still run, and accept the same CA. Their users say nothing about those
+ * of a new one.
+ */
 function isOfEarlierCluster(cluster: Live<RaftCluster>, pod: Live<Pod>, views: Views): boolean {
   const owner = controllerOf(pod);
   if (cluster.status?.formed || owner === undefined) return false;
@@ -116,13 +127,19 @@ function hasKeptUsers(cluster: Live<RaftCluster>, views: Views): boolean {
   return (replacementOf(cluster, views)?.lineage?.keepsUsers ?? past?.keptUsers) === true;
 }
 
-/** Only a restore checks the Secret as it begins, when it also reads the roster. An earlier check may have missed a new password. */
+/**
+ * Only a restore checks the Secret as it begins, when it also reads the roster. An earlier check may have missed a new
+ * password.
+ */
 function secretBefore({ inherited: { rootSecret, roster } = {} }: Memory): UsersObserved['secretBefore'] {
   if (rootSecret === 'wrong') return 'wrong';
   return rootSecret === 'holds' && roster !== undefined ? 'holds' : 'unknown';
 }
 
-/** The user that members take the operator for. If people bring the certificates, it is the name in theirs. Undefined without TLS. */
+/**
+ * The user that members take the operator for. If people bring the certificates, it is the name in theirs. Undefined
+ * without TLS.
+ */
 export function operatorUserOf(cluster: RaftCluster, tls: TlsState | undefined): string | undefined {
   const { mode } = cluster.spec.tls;
   if (mode === 'Disabled') return undefined;

@@ -1,8 +1,8 @@
 /**
- * What to do next about the users of a cluster, what `UsersReady` says, and whether clients may enter. Pure.
+ * What to do next about the users of a cluster, what `UsersReady` says, and whether clients may enter.
  *
- * Most questions cost the members an entry in their log, so the plan orders them as steps too. The controller performs one step, adds
- * the result to `found`, and plans again, until the step is `rest`.
+ * Most questions cost the members an entry in their log, so the plan orders them as steps too. The controller performs
+ * one step, adds the result to `found`, and plans again, until the step is `rest`.
  */
 import { hibernates, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -31,7 +31,10 @@ import {
   turnedOn,
 } from './users-messages.ts';
 
-/** How members know the operator. `pending`: it does not have its own certificate yet. `nameless`: its certificate has no common name. */
+/**
+ * How members know the operator. `pending`: it does not have its own certificate yet. `nameless`: its certificate has
+ * no common name.
+ */
 export type Identity = 'password' | 'certificate' | 'pending' | 'nameless';
 
 /** Root's Secret, as a user or the operator has written it. */
@@ -139,7 +142,10 @@ export function planUsers(observed: UsersObserved): UsersPlan {
   return conclude(observed, hasReported(observed) ? notSeenYet : undefined);
 }
 
-/** Whether the members have confirmed what spec says about authentication, so that they need not be asked again for a while. */
+/**
+ * Whether the members have confirmed what spec says about authentication, so that they need not be asked again for a
+ * while.
+ */
 export const isConfirmed = (cluster: RaftCluster, { areOn, rootSecret }: Found): boolean =>
   areOn !== undefined && areOn === (wantsUsers(cluster) ?? areOn) && (!areOn || rootSecret !== undefined);
 
@@ -152,7 +158,9 @@ function planAfterFailure(observed: UsersObserved): UsersPlan {
   return { step: { kind: 'rest', pace: turn === 'opening' ? 'inASecond' : 'soon' }, report, admission };
 }
 
-/** The members refuse the operator. It also enters before new data are compared, since it cannot compare them otherwise. */
+/**
+ * The members refuse the operator. It also enters before new data are compared, since it cannot compare them otherwise.
+ */
 function planEntry(observed: UsersObserved): UsersPlan {
   const { cluster, turn, identity, found } = observed;
   // Only this reason tells other controllers that authentication is on.
@@ -217,8 +225,9 @@ function planRoot(observed: UsersObserved): Work | undefined {
 }
 
 /**
- * Whether root keeps the password of its Secret through a restore. If the Secret was out of date before, root's clients do not use that
- * password. In doubt an annotated Secret counts as out of date, since it promises to set each password once.
+ * Whether root keeps the password of its Secret through a restore. If the Secret was out of date before, root's clients
+ * do not use that password. In doubt an annotated Secret counts as out of date, since it promises to set each password
+ * once.
  */
 function keepsPassword({ cluster, isRenewed, secretBefore, hasKeptUsers, found }: UsersObserved): boolean {
   if (!isRenewed || hasKeptUsers || wantsUsers(cluster) !== true) return false;
@@ -232,7 +241,9 @@ function rootStateOf({ written, rootSecret, use, isPasswordRefused }: Found): Ro
   return use === 'new' ? 'wrong' : 'used';
 }
 
-/** Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree. */
+/**
+ * Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree.
+ */
 const awaitsConsent = ({ status }: RaftCluster): boolean => status?.servedWithoutUsers === true;
 
 /** The operator has done all that it can. */
@@ -280,6 +291,9 @@ function lastReport(observed: UsersObserved): UsersReport | undefined {
 const hasCondition = ({ status }: RaftCluster): boolean =>
   findCondition(status?.conditions, 'UsersReady') !== undefined;
 
-/** A cluster that never had users gets no condition. Without TLS, the condition tells the next operator to read root's Secret first. */
+/**
+ * A cluster that never had users gets no condition. Without TLS, the condition tells the next operator to read root's
+ * Secret first.
+ */
 const hasReported = ({ cluster, before, found }: UsersObserved): boolean =>
   before.report !== undefined || hasCondition(cluster) || found.entry === 'entered';

@@ -59,11 +59,13 @@ export class Lists {
     const all = [...(await this.#seen(clusters)), ...(await this.#seen(external))];
     const withSnapshots = await this.#reader.among(snapshots.cache.type, namespacesOf(all));
     const archiving = new Set(
-      policies.cache.list().flatMap((one) => (one.spec.changes ? [keyBeside(one, one.spec.clusterName)] : [])),
+      policies.cache
+        .list()
+        .flatMap((policy) => (policy.spec.changes ? [keyBeside(policy, policy.spec.clusterName)] : [])),
     );
     const withChanges = await this.#reader.among(
       policies.cache.type,
-      namespacesOf(all.filter((one) => archiving.has(keyOf(one)))),
+      namespacesOf(all.filter((cluster) => archiving.has(keyOf(cluster)))),
     );
     const running = (await this.#runs()).filter((run) => outcomeOf(run) === 'Running');
     const rows: ClusterRow[] = [];

@@ -1,6 +1,6 @@
 /**
- * Who reads the page, and what they may see. The API server is asked with the reader's own token, so the operator needs no right for this,
- * and cannot show more than kubectl would.
+ * Who reads the page, and what they may see. The API server is asked with the reader's own token, so the operator needs
+ * no right for this, and cannot show more than kubectl would.
  */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../base/clock.ts';
@@ -25,7 +25,8 @@ export class Reader {
     this.#client = createClient({
       server,
       namespace,
-      // Nothing else of the operator's own credentials: with its certificate, the API server would answer for the operator.
+      // Nothing else of the operator's own credentials: with its certificate, the API server would answer for the
+      // operator.
       async credentials() {
         const { ca, servername, rejectUnauthorized } = (await credentials()).tls;
         return { headers: { authorization: `Bearer ${token}` }, tls: { ca, servername, rejectUnauthorized } };
@@ -46,8 +47,8 @@ export class Reader {
     const left = [...namespaces];
     const allowed = new Set<string>();
     const check = async () => {
-      for (let one = left.pop(); one !== undefined; one = left.pop())
-        if (await this.#allowed(type, one)) allowed.add(one);
+      for (let next = left.pop(); next !== undefined; next = left.pop())
+        if (await this.#allowed(type, next)) allowed.add(next);
     };
     await Promise.all(Array.from({ length: CHECKS_AT_ONCE }, check));
     return allowed;

@@ -1,6 +1,6 @@
 /**
- * The page that shows clusters and backups. While no reader has it open, the operator only keeps a sample of each cluster a minute. The
- * code behind the lists is loaded with the first request for one.
+ * The page that shows clusters and backups. While no reader has it open, the operator only keeps a sample of each
+ * cluster a minute. The code behind the lists is loaded with the first request for one.
  */
 
 import type { FastifyPluginAsync } from 'fastify';
@@ -39,7 +39,9 @@ export interface PageOptions extends PageSettings {
 
 export interface WebPage {
   readonly routes: FastifyPluginAsync;
-  /** Runs on standby too: the Service leads readers to either pod, and the next active one then knows the last hours. */
+  /**
+   * Runs on standby too: the Service leads readers to either pod, and the next active one then knows the last hours.
+   */
   keepSamples(signal: AbortSignal): Promise<void>;
 }
 

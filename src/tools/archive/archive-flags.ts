@@ -128,7 +128,7 @@ function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
   const { endpoints = '', cluster = '', force = false, stale: isStale = false } = values;
   const typed = values.engine?.toLowerCase();
   const isOpenBao = typed === 'openbao' || typed === 'bao';
-  const product = isOpenBao ? 'Vault' : products.find((one) => one.toLowerCase() === typed);
+  const product = isOpenBao ? 'Vault' : products.find((product) => product.toLowerCase() === typed);
   const engine = product ?? values.engine;
   // The commands of these products find their servers by a variable.
   if (!endpoints && !values.local && !product)
@@ -205,7 +205,7 @@ function parseSourceKind(from: string | undefined): SourceKind | undefined {
 }
 
 function parsePacking({ compression, keys, 'key-id': keyId }: FlagValues) {
-  const known = compressions.find((one) => one.toLowerCase() === compression?.toLowerCase());
+  const known = compressions.find((other) => other.toLowerCase() === compression?.toLowerCase());
   if (compression !== undefined && known === undefined)
     throw new UsageError(`--compression is "${compression}": use gzip or zstd`);
   return { compression: known, keys, keyId };

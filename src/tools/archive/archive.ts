@@ -32,7 +32,10 @@ const withLogins: Terminal = {
   findLogin: async (...given) => (await import('./logins/logins.ts')).findLogin(...given),
 };
 
-/** `raftsman archive`. Exit status 0: it succeeded, and the archive is good; 1: it failed, or the archive is bad; 2: wrong usage. */
+/**
+ * `raftsman archive`. Exit status 0: it succeeded, and the archive is good; 1: it failed, or the archive is bad; 2:
+ * wrong usage.
+ */
 export async function runArchive(
   argv: readonly string[],
   io: Terminal = withLogins,

@@ -1,4 +1,4 @@
-/** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. Pure. */
+/** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. */
 
 import { timestamp } from '../../api/timestamp.ts';
 import type { ObjectKey } from '../../archives/kubernetes/object-keys.ts';
@@ -40,7 +40,10 @@ export interface ChangedObject extends ObjectKey {
 export interface ChangeTime {
   readonly by: number | undefined;
   readonly after: number | undefined;
-  /** The last time at which it had certainly not been made. Tables show only this one, since people restore to what they show. */
+  /**
+   * The last time at which it had certainly not been made. Tables show only this one, since people restore to what they
+   * show.
+   */
   readonly absentAt?: number | undefined;
 }
 
@@ -125,7 +128,7 @@ export function keyText(key: Buffer): string {
   if (isText(key, text))
     return /[\s"\\\p{C}]/u.test(text) ? `"${text.replace(/["\\\p{C}]/gu, escapeCharacter)}"` : text;
   const bytes = Array.from(key, (byte) => (byte < 0x7f ? String.fromCharCode(byte) : hexEscape(byte)));
-  return `"${bytes.map((one) => (one.length > 1 ? one : one.replace(/["\\\p{C}]/u, escapeCharacter))).join('')}"`;
+  return `"${bytes.map((character) => (character.length > 1 ? character : character.replace(/["\\\p{C}]/u, escapeCharacter))).join('')}"`;
 }
 
 /** Text in which only line ends and tabs act on a terminal. */
@@ -135,12 +138,12 @@ export const escapeControls = (text: string): string => text.replace(/[^\P{C}\n\
 export function escapeBytes(bytes: Buffer): string {
   const text = bytes.toString();
   if (isText(bytes, text)) return escapeControls(text);
-  return bytes.toString('latin1').replace(/[^ -~\n\t]/g, (one) => hexEscape(one.charCodeAt(0)));
+  return bytes.toString('latin1').replace(/[^ -~\n\t]/g, (character) => hexEscape(character.charCodeAt(0)));
 }
 
-function escapeCharacter(one: string): string {
-  const code = one.codePointAt(0)!;
-  if (one === '"' || one === '\\') return `\\${one}`;
+function escapeCharacter(character: string): string {
+  const code = character.codePointAt(0)!;
+  if (character === '"' || character === '\\') return `\\${character}`;
   return code < 0x80 ? hexEscape(code) : `\\u{${code.toString(16)}}`;
 }
 
@@ -150,7 +153,7 @@ export const isText = (key: Buffer, text: string): boolean => Buffer.from(text).
 
 /** JSON escapes only the first 32 control characters, and a key may have any. */
 export const escapeJson = (json: string): string =>
-  json.replace(/[\u007f-\u009f]/g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`);
+  json.replace(/[\u007f-\u009f]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 
 export function jsonLayout({ oldest, newest }: { readonly oldest: number; readonly newest: number }): ChangeLayout {
   const head = `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[`;

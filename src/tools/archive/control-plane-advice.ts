@@ -1,4 +1,7 @@
-/** What `raftsman archive list` advises for the etcd of a Kubernetes. That Kubernetes may be down, so no advice needs it. Pure. */
+/**
+ * What `raftsman archive list` advises for the etcd of a Kubernetes. That Kubernetes may be down, so no advice needs
+ * it.
+ */
 
 import { ArchiveError } from '../../archives/format/types.ts';
 import { chooseHistory, findLostHistory } from '../../archives/moments/choose-history.ts';
@@ -10,10 +13,13 @@ import { reword } from './terminal-words.ts';
 
 type Histories = readonly ClusterHistory[];
 
-/** `archives` and `histories` are of one cluster. A RaftCluster may hold a Kubernetes too, but the facts do not always tell that it is one. */
+/**
+ * `archives` and `histories` are of one cluster. A RaftCluster may hold a Kubernetes too, but the facts do not always
+ * tell that it is one.
+ */
 export function isControlPlane(archives: readonly KnownArchive[], histories: Histories): boolean {
   const isExternal = archives.every(({ facts }) => facts?.engine !== 'Embedded' && facts?.descent === undefined);
-  const isNoted = (one: { readonly kubernetesId?: string | undefined } | undefined) => Boolean(one?.kubernetesId);
+  const isNoted = (noted: { readonly kubernetesId?: string | undefined } | undefined) => Boolean(noted?.kubernetesId);
   const holdsKubernetes =
     archives.some(({ facts }) => isNoted(facts)) ||
     histories.some(({ kubernetes, snapshots }) => kubernetes?.id !== undefined || snapshots.some(isNoted));

@@ -26,7 +26,7 @@ export async function deleteChanges(command: DeleteChangesCommand, io: Terminal,
     if (listed.length === 0) return say(`${store.location} has no archived changes in ${within}`);
     const past = await readPast(store, archives.prefix, { ...archives, skipsEncrypted: true });
     const due: StoredChanges[] = [];
-    for (const [folder, objects] of Map.groupBy(listed, (one) => one.folder)) {
+    for (const [folder, objects] of Map.groupBy(listed, (object) => object.folder)) {
       const base = await verifyLast(archives, past, idOfFolder(folder));
       const isNeeded = ({ last }: StoredChanges) => typeof base === 'string' || last > base.revision;
       const needed = objects.filter(isNeeded);
@@ -34,7 +34,7 @@ export async function deleteChanges(command: DeleteChangesCommand, io: Terminal,
       if (typeof base === 'string') say(`  No snapshot is known to replace them: ${base}.`);
       else say(`  ${base.key} is good, and has revision ${base.revision}.`);
       if (needed.length > 0) {
-        const last = needed.reduce((highest, one) => Math.max(highest, one.last), 0);
+        const last = needed.reduce((highest, object) => Math.max(highest, object.last), 0);
         const fate = force ? 'With --force, that moment is lost' : 'These changes stay unless you add --force';
         say(`  The last moment, revision ${last}, needs ${describe(needed)}. ${fate}.`);
       }
@@ -53,7 +53,10 @@ export async function deleteChanges(command: DeleteChangesCommand, io: Terminal,
   }
 }
 
-/** Reads the last moment of a history as a restore does. Resolves to the snapshot that it builds on, or to why there is none. */
+/**
+ * Reads the last moment of a history as a restore does. Resolves to the snapshot that it builds on, or to why there is
+ * none.
+ */
 async function verifyLast(
   archives: ClusterArchives,
   past: ClusterPast,
@@ -67,7 +70,9 @@ async function verifyLast(
       return plan.objects[0];
     });
     const history = findHistoryOf(past, key);
-    return history?.id === clusterId ? history.snapshots.find((one) => one.key === key)! : 'this history has none';
+    return history?.id === clusterId
+      ? history.snapshots.find((snapshot) => snapshot.key === key)!
+      : 'this history has none';
   } catch (error) {
     if (error instanceof ArchiveError || isColdError(error)) return error.message;
     throw error;
@@ -75,4 +80,4 @@ async function verifyLast(
 }
 
 const describe = (objects: readonly StoredChanges[]): string =>
-  `${objects.length} ${objects.length === 1 ? 'object' : 'objects'} (${formatBytes(objects.reduce((sum, one) => sum + one.sizeBytes, 0))})`;
+  `${objects.length} ${objects.length === 1 ? 'object' : 'objects'} (${formatBytes(objects.reduce((sum, object) => sum + object.sizeBytes, 0))})`;

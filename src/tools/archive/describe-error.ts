@@ -34,7 +34,10 @@ export function describeError(error: unknown, command: ArchiveCommand): string {
     : words;
 }
 
-/** A time outside of all backups is mostly a typing error. The reasons of single archives and the other histories would hide that. */
+/**
+ * A time outside of all backups is mostly a typing error. The reasons of single archives and the other histories would
+ * hide that.
+ */
 function adviseMoment(error: unknown): string | undefined {
   if (error instanceof FutureMoment) return `${error.message}. For the newest moment, use --at last`;
   if (!(error instanceof BeforeFirstMoment)) return undefined;

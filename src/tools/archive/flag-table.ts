@@ -107,7 +107,7 @@ export function takesFlag(verb: Verb, flag: string): boolean {
 /** Refuses the flags of other verbs. */
 export function parseVerb(word: string | undefined, values: FlagValues): Verb {
   const verbs = Object.keys(own) as Verb[];
-  const verb = verbs.find((one) => one === word);
+  const verb = verbs.find((verb) => verb === word);
   if (verb === undefined) {
     const fault = word === undefined ? 'no command given' : `unknown command "${word}"`;
     throw new UsageError(`${fault}: use ${formatChoice(verbs)}`);
@@ -140,7 +140,7 @@ export function parseOutput<const Form extends string>(
   typed: string | undefined,
   forms: readonly Form[],
 ): Form | undefined {
-  const form = forms.find((one) => one === typed);
+  const form = forms.find((form) => form === typed);
   if (form === undefined && typed !== undefined)
     throw new UsageError(`--output is "${typed}": use ${formatChoice(forms)}, or leave it out`);
   return form;

@@ -1,4 +1,7 @@
-/** Not in one file with the flags: this text needs the engines, whose schemas take longer to load than a small archive takes to read. */
+/**
+ * Not in one file with the flags: this text needs the engines, whose schemas take longer to load than a small archive
+ * takes to read.
+ */
 import { engineTypes } from '../../api/engine.ts';
 import { lastByDefault } from './archive-flags.ts';
 import { takesFlag, type Verb } from './flag-table.ts';

@@ -183,7 +183,7 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
   const { selection } = selecting;
   if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && values.until === undefined)
     throw new UsageError('put-back needs to know what to put back: name a KEY, --prefix, KIND/NAME or --in NAMESPACE');
-  const mode = modes.find((one) => one.toLowerCase() === values.mode?.toLowerCase());
+  const mode = modes.find((mode) => mode.toLowerCase() === values.mode?.toLowerCase());
   if (mode === undefined && values.mode !== undefined)
     throw new UsageError(`--mode is "${values.mode}": use ${formatChoice(modes)}`);
   if (undo !== undefined && !isRevision(undo))
@@ -219,7 +219,7 @@ export function parseSelection(
   words: readonly string[],
 ): TypedSelection {
   const { prefix, 'etcd-prefix': etcdPrefix } = values;
-  const namespaces = (values.in ?? []).flatMap((one) => one.split(','));
+  const namespaces = (values.in ?? []).flatMap((list) => list.split(','));
   // An unset variable of a shell must not select everything.
   if (namespaces.includes('')) throw new UsageError('--in is empty: name a namespace');
   if (words.includes('')) throw new UsageError('an argument is empty: name a KEY or KIND/NAME');

@@ -8,7 +8,9 @@ export const KUBERNETES_FOLDER = '/etc/kubernetes';
 
 export interface KubeadmCommand extends Pick<ExportCommand, 'source' | 'keys' | 'at'> {
   readonly verb: 'restore-kubeadm';
-  /** The words that name backup and moment. `--at 30m` means another time at each run, and is still the same request. */
+  /**
+   * The words that name backup and moment. `--at 30m` means another time at each run, and is still the same request.
+   */
   readonly request: string;
   /** `/etc/kubernetes`, or a copy of it. */
   readonly kubernetesFolder: string;
@@ -44,7 +46,7 @@ export function parseKubeadm(values: FlagValues, words: readonly string[], now: 
   return {
     verb,
     ...parseWholeMoment(verb, values, words, now),
-    request: [...words.map((one) => resolve(one)), ...named].join(' '),
+    request: [...words.map((word) => resolve(word)), ...named].join(' '),
     kubernetesFolder: resolve(kubernetesFolder),
     encryptionConfig: values['encryption-config'] && resolve(values['encryption-config']),
     dataFolder: values['data-dir'] && resolve(values['data-dir']),

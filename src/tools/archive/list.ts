@@ -1,4 +1,7 @@
-/** `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore one. */
+/**
+ * `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore
+ * one.
+ */
 
 import { basename } from 'node:path';
 import { timestamp } from '../../api/timestamp.ts';
@@ -69,7 +72,11 @@ function writeChangesAndAdvice(command: ListCommand, { listed, folders, pasts }:
   // Beside a lost history, the newest archive and the newest changes are those of its successor.
   if (lost === '') write(adviseArchive(listed.filter(({ held }) => isWanted(clusterOf(held), held.key))));
   const isIdGiven = command.clusterId !== undefined;
-  const advice = writeChanges(folders, { isIdGiven, isWanted: (one) => isWanted(clusterOf(one), one.folder) }, write);
+  const advice = writeChanges(
+    folders,
+    { isIdGiven, isWanted: (folder) => isWanted(clusterOf(folder), folder.folder) },
+    write,
+  );
   write(lost || advice);
   for (const [name, own] of planes) {
     const histories = pasts.get(name) ?? [];
@@ -78,7 +85,9 @@ function writeChangesAndAdvice(command: ListCommand, { listed, folders, pasts }:
   }
 }
 
-/** Histories of an etcd that kept its ID through a restore differ only in their suffix, which archives do not record. */
+/**
+ * Histories of an etcd that kept its ID through a restore differ only in their suffix, which archives do not record.
+ */
 async function narrowToId(
   store: Store,
   all: StoreHoldings,
@@ -148,14 +157,14 @@ async function writeTable(
     );
   if (newest.length > 0) row(Object.keys(columns), 'KEY');
   const own: KnownArchive[] = [];
-  for await (const one of archives) {
-    const { held, stranger, facts = {} as NonNullable<KnownArchive['facts']> } = one;
+  for await (const archive of archives) {
+    const { held, stranger, facts = {} as NonNullable<KnownArchive['facts']> } = archive;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
     const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
-    const proven = verification && judgeUse(one).fault !== 'Damaged' ? timestamp(new Date(verification.time)) : '-';
-    const remark = describeFault(one);
+    const proven = verification && judgeUse(archive).fault !== 'Damaged' ? timestamp(new Date(verification.time)) : '-';
+    const remark = describeFault(archive);
     row([...cells.map(String), proven], `${held.key}${remark ? ` (${remark})` : ''}`);
-    if (!stranger) own.push(one);
+    if (!stranger) own.push(archive);
   }
   const of = cluster === undefined ? (namespace === undefined ? '' : ` of namespace ${namespace}`) : ` of ${cluster}`;
   const shown = count > newest.length ? `; the newest ${newest.length} are shown, --last N shows more` : '';
@@ -178,7 +187,7 @@ function describeFault(known: KnownArchive): string | undefined {
   return fault ? words[fault] : known.held.isCold ? 'cold: thaw it before a restore' : undefined;
 }
 
-const isGood = (one: KnownArchive): boolean => judgeUse(one).whole === 'Yes';
+const isGood = (archive: KnownArchive): boolean => judgeUse(archive).whole === 'Yes';
 const noneGood = '\nNone of these archives is good. Look for older ones with --last, or for a copy in another store.\n';
 
 function adviseArchive(listed: readonly KnownArchive[]): string {

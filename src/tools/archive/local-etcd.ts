@@ -31,7 +31,7 @@ async function findOfKubeadm(root: string): Promise<LocalEtcd | undefined> {
   const { etcd } = await readStaticPods(join(root, KUBERNETES_FOLDER));
   if (etcd === undefined) return undefined;
   const urls = etcd.flags.get('listen-client-urls')?.split(',') ?? [USUAL_ADDRESS];
-  const url = urls.find((one) => /\/\/(127\.0\.0\.1|\[::1\]):/.test(one)) ?? urls[0]!;
+  const url = urls.find((url) => /\/\/(127\.0\.0\.1|\[::1\]):/.test(url)) ?? urls[0]!;
   const authority = findHostPath(etcd, 'trusted-ca-file');
   return {
     distribution: 'kubeadm',

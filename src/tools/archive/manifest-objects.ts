@@ -35,7 +35,7 @@ export function objectsIn(manifest: string, text: string): Json[] {
 /** The value of a key in a Secret or ConfigMap. Values that Kubernetes would refuse are refused here too. */
 export function valueIn(manifest: string, object: Json, key: string): Buffer | undefined {
   const [plain, encoded] = object['kind'] === 'Secret' ? ['stringData', 'data'] : ['data', 'binaryData'];
-  const field = [plain, encoded].find((one) => (fields(object[one])[key] ?? undefined) !== undefined);
+  const field = [plain, encoded].find((part) => (fields(object[part])[key] ?? undefined) !== undefined);
   if (field === undefined) return undefined;
   const value = fields(object[field])[key];
   const refuse = (why: string) =>

@@ -7,7 +7,10 @@ import type { Endpoint, EndpointTls } from '../../engines/engine.ts';
 import type { MembersNamed } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
-/** The files of the CA and of a client's certificate, without their endings, as others keep them on a node. The first that is whole counts. */
+/**
+ * The files of the CA and of a client's certificate, without their endings, as others keep them on a node. The first
+ * that is whole counts.
+ */
 const layouts = [
   // kubeadm: /etc/kubernetes/pki, and its folder etcd.
   ['etcd/ca', 'apiserver-etcd-client'],
@@ -25,11 +28,13 @@ export async function readMemberEndpoints(
   const plain = parseEndpoints(endpoints);
   const user = typed === undefined ? undefined : parseUser(typed, env);
   const tls = tlsFolder === undefined ? undefined : await readOtherLayout(tlsFolder, user !== undefined);
-  const secured = tls ? plain.map((one) => ({ ...one, tls })) : await withCertificates(plain, tlsFolder);
-  return user ? secured.map((one) => ({ ...one, user })) : secured;
+  const secured = tls ? plain.map((endpoint) => ({ ...endpoint, tls })) : await withCertificates(plain, tlsFolder);
+  return user ? secured.map((endpoint) => ({ ...endpoint, user })) : secured;
 }
 
-/** Undefined if the folder has the files of a Secret, or none that are known. A user with a password needs only the CA. */
+/**
+ * Undefined if the folder has the files of a Secret, or none that are known. A user with a password needs only the CA.
+ */
 async function readOtherLayout(folder: string, hasUser: boolean): Promise<EndpointTls | undefined> {
   const has = (name: string) => existsSync(join(folder, name));
   const read = (name: string) => readFile(join(folder, name));

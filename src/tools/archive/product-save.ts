@@ -56,7 +56,9 @@ export async function saveOfProduct<T>(
   return archiveOfServers(servers, options, keep).finally(() => servers.close());
 }
 
-/** The products' commands try this machine without an address. For a backup, the user should say which cluster is meant. */
+/**
+ * The products' commands try this machine without an address. For a backup, the user should say which cluster is meant.
+ */
 function findAddress(variables: Variables): Variable {
   const { product, isOpenBao } = variables;
   const key = product === 'Consul' ? 'HTTP_ADDR' : 'ADDR';
@@ -91,10 +93,13 @@ export function parseAddress(
   };
 }
 
-/** The proxy of the machine. Like Go, it takes one without a scheme for HTTP, and reads only the variable for the address's scheme. */
+/**
+ * The proxy of the machine. Like Go, it takes one without a scheme for HTTP, and reads only the variable for the
+ * address's scheme.
+ */
 function findProxy(env: Terminal['env'], url: string): ProxyEnv | undefined {
   const key = url.startsWith('https:') ? 'HTTPS_PROXY' : 'HTTP_PROXY';
-  const name = [key, key.toLowerCase()].find((one) => env[one]);
+  const name = [key, key.toLowerCase()].find((spelling) => env[spelling]);
   if (name === undefined || leadsNowhere(url)) return undefined;
   const value = env[name]!.includes('://') ? env[name]! : `http://${env[name]}`;
   return proxyFrom(

@@ -19,7 +19,10 @@ export async function findToken(
   return { token, place: variables.name(key) };
 }
 
-/** `vault login` gives its token to the token helper of its configuration, or else leaves it in the home folder or at BAO_TOKEN_PATH. */
+/**
+ * `vault login` gives its token to the token helper of its configuration, or else leaves it in the home folder or at
+ * BAO_TOKEN_PATH.
+ */
 async function findLogin(variables: Variables, signal: AbortSignal | undefined): Promise<string | undefined> {
   const { isOpenBao, env } = variables;
   const inHome = (name: string) => env['HOME'] && join(env['HOME'], name);

@@ -1,4 +1,7 @@
-/** Reads the variables of `vault`, `bao`, `nomad` and `consul` as these commands do. One that cannot be honoured is refused by name. */
+/**
+ * Reads the variables of `vault`, `bao`, `nomad` and `consul` as these commands do. One that cannot be honoured is
+ * refused by name.
+ */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Product } from '../../api/external.ts';
@@ -15,8 +18,8 @@ export interface Variable {
 export const refuse = (message: string): EngineError => new EngineError('ENGINE_ENDPOINT_INVALID', message);
 
 /**
- * The variables of one command. Their names are given without its prefix: ADDR stands for VAULT_ADDR, BAO_ADDR or NOMAD_ADDR, HTTP_ADDR for
- * CONSUL_HTTP_ADDR, and TOKEN for NOMAD_TOKEN.
+ * The variables of one command. Their names are given without its prefix: ADDR stands for VAULT_ADDR, BAO_ADDR or
+ * NOMAD_ADDR, HTTP_ADDR for CONSUL_HTTP_ADDR, and TOKEN for NOMAD_TOKEN.
  */
 export class Variables {
   readonly product: Product;
@@ -41,7 +44,7 @@ export class Variables {
   find(...keys: readonly string[]): Variable | undefined {
     for (const key of keys) {
       const names = this.#prefixes.map((prefix) => `${prefix}${key}`);
-      const name = names.find((one) => (this.isOpenBao ? this.env[one] !== undefined : this.env[one]));
+      const name = names.find((name) => (this.isOpenBao ? this.env[name] !== undefined : this.env[name]));
       if (name !== undefined && this.env[name]) return { name, value: this.env[name] };
     }
     return undefined;
@@ -60,12 +63,14 @@ export class Variables {
     throw refuse(`${found.name} is "${found.value}": use true or false`);
   }
 
-  /** The CA, and the client's certificate with its key. Only `bao` has BAO_CLIENT_CERT_BYTES and BAO_CLIENT_KEY_BYTES. */
+  /**
+   * The CA, and the client's certificate with its key. Only `bao` has BAO_CLIENT_CERT_BYTES and BAO_CLIENT_KEY_BYTES.
+   */
   async readCertificates(): Promise<Given> {
     const { product, isOpenBao } = this;
     const ca = this.find('CACERT', 'CAPATH', ...(product === 'Vault' ? ['CACERT_BYTES'] : []));
-    const [cert, key] = ['CLIENT_CERT', 'CLIENT_KEY'].map((one) =>
-      this.find(one, ...(isOpenBao ? [`${one}_BYTES`] : [])),
+    const [cert, key] = ['CLIENT_CERT', 'CLIENT_KEY'].map((suffix) =>
+      this.find(suffix, ...(isOpenBao ? [`${suffix}_BYTES`] : [])),
     );
     if ((cert === undefined) !== (key === undefined))
       throw refuse(

@@ -1,6 +1,7 @@
 /**
- * The Secret in which `save-secrets` keeps the manifests of a cluster's stores, so that its file also serves as `--store`. As objects of
- * their own, they would be created by `kubectl apply`, also where a rehearsal must not write to them. Pure.
+ * The Secret in which `save-secrets` keeps the manifests of a cluster's stores, so that its file also serves as
+ * `--store`. As objects of their own, they would be created by `kubectl apply`, also where a rehearsal must not write
+ * to them.
  */
 import type { Json } from './manifest-objects.ts';
 

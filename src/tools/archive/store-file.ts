@@ -26,8 +26,9 @@ export interface StorePlace {
 }
 
 /**
- * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the environment or, if
- * there are none, from the Secret that the store names, if the file has it. System errors pass unchanged.
+ * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the
+ * environment or, if there are none, from the Secret that the store names, if the file has it. System errors pass
+ * unchanged.
  */
 export async function openStorePlace(
   place: StoreFile,
@@ -78,7 +79,9 @@ function chooseStore({ manifest, storeName }: StoreFile, objects: readonly Json[
 function describeStoreless(objects: readonly Json[]): string {
   if (objects.length === 0) return `holds no object: it takes a ${kind}, as kubectl get -o yaml prints it`;
   const kinds = objects.map((object) => String(object['kind'] ?? 'something without a kind'));
-  const cure = kinds.every((one) => one === 'Secret') ? ". Add the store's manifest to it, after a line with ---" : '';
+  const cure = kinds.every((kind) => kind === 'Secret')
+    ? ". Add the store's manifest to it, after a line with ---"
+    : '';
   return `has no ${kind}, but ${kinds.join(', ')}${cure}`;
 }
 
@@ -95,7 +98,8 @@ async function read(manifest: string): Promise<Uint8Array> {
 function specIn(manifest: string, store: Json): StoreSpec {
   try {
     const spec = parseStoreSpec(store['spec']);
-    // `parseStoreSpec` drops `credentialsSecret`, which says here where credentials are. So the place is checked once more, with it.
+    // `parseStoreSpec` drops `credentialsSecret`, which says here where credentials are. So the place is checked once
+    // more, with it.
     const kind = placeOf(spec);
     const place = fields(store['spec']);
     const fault = faultIn(places[kind], place[kind], `spec.${kind}`);
@@ -138,7 +142,9 @@ function environmentOf(
   return Object.fromEntries(named.map(({ name, key }) => [name, read(key)]));
 }
 
-/** The certificates of the store's private CA, if the file has them. If not, this machine may trust that CA by itself. */
+/**
+ * The certificates of the store's private CA, if the file has them. If not, this machine may trust that CA by itself.
+ */
 function authoritiesIn(
   manifest: string,
   objects: readonly Json[],

@@ -12,8 +12,8 @@ import type { Terminal } from './terminal.ts';
 import { reword } from './terminal-words.ts';
 
 /**
- * Opens the store that an archive is written to, if it is one, and says how to write it. The command's flags win over the
- * store's settings.
+ * Opens the store that an archive is written to, if it is one, and says how to write it. The command's flags win over
+ * the store's settings.
  */
 export async function openTarget(
   command: Extract<ArchiveCommand, { verb: 'save' | 'convert' }>,

@@ -1,4 +1,7 @@
-/** Shared code names a store's settings by their paths in a RaftSnapshotStore. A person at a terminal may have no such manifest. */
+/**
+ * Shared code names a store's settings by their paths in a RaftSnapshotStore. A person at a terminal may have no such
+ * manifest.
+ */
 
 /** Both are narrow, since a message may also be about files, or about the objects in a backup. */
 const belowKind = /(?:the store )?(?<![\w/."-])spec\.(?:s3|azure|gcs|volume)\.(?=\w)/g;

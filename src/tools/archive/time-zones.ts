@@ -69,8 +69,8 @@ export function formatClock(time: number, zone: Zone): string {
 }
 
 /**
- * The times at which the zone's clocks show `shown`, which is counted as if it were UTC. The earlier one comes first. When clocks change,
- * there are two or none.
+ * The times at which the zone's clocks show `shown`, which is counted as if it were UTC. The earlier one comes first.
+ * When clocks change, there are two or none.
  */
 export function findTimes(shown: number, zone: Zone): number[] {
   const offsets = new Set([-DAY_MS, DAY_MS].map((shift) => zone.offsetAt(shown + shift)));

@@ -1,4 +1,4 @@
-/** Reads times and durations as people type them, for every command. It never guesses. Pure. */
+/** Reads times and durations as people type them, for every command. It never guesses. */
 
 import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
 import { UsageError } from './flag-table.ts';
@@ -13,8 +13,8 @@ export const timeUnits = [
 ] as const;
 
 /**
- * `90s`, `1h30m`, `1.5 hours`, `2 hours and 5 minutes`, `an hour`, in milliseconds. Undefined if it is no such text. Throws UsageError if
- * it has several meanings.
+ * `90s`, `1h30m`, `1.5 hours`, `2 hours and 5 minutes`, `an hour`, in milliseconds. Undefined if it is no such text.
+ * Throws UsageError if it has several meanings.
  */
 export function durationIn(text: string): number | undefined {
   const spelled = text
@@ -75,8 +75,8 @@ export function parseTime(
 const SOON_MS = 6 * HOUR_MS;
 
 /**
- * `14:00-14:30` has the form of a time with an offset. It is taken for that only where it makes no sense as a range, and in the forms
- * that programs write: with a T, or with seconds.
+ * `14:00-14:30` has the form of a time with an offset. It is taken for that only where it makes no sense as a range,
+ * and in the forms that programs write: with a T, or with seconds.
  */
 function isRange(text: string): boolean {
   if (/[\dm]( - | ?– ?| to )\d|\d ?[ap]m-[1-9]\d?(?!\d)|:\d\d-\d\d?:\d\d:\d\d/i.test(text)) return true;
@@ -113,7 +113,7 @@ function resolveClock(
     throw new UsageError(
       `there is no such time as "${text}" in ${zone.name}, since clocks were set forward. Say ${before} for a clock that was not set yet, or ${after} for one that was`,
     );
-  const [time, other] = times.filter((one) => one <= (times[0]! <= now ? now : latest));
+  const [time, other] = times.filter((candidate) => candidate <= (times[0]! <= now ? now : latest));
   if (time === undefined) {
     const hint = clock.day === undefined ? `. For the day before, say "yesterday ${text}"` : '';
     throw new UsageError(`"${text}" is in the future: it is ${formatTime(now, zone)}${hint}`);

@@ -1,4 +1,7 @@
-/** A bucket that a person reads at a terminal. That person hears what the command waits for, and gets cures that need no Kubernetes. */
+/**
+ * A bucket that a person reads at a terminal. That person hears what the command waits for, and gets cures that need no
+ * Kubernetes.
+ */
 import { findServiceIn } from '../../archives/stores/service-name.ts';
 import { type Environment, type Store, StoreError, type StoreSpec } from '../../archives/stores/store.ts';
 

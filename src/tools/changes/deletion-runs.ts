@@ -1,4 +1,7 @@
-/** Notes where more keys were deleted than created, so that the operator can tell when a mass deletion began. It keeps no names. */
+/**
+ * Notes where more keys were deleted than created, so that the operator can tell when a mass deletion began. It keeps
+ * no names.
+ */
 import { MIN_DROPPED_KEYS } from '../../api/key-drop.ts';
 import type { ChangeEntry } from '../../archives/changes/change-entries.ts';
 import type { DeletionRun } from '../../archives/contract/follow-report.ts';
@@ -7,7 +10,10 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 
 /** A run has ended if no further key was lost for this long. */
 const CALM_MS = 10_000;
-/** Other clients create keys while a loop deletes its first ones. So a run includes the deletions of a second or two before. */
+/**
+ * Other clients create keys while a loop deletes its first ones. So a run includes the deletions of a second or two
+ * before.
+ */
 const MARGIN_MS = 1_000;
 const REMEMBERED_MS = 60 * MINUTE_MS;
 /** The report of a Job has those of all its clusters. */

@@ -29,16 +29,16 @@ const MAX_OBJECTS = 12;
 export async function findTail(search: Search): Promise<Tail | undefined> {
   const { home, prefix, clusterId, signal } = search;
   const folders = await listFolders(home.store, prefix, { signal });
-  for (const { folder } of folders.filter((one) => one.clusterId === clusterId).reverse()) {
+  for (const { folder } of folders.filter((candidate) => candidate.clusterId === clusterId).reverse()) {
     const objects = (await listChanges(home.store, folder, { signal })).sort(
       (a, b) => b.last - a.last || b.safeUntil - a.safeUntil,
     );
     const [newest] = objects;
     if (newest === undefined) continue;
-    const safeUntil = objects.reduce((latest, one) => Math.max(latest, one.safeUntil), 0);
+    const safeUntil = objects.reduce((latest, object) => Math.max(latest, object.safeUntil), 0);
     const { witnesses, notes } = await readEnd(search, newest.key, MAX_WITNESSES);
     let reached = newest.first;
-    for (const { key, first, last } of objects.filter((one) => !isMarker(one)).slice(0, MAX_OBJECTS)) {
+    for (const { key, first, last } of objects.filter((object) => !isMarker(object)).slice(0, MAX_OBJECTS)) {
       if (witnesses.length === MAX_WITNESSES) break;
       if (last >= reached) continue;
       witnesses.push(...(await readEnd(search, key, MAX_WITNESSES - witnesses.length)).witnesses);
@@ -84,8 +84,8 @@ async function readEnd(
 }
 
 /**
- * The tail of a new folder, which follows `before`. Its first object has the cluster's present revision, so that a later pod finds a
- * witness there.
+ * The tail of a new folder, which follows `before`. Its first object has the cluster's present revision, so that a
+ * later pod finds a witness there.
  */
 export function beginTail(prefix: string, { clusterId, revision }: Position, before: Tail | undefined): Tail {
   const beginning = before === undefined ? 1 : parseFolder(before.folder)!.beginning + 1;

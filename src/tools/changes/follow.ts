@@ -1,4 +1,7 @@
-/** Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up no other. */
+/**
+ * Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up
+ * no other.
+ */
 import { setMaxListeners } from 'node:events';
 import { MARKER_MS } from '../../api/changes.ts';
 import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
@@ -41,7 +44,9 @@ const usualLimits: Limits = {
   stopMs: 25_000,
 };
 
-/** Any pod may reach the port, and a new stamp costs a list of the store. The operator repeats one that is not taken. */
+/**
+ * Any pod may reach the port, and a new stamp costs a list of the store. The operator repeats one that is not taken.
+ */
 const STAMP_EVERY_MS = 2_000;
 const MAX_STAMP_LENGTH = 64;
 

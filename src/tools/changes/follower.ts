@@ -37,7 +37,10 @@ export interface FollowerOptions {
   readonly log: Log;
 }
 
-/** How long a member may take to answer: short, so that another one is asked in time, and longer for a cluster that has been slow. */
+/**
+ * How long a member may take to answer: short, so that another one is asked in time, and longer for a cluster that has
+ * been slow.
+ */
 const callMs = { min: 3_000, max: 15_000 };
 const longestPauseMs = 5_000;
 /** After a session of this length, earlier failures do not count any more. */
@@ -237,7 +240,10 @@ export class Follower {
     }
   }
 
-  /** The present ledger while the cluster has its history. Else one that goes on where the store ends, or begins a folder. */
+  /**
+   * The present ledger while the cluster has its history. Else one that goes on where the store ends, or begins a
+   * folder.
+   */
   async #chooseLedger(feed: ChangeFeed, endpoint: Endpoint): Promise<Ledger> {
     const { cluster, home, stop, log } = this.#options;
     const { prefix } = cluster;

@@ -1,6 +1,6 @@
 /**
  * Counts the unpacked bytes of a history's changes, and tells when they have outgrown a snapshot. The sizes in the
- * store do not tell that: a value that is rewritten packs to almost nothing. Pure.
+ * store do not tell that: a value that is rewritten packs to almost nothing.
  */
 
 /** Fewer changes than this add only seconds to a restore. */

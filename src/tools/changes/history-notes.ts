@@ -1,4 +1,4 @@
-/** What a follower knows of a history beside its changes. Every object carries it, for the next pod. Pure. */
+/** What a follower knows of a history beside its changes. Every object carries it, for the next pod. */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { traitsSchema } from '../../archives/kubernetes/kubernetes-traits.ts';
@@ -21,7 +21,10 @@ const schema = Type.Object({
   users: Type.Optional(Type.Object({ isOn: Type.Boolean(), digest: Type.String(), since: time })),
   /** The changes of these stretches were received late, so their times are not known. The oldest first. */
   undated: Type.Optional(Type.Array(stretch)),
-  /** What the etcd held when the folder began, if that follows another. Until it has a snapshot, only this tells a restore from a loss. */
+  /**
+   * What the etcd held when the folder began, if that follows another. Until it has a snapshot, only this tells a
+   * restore from a loss.
+   */
   kubernetes: Type.Optional(traitsSchema),
   /** How large the changes are: see growth.ts. */
   growth: Type.Optional(Type.Array(Type.Object({ first: Type.Number(), bytes: Type.Number({ minimum: 0 }) }))),

@@ -1,4 +1,7 @@
-/** Asks for how long the leases were granted that changes name. It does so at once: most have ended by the time of the next object. */
+/**
+ * Asks for how long the leases were granted that changes name. It does so at once: most have ended by the time of the
+ * next object.
+ */
 import type { Leases } from '../../archives/changes/change-object.ts';
 import { Bell } from './waiting.ts';
 
@@ -16,7 +19,10 @@ export class LeaseTimes {
   #unasked: bigint[] = [];
   #asking = 0;
 
-  /** `before`: those of the object before, for leases that have ended since. An ID may be used again, so they are asked for all the same. */
+  /**
+   * `before`: those of the object before, for leases that have ended since. An ID may be used again, so they are asked
+   * for all the same.
+   */
   constructor(ask: (id: bigint) => Promise<number | undefined>, before?: LeaseTimes) {
     this.#ask = ask;
     this.#earlier = before === undefined ? new Map() : before.#granted;

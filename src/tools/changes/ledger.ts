@@ -1,4 +1,4 @@
-/** What a follower has received of one history, and until when that is known to be all. Pure: times are arguments. */
+/** What a follower has received of one history, and until when that is known to be all. */
 
 import type { ChangeBatch, ChangeEntry } from '../../archives/changes/change-object.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
@@ -7,7 +7,10 @@ import { addPortion } from './growth.ts';
 import { type HistoryNotes, MAX_LATE_MS, withUndated } from './history-notes.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
 
-/** One moment by two clocks, in milliseconds. `time` goes into objects and reports. `at` never jumps, so it measures how long things take. */
+/**
+ * One moment by two clocks, in milliseconds. `time` goes into objects and reports. `at` never jumps, so it measures how
+ * long things take.
+ */
 export interface Instant {
   readonly time: number;
   readonly at: number;
@@ -110,8 +113,8 @@ export class Ledger {
   }
 
   /**
-   * Takes out the changes since the last cut. Without any, it gives a marker if that moves the store's safe time on by more than
-   * `markerMs`.
+   * Takes out the changes since the last cut. Without any, it gives a marker if that moves the store's safe time on by
+   * more than `markerMs`.
    */
   cut(markerMs: number): Cut | undefined {
     const { clusterId, folder, revision: last, safe, notes } = this;

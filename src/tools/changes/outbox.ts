@@ -28,7 +28,10 @@ export interface OutboxOptions {
   readonly onFull?: () => void;
 }
 
-/** A request that hangs would hold up all later objects. Each try that ends for this reason doubles the time of the next. */
+/**
+ * A request that hangs would hold up all later objects. Each try that ends for this reason doubles the time of the
+ * next.
+ */
 const firstPutMs = 10_000;
 const bytesPerMs = 1_000;
 
@@ -53,7 +56,10 @@ export class Outbox {
     return this.#unfinished === 0;
   }
 
-  /** Resolves when the object is packed, and is on its way or in the spool. While the spool is full, that takes until the store is back. */
+  /**
+   * Resolves when the object is packed, and is on its way or in the spool. While the spool is full, that takes until
+   * the store is back.
+   */
   add(parcel: Promise<Parcel>): Promise<void> {
     this.#unfinished++;
     this.#adding = this.#adding.then(async () => this.#enqueue(await parcel)).catch(this.#ignoreEnd);

@@ -78,7 +78,9 @@ export class FollowSession {
     this.#leases = this.#beginLeases();
   }
 
-  /** Resolves when it was stopped, or needs a new watch. Whatever ends it, all that was received is in the outbox then. */
+  /**
+   * Resolves when it was stopped, or needs a new watch. Whatever ends it, all that was received is in the outbox then.
+   */
   async run(first: Reading): Promise<void> {
     const { watch, ledger, stop } = this.#options;
     const wake = () => this.#changed.ring();

@@ -1,4 +1,7 @@
-/** Where the objects of all clusters wait for the store. They are as the store gets them, so also encrypted. They end with the pod. */
+/**
+ * Where the objects of all clusters wait for the store. They are as the store gets them, so also encrypted. They end
+ * with the pod.
+ */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';

@@ -1,6 +1,6 @@
 /**
- * Tells whether a cluster still has the history that was archived. Its ID does not tell that: an etcd that its owner restores from a snapshot
- * keeps it, and may have passed the archived revision again.
+ * Tells whether a cluster still has the history that was archived. Its ID does not tell that: an etcd that its owner
+ * restores from a snapshot keeps it, and may have passed the archived revision again.
  */
 import { hash } from 'node:crypto';
 import type { ChangeEntry } from '../../archives/changes/change-object.ts';
@@ -55,7 +55,7 @@ export function pickWitnesses(
     picked.push({ key, revision, put, existedBefore: isDeletion && revision > lastPut });
   }
   // A revision may begin in the older changes.
-  return [...picked, ...older.filter((one) => !isReplaced(one))].slice(0, max);
+  return [...picked, ...older.filter((witness) => !isReplaced(witness))].slice(0, max);
 }
 
 /** Whether the key can have this record at the witness's revision or later. */
@@ -69,8 +69,8 @@ export function canFollow({ revision, put }: Witness, record: Buffer | undefined
 }
 
 /**
- * False if the member contradicts a witness. Where a witness's revision is compacted, only the key's present record can do that. If it does
- * not, and changes were missed, there is a gap: nothing is ever restored across one.
+ * False if the member contradicts a witness. Where a witness's revision is compacted, only the key's present record can
+ * do that. If it does not, and changes were missed, there is a gap: nothing is ever restored across one.
  */
 export async function agreesWithWitnesses(
   feed: Pick<ChangeFeed, 'readRecord'>,

@@ -75,7 +75,10 @@ export async function runArchiveJob(
   return exitStatus.done;
 }
 
-/** Nothing is sent meanwhile, so this is safe for a Job that runs only once. Outside of a pod, a wrong address is reported at once. */
+/**
+ * Nothing is sent meanwhile, so this is safe for a Job that runs only once. Outside of a pod, a wrong address is
+ * reported at once.
+ */
 async function awaitMembers({ endpoints = '' }: JobFlags, env: Env, signal: AbortSignal): Promise<string | undefined> {
   const urls = endpoints.split(',').filter((url) => /^https?:/.test(url) && URL.canParse(url));
   return env['KUBERNETES_SERVICE_HOST'] ? awaitServers(urls, { signal }) : undefined;
@@ -112,7 +115,8 @@ function toFailure(verb: Verb, thrown: unknown, signal: AbortSignal): JobFailure
   }
   const isError = typeof (thrown as Error | undefined)?.message === 'string';
   const error = isError ? (thrown as Error) : new Error(String(thrown));
-  // If the stream of a store breaks, the archive's reader fails and adds where. The code of the store says what happened.
+  // If the stream of a store breaks, the archive's reader fails and adds where. The code of the store says what
+  // happened.
   const known = error instanceof ArchiveError && error.cause instanceof StoreError ? error.cause : error;
   const { code = 'JOB_FAILED' } = known as { code?: string };
   const { readsArchive, permanentCodes = [] } = jobVerbs[verb];

@@ -33,7 +33,10 @@ function toProductFacts({ product, kinds, version, clusterId, seal }: Contents):
   };
 }
 
-/** The facts that the archive states. A time that cannot be read is left out, since the API server would refuse the whole status. */
+/**
+ * The facts that the archive states. A time that cannot be read is left out, since the API server would refuse the
+ * whole status.
+ */
 function toStatedFacts({ createdAt, ...facts }: TakenFacts): Partial<ArchiveResult> {
   const stated = Object.fromEntries(Object.entries(facts).filter(([, fact]) => fact !== ''));
   // Keys are counted while they are hashed: without a hash there is no count.

@@ -1,6 +1,6 @@
 /**
- * Finds archives by the name of the object that they were taken for: `PREFIX`, eight hexadecimal digits of its UID, `.snap`.
- * An object that comes back from a backup has another UID. It finds here what was taken under its name.
+ * Finds archives by the name of the object that they were taken for: `PREFIX`, eight hexadecimal digits of its UID,
+ * `.snap`. An object that comes back from a backup has another UID. It finds here what was taken under its name.
  */
 
 import { type Store, StoreError } from '../../archives/stores/store.ts';

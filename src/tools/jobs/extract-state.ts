@@ -20,8 +20,8 @@ export interface Extraction {
 }
 
 /**
- * Writes only the state of an archive into an empty file, in the format of the expected engine. The file is good once this
- * resolves. `folder`: for data that fit neither into memory nor into the file.
+ * Writes only the state of an archive into an empty file, in the format of the expected engine. The file is good once
+ * this resolves. `folder`: for data that fit neither into memory nor into the file.
  */
 export async function extractState(
   { store, key, keys, expected, tracker, signal, leavesRoom }: Extraction,

@@ -3,7 +3,9 @@ import { isArchiveResult, type JobOutcome } from '../../archives/contract/job-re
 import { isDenied } from '../../archives/stores/archive-presence.ts';
 import type { ArchiveWork, Job } from './job.ts';
 
-/** Adds the highest revision to the result of a verification. It is read afterwards, since a cluster may still write. */
+/**
+ * Adds the highest revision to the result of a verification. It is read afterwards, since a cluster may still write.
+ */
 export async function withHighestRevision<T extends JobOutcome>(
   { given, log }: Job,
   { store, keys, signal }: ArchiveWork,

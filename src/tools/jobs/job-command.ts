@@ -3,8 +3,8 @@ import { collectLess } from '../../base/release-memory.ts';
 import type { Env, Output } from './command-io.ts';
 
 /**
- * `raftsman job`: resolves to the exit status. Each start of an etcd member waits for `prepare`. So `prepare` loads nothing
- * that only the other verbs need: no engine and no store.
+ * `raftsman job`: resolves to the exit status. Each start of an etcd member waits for `prepare`. So `prepare` loads
+ * nothing that only the other verbs need: no engine and no store.
  */
 export async function runJob(
   argv: readonly string[],

@@ -68,8 +68,8 @@ export async function serveProgress(tracker: Tracker, port: number, log: Log): P
 }
 
 /**
- * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened, and the
- * longest facts of an archive are left out.
+ * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened,
+ * and the longest facts of an archive are left out.
  */
 export function formatTerminationMessage(outcome: JobOutcome): string {
   const whole = JSON.stringify(toWritten(outcome));
@@ -87,7 +87,7 @@ export function formatTerminationMessage(outcome: JobOutcome): string {
 
 function withoutLongest<T extends Exclude<JobOutcome, JobFailure>>({ key, ...facts }: T): DeleteResult {
   const lengthOf = (fact: unknown) => JSON.stringify({ fact }).length;
-  const [longest] = Object.entries(facts).sort(([, one], [, other]) => lengthOf(other) - lengthOf(one));
+  const [longest] = Object.entries(facts).sort(([, first], [, other]) => lengthOf(other) - lengthOf(first));
   return { key, ...Object.fromEntries(Object.entries(facts).filter(([name]) => name !== longest?.[0])) };
 }
 

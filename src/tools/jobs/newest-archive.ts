@@ -54,8 +54,8 @@ export async function findNewest(
     const { held, facts } = known;
     if (past) expectNoNewerCold(past, { objects: [held.key] }, wanted.clusterId, latest);
     try {
-      // An archive that was never unpacked since it was written may be bad even if its checksum is right. It would then hide
-      // the good one before it.
+      // An archive that was never unpacked since it was written may be bad even if its checksum is right. It would then
+      // hide the good one before it.
       const noted = isVerified(known) ? facts?.checksum : undefined;
       const result = await verifyKnown({ ...work, key: held.key, expected: engine ? { engine } : {} }, noted);
       if (Date.parse(result.createdAt ?? '') > latest || search.skipsGivenUp(held.key, result)) continue;
@@ -104,7 +104,7 @@ class Search {
   }
 
   findChosen(key: string): ChosenHistory | undefined {
-    return this.#chosen.find(({ history }) => history.snapshots.some((one) => one.key === key));
+    return this.#chosen.find(({ history }) => history.snapshots.some((snapshot) => snapshot.key === key));
   }
 
   /** The archives that are worth reading: the sound ones, and then those that are noted as damaged. */
@@ -113,7 +113,10 @@ class Search {
     yield* this.#lastResorts.splice(0);
   }
 
-  /** Whether the list and the facts already rule the archive out. Throws if it may be the right one, but is in cold storage. */
+  /**
+   * Whether the list and the facts already rule the archive out. Throws if it may be the right one, but is in cold
+   * storage.
+   */
   #skipsUnread(known: KnownArchive): boolean {
     const { proven } = this.#wanted;
     const { held, facts } = known;
@@ -162,7 +165,7 @@ class Search {
       ...(this.#chosen[0]?.notes ?? []),
       ...describeGivenUp(this.#givenUp),
       ...(outvoted === undefined ? [] : [outvoted]),
-      ...this.#lastResorts.slice(0, 1).map((one) => `${one.held.key} ${judgeUse(one).why}`),
+      ...this.#lastResorts.slice(0, 1).map((archive) => `${archive.held.key} ${judgeUse(archive).why}`),
       ...(unproven === 0 ? [] : [`${unproven} ${unproven === 1 ? 'has' : 'have'} not been verified`]),
       ...this.#notes,
     ];
@@ -175,8 +178,8 @@ class Search {
 }
 
 /**
- * How far archived changes go behind an archive, so that a user who restores it learns of the later moments. Undefined if
- * no change follows it, or if a restore has given the last one up.
+ * How far archived changes go behind an archive, so that a user who restores it learns of the later moments. Undefined
+ * if no change follows it, or if a restore has given the last one up.
  */
 async function findChangesReach(
   past: ClusterPast,
@@ -184,7 +187,7 @@ async function findChangesReach(
   key: string,
 ): Promise<ChangesReach | undefined> {
   if (history.folder === undefined) return undefined;
-  const base = history.snapshots.find((one) => one.key === key)!;
+  const base = history.snapshots.find((snapshot) => snapshot.key === key)!;
   const { folder, last, safeUntil } = await past.reach(history.folder, base);
   if (last === base.revision || findGivingUp(restores, { revision: last, time: base.time })) return undefined;
   // Objects have no safe time while their pod catches up.

@@ -35,7 +35,10 @@ export async function noteFacts(
   });
 }
 
-/** An archive of Vault, Nomad or Consul does not say when it was taken, and from which cluster and version. The facts beside it do. */
+/**
+ * An archive of Vault, Nomad or Consul does not say when it was taken, and from which cluster and version. The facts
+ * beside it do.
+ */
 export async function withNoted<R extends ArchiveResult | DeleteResult>(
   { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   result: R,

@@ -1,4 +1,7 @@
-/** `raftsman job read NAMESPACE/CLUSTER`: the plugin runs it beside `follow`, in that pod. Its output is only for the plugin, and reaches no log. */
+/**
+ * `raftsman job read NAMESPACE/CLUSTER`: the plugin runs it beside `follow`, in that pod. Its output is only for the
+ * plugin, and reaches no log.
+ */
 
 import { toChangesPrefix } from '../../archives/changes/change-keys.ts';
 import { joinStreams } from '../../archives/stores/piped/pipe-requests.ts';

@@ -1,4 +1,7 @@
-/** Verifies archived changes: builds the state of a snapshot from the snapshot before it and the changes between them, and compares the two. */
+/**
+ * Verifies archived changes: builds the state of a snapshot from the snapshot before it and the changes between them,
+ * and compares the two.
+ */
 import { tmpdir } from 'node:os';
 import { MissingChanges } from '../../archives/changes/nearest-moments.ts';
 import type { ArchiveResult, Rebuilt } from '../../archives/contract/job-result.ts';
@@ -18,7 +21,7 @@ export async function rebuildSnapshot(work: ArchiveWork, archive: ArchiveResult)
   const { id = '', folder, origin, snapshots = [] } = findHistoryOf(past, archive.key) ?? {};
   if (folder === undefined) return { verdict: 'NoChanges' };
   const earlier = snapshots.slice(snapshots.findIndex(({ key }) => key === archive.key) + 1);
-  const base = earlier.find((one) => one.revision <= revision);
+  const base = earlier.find((candidate) => candidate.revision <= revision);
   if (base === undefined || base.revision < folder.after) return { verdict: 'NoBase' };
   // An etcd's snapshot names its newest record, which a compaction may have removed.
   const rebuilt = await compareStates(work, base.key, folder.folder, archive, Math.max(revision, compactedRevision));

@@ -4,7 +4,10 @@ import { progressPort } from '../../engines/member-containers.ts';
 import type { Env } from './command-io.ts';
 import { serveProgress, Tracker } from './job-report.ts';
 
-/** Does `work`, while `GET /progress` reports how far it is. A signal to end raises `stop`, so that half-done work is undone. */
+/**
+ * Does `work`, while `GET /progress` reports how far it is. A signal to end raises `stop`, so that half-done work is
+ * undone.
+ */
 export async function runWithProgress<T>(
   stop: AbortController,
   env: Env,

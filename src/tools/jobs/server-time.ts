@@ -1,4 +1,7 @@
-/** Gives a Job the time of the API server, whatever the clock of its node says. That needs no token: even a refusal has a date. */
+/**
+ * Gives a Job the time of the API server, whatever the clock of its node says. That needs no token: even a refusal has
+ * a date.
+ */
 import https from 'node:https';
 import { KUBERNETES_CA_VARIABLE } from '../../archives/contract/job-verbs.ts';
 import { correctClocks, keepAliveClock, pause, systemClock } from '../../base/clock.ts';
@@ -8,8 +11,8 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 import type { Env } from './command-io.ts';
 
 /**
- * A new pod may be refused for some seconds. This is less than `NEW_POD_MS`: a NetworkPolicy may forbid the request for good, and the
- * backup matters more than its time.
+ * A new pod may be refused for some seconds. This is less than `NEW_POD_MS`: a NetworkPolicy may forbid the request for
+ * good, and the backup matters more than its time.
  */
 const FIRST_MS = 10_000;
 const TIMEOUT_MS = 2_000;
@@ -22,7 +25,10 @@ const MAX_SAMPLES = 50;
 
 const UNKNOWN = 'cannot ask the API server for the time, so the clock of this node counts';
 
-/** Resolves with the first answer or after `withinMs`, and goes on until the signal fires. Does nothing outside of Kubernetes. */
+/**
+ * Resolves with the first answer or after `withinMs`, and goes on until the signal fires. Does nothing outside of
+ * Kubernetes.
+ */
 export async function followServerTime(env: Env, log: Log, signal: AbortSignal, withinMs = FIRST_MS): Promise<void> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, [KUBERNETES_CA_VARIABLE]: ca } = env;
   if (!host) return;

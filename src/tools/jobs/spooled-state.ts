@@ -12,8 +12,8 @@ import { writeAll } from '../../base/durable-files.ts';
  * Finds out what an archive does not say about its state. For that, the state is kept in
  * a file while the archive is verified.
  *
- * What it holds beside its keys is not essential: if there is no room for the file, that stays unknown. The hash of its keys
- * is, since it proves a restore: without room for that, the archive cannot be verified.
+ * What it holds beside its keys is not essential: if there is no room for the file, that stays unknown. The hash of its
+ * keys is, since it proves a restore: without room for that, the archive cannot be verified.
  */
 export class SpooledState {
   readonly #folder: string;
@@ -50,7 +50,10 @@ export class SpooledState {
     }
   };
 
-  /** To be called once the archive has been found good. `file`: the state, if the caller has kept it and not called `onState`. */
+  /**
+   * To be called once the archive has been found good. `file`: the state, if the caller has kept it and not called
+   * `onState`.
+   */
   async facts(signal?: AbortSignal, file = this.#file): Promise<EtcdStateFacts & { readonly hash?: string }> {
     if (file === undefined) return {};
     const held = await this.#readFacts?.((position, length) => readAt(file, position, length)).catch(() => ({}));

@@ -22,7 +22,8 @@ export async function verifyStored(
   const { sizeBytes, chunks } = await store.get(key, { signal });
   tracker.at(phase, 0, sizeBytes);
   const spooled = new SpooledState();
-  // For snapshots of other programs: they stay in this file, and are not read again for `held`. An archive needs no file.
+  // For snapshots of other programs: they stay in this file, and are not read again for `held`. An archive needs no
+  // file.
   const spool = await openNameless(tmpdir()).catch(() => undefined);
   try {
     let change: StateChange | undefined;

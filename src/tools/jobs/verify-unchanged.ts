@@ -12,9 +12,9 @@ import { SpooledState } from './spooled-state.ts';
 import { verifyStored } from './verify-stored.ts';
 
 /**
- * As `verifyStored`, for an archive whose checksum was recorded when it was written. If the checksum is the same, so is the
- * archive: it is read whole, but need not be unpacked. The restore unpacks it, and compares its data. Any other archive is
- * verified in full: it may be good as well, and if it is not, the error says so.
+ * As `verifyStored`, for an archive whose checksum was recorded when it was written. If the checksum is the same, so is
+ * the archive: it is read whole, but need not be unpacked. The restore unpacks it, and compares its data. Any other
+ * archive is verified in full: it may be good as well, and if it is not, the error says so.
  */
 export async function verifyKnown(
   work: Parameters<typeof verifyStored>[0],

@@ -1,6 +1,6 @@
 /**
- * Two pods may write the archive of one snapshot: a node that was cut off or asleep comes back after another pod has taken
- * over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
+ * Two pods may write the archive of one snapshot: a node that was cut off or asleep comes back after another pod has
+ * taken over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
  */
 
 import type { ArchiveResult } from '../../archives/contract/job-result.ts';
@@ -10,7 +10,10 @@ import { type Store, type StoredObject, StoreError } from '../../archives/stores
 import type { ArchiveWork } from './job.ts';
 import { verifyStored } from './verify-stored.ts';
 
-/** `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good archive exists. */
+/**
+ * `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good
+ * archive exists.
+ */
 export async function writeOnce(
   work: ArchiveWork & { readonly expected: Expectation },
   write: (put: Store['put']) => Promise<ArchiveResult>,
@@ -25,8 +28,8 @@ export async function writeOnce(
   const before = await look();
   const earlier = await findEarlierArchive(work);
   if (earlier !== undefined) return earlier;
-  // If there was no archive, the store itself refuses a second one. But not all stores can do that, and a bad archive has to
-  // be replaced. So this looks again.
+  // If there was no archive, the store itself refuses a second one. But not all stores can do that, and a bad archive
+  // has to be replaced. So this looks again.
   const guarded = async function* (chunks: AsyncIterable<Uint8Array>) {
     yield* chunks;
     if (isAnother(before, await look()))
@@ -45,9 +48,9 @@ export async function writeOnce(
 }
 
 /**
- * The archive that an earlier pod of the same Job has written whole before its node died. To save again would overwrite it
- * with later data, and with those of an empty cluster if the old one was lost meanwhile. Undefined if there is none, or none
- * that is good.
+ * The archive that an earlier pod of the same Job has written whole before its node died. To save again would overwrite
+ * it with later data, and with those of an empty cluster if the old one was lost meanwhile. Undefined if there is none,
+ * or none that is good.
  */
 async function findEarlierArchive(
   work: ArchiveWork & { readonly expected: Expectation },

@@ -1,4 +1,4 @@
-/** A live object as a manifest that `kubectl apply` takes without changing anything. Pure. */
+/** A live object as a manifest that `kubectl apply` takes without changing anything. */
 
 import { isObject } from '../../base/is-object.ts';
 import type { KubeObject } from '../../kube/objects.ts';
@@ -8,8 +8,9 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * `kubectl apply` removes each field that the last manifest had and this one lacks. So this has exactly the fields of the last manifest, with
- * their present values: with more, the user's next `apply` would remove those. Without such a manifest, it has the whole spec.
+ * `kubectl apply` removes each field that the last manifest had and this one lacks. So this has exactly the fields of
+ * the last manifest, with their present values: with more, the user's next `apply` would remove those. Without such a
+ * manifest, it has the whole spec.
  */
 export function toAppliedManifest(live: KubeObject & { readonly spec: object }, annotations: Fields): KubeObject {
   const { apiVersion, kind, metadata } = live;
@@ -52,10 +53,10 @@ function findServerSideFields({ metadata }: KubeObject): Fields {
 /** The fields of `value` that `shape` has too. */
 function pick(value: object, shape: Fields): Fields {
   return Object.fromEntries(
-    Object.entries(value).flatMap(([key, one]) => {
+    Object.entries(value).flatMap(([key, part]) => {
       if (!Object.hasOwn(shape, key)) return [];
       const inner = shape[key];
-      return [[key, isObject(one) && isObject(inner) ? pick(one, inner) : one]];
+      return [[key, isObject(part) && isObject(inner) ? pick(part, inner) : part]];
     }),
   );
 }

@@ -1,4 +1,7 @@
-/** What a shell offers at the Tab key. kubectl's own completion asks for it, with the words so far and the one that is being typed. */
+/**
+ * What a shell offers at the Tab key. kubectl's own completion asks for it, with the words so far and the one that is
+ * being typed.
+ */
 import { engineTypes } from '../../api/engine.ts';
 import {
   raftClient,
@@ -66,7 +69,7 @@ async function offersAfter(
     looking(async (session) =>
       named(
         (await session.visible(raftRestore)).filter(
-          (one) => targetName(one) === cluster && hasEnded === (outcomeOf(one) !== 'Running'),
+          (restore) => targetName(restore) === cluster && hasEnded === (outcomeOf(restore) !== 'Running'),
         ),
       ),
     );
@@ -106,7 +109,7 @@ async function offersAfter(
       return looking(async (session) => named(await session.visible(raftSnapshotPolicy)));
     const [kind = '', name] = typed.split('/');
     const start = name !== undefined && spellsKind(kind, raftCluster) ? `${kind}/` : '';
-    return looking(async (session) => named(await session.clusters()).map((one) => start + one));
+    return looking(async (session) => named(await session.clusters()).map((cluster) => start + cluster));
   }
   if ((verb === 'move-leader' || verb === 'replace') && words.length === 0) return members();
   const snapshots = () =>

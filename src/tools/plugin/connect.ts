@@ -1,4 +1,7 @@
-/** `connect`: forwards a port to a member, and runs a shell or a command in which etcdctl finds address and certificates by itself. */
+/**
+ * `connect`: forwards a port to a member, and runs a shell or a command in which etcdctl finds address and certificates
+ * by itself.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -105,7 +108,10 @@ async function certificatesIn(
   return { ...variables, ETCDCTL_INSECURE_SKIP_TLS_VERIFY: 'true', RAFTSMAN_SERVER_NAME: serverName };
 }
 
-/** Until 3.3, etcdctl speaks the old API without ETCDCTL_API, and then has no command `version`. Since 3.6, it warns about the variable. */
+/**
+ * Until 3.3, etcdctl speaks the old API without ETCDCTL_API, and then has no command `version`. Since 3.6, it warns
+ * about the variable.
+ */
 function needsApiVariable(): boolean {
   const { status } = spawnSync('etcdctl', ['version'], {
     env: { PATH: process.env['PATH'], HOME: process.env['HOME'] },

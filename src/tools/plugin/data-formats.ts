@@ -1,4 +1,4 @@
-/** What `--output` prints for programs. Pure. */
+/** What `--output` prints for programs. */
 import { Document, visit } from 'yaml';
 
 export const dataFormats = ['json', 'yaml'] as const;
@@ -7,7 +7,7 @@ export type DataFormat = (typeof dataFormats)[number];
 /** Neither JSON nor the library escapes these. They would steer a terminal, or end a line of YAML 1.1. */
 const UNSAFE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 const escapeUnsafe = (text: string) =>
-  text.replace(UNSAFE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  text.replace(UNSAFE, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 export function formatData(value: unknown, format: DataFormat): string {
   const json = JSON.stringify(value, null, 2);

@@ -1,4 +1,6 @@
-/** On a machine without libatomic, the script of a standalone archive puts the archive's copy first on LD_LIBRARY_PATH. */
+/**
+ * On a machine without libatomic, the script of a standalone archive puts the archive's copy first on LD_LIBRARY_PATH.
+ */
 import { resolve } from 'node:path';
 
 const [first, ...others] = process.env['LD_LIBRARY_PATH']?.split(':') ?? [];

@@ -81,7 +81,7 @@ export class MemberForward {
 function memberOf({ metadata: { name }, status }: RaftCluster, session: Session): string {
   const { members = [], leader } = status ?? {};
   const { member: given } = session.flags;
-  const names = members.map((one) => one.name);
+  const names = members.map((member) => member.name);
   if (given !== undefined && !names.includes(given))
     throw new Failure(`${name} has no member ${given}: it has ${names.join(', ') || 'none'}`);
   const chosen = given ?? leader ?? members.find(({ ready, role }) => ready || role)?.name;

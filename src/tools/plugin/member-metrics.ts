@@ -27,7 +27,10 @@ export const askMetrics = (
     signal,
   });
 
-/** Both engines keep this count, so no member walks through its keys. Undefined if the leader does not answer, or the user may not ask. */
+/**
+ * Both engines keep this count, so no member walks through its keys. Undefined if the leader does not answer, or the
+ * user may not ask.
+ */
 export async function readKeyCount(session: Session, cluster: AnyCluster): Promise<number | undefined> {
   const { leader } = cluster.status ?? {};
   if (!isOwn(cluster) || !leader) return undefined;

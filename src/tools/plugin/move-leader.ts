@@ -55,7 +55,8 @@ export async function moveLeader(session: Session, { words: [name = '', given], 
       await pause(systemClock, LOOK_MS, signal);
     }
   } finally {
-    // If the user keeps such an annotation, it names the new leader from now on. The old value would take the lead back.
+    // If the user keeps such an annotation, it names the new leader from now on. The old value would take the lead
+    // back.
     if (before === undefined) await client.patch(anyCluster, session.ref(name), { metadata: annotated(null) });
   }
   if (flags.output) screen.data({ ...session.ref(name), leader: to, previousLeader: from }, flags.output);

@@ -1,4 +1,4 @@
-/** Where Kubernetes can run a member. Pure. */
+/** Where Kubernetes can run a member. */
 import type { Node, Scheduling, Taint } from '../../kube/kinds.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';

@@ -1,4 +1,7 @@
-/** `kubectl raftsman`: reads the command, runs it, and says in one sentence what went wrong. Exit status: 0 done, 1 failed, 2 wrong usage. */
+/**
+ * `kubectl raftsman`: reads the command, runs it, and says in one sentence what went wrong. Exit status: 0 done, 1
+ * failed, 2 wrong usage.
+ */
 import { setMaxListeners } from 'node:events';
 import { version } from '../../base/version.ts';
 import { endWithReader } from '../archive/terminal.ts';

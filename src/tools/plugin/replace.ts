@@ -54,7 +54,7 @@ export async function replace(
   await client.patch(anyCluster, ref, { metadata: { annotations } });
   if (flags['no-wait'])
     return screen.tell(`${member} gets a new disk. To watch that:`, pluginCommand('status', ref, '--watch'));
-  const before = cluster.status?.members?.find((one) => one.name === member);
+  const before = cluster.status?.members?.find((other) => other.name === member);
   const { id, node } = await waitForSuccessor(session, cluster, member, before?.id);
   if (flags.output)
     screen.data({ ...ref, member, id, node, previousId: before?.id, previousNode: before?.node }, flags.output);
@@ -63,13 +63,14 @@ export async function replace(
 
 async function waitForSuccessor(session: Session, before: RaftCluster, member: string, oldId: string | undefined) {
   const { name } = before.metadata;
-  // These say nothing about this order. Disks that cannot grow, or are being deleted, stall the cluster until each member is replaced.
+  // These say nothing about this order. Disks that cannot grow, or are being deleted, stall the cluster until each
+  // member is replaced.
   const otherStalls = ['DiskCannotGrow', 'ClaimDeleted', findCondition(before.status?.conditions, 'Stalled')?.reason];
   let scheduledAt = performance.now();
   for (let movedAt = performance.now(); ; await pause(systemClock, LOOK_MS, session.signal)) {
     const cluster = await session.cluster(name);
     const { kind, status: { members, conditions, operation } = {} } = cluster;
-    const found = members?.find((one) => one.name === member);
+    const found = members?.find((other) => other.name === member);
     const stalled = isTrue(conditions, 'Stalled');
     const isBlocked = stalled && !otherStalls.includes(findCondition(conditions, 'Stalled')?.reason);
     if (found?.ready && found.id !== oldId && operation === undefined && !isBlocked) return found;

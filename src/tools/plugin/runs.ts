@@ -1,4 +1,7 @@
-/** Creates objects that run once, and waits for their end: all that `snapshot` and `compact` do, and what `restore` and `recover` build on. */
+/**
+ * Creates objects that run once, and waits for their end: all that `snapshot` and `compact` do, and what `restore` and
+ * `recover` build on.
+ */
 
 import { findCondition } from '../../api/conditions.ts';
 import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
@@ -29,7 +32,10 @@ const UNSEEN_MS = 30_000;
 export const stamp = (now: number): string =>
   new Date(now).toISOString().replace(/^.{5}(..)-(..)T(..):(..):(..).*/, '$1$2-$3$4$5');
 
-/** The object as people would write it, without what has a default. It has `spec.inheritedMetadata` of its cluster and its store. */
+/**
+ * The object as people would write it, without what has a default. It has `spec.inheritedMetadata` of its cluster and
+ * its store.
+ */
 export async function manifestOf<T extends Run>(
   session: Session,
   type: ResourceType<T>,
@@ -61,7 +67,9 @@ export function printManifest({ screen, flags }: Session, manifest: KubeObject):
 /** The API server gives a new object a status by itself, but no condition. */
 const isSeen = ({ status }: Run): boolean => findCondition(status?.conditions, 'Complete') !== undefined;
 
-/** The value for `spec.acknowledge` that the status asks for. It still does for a moment after the user has answered. */
+/**
+ * The value for `spec.acknowledge` that the status asks for. It still does for a moment after the user has answered.
+ */
 function findAcknowledgement(run: Run): string | undefined {
   if (run.kind === 'RaftRecovery')
     return run.status?.state === 'NeedsAcknowledgement' ? run.status.acknowledge : undefined;
@@ -112,7 +120,10 @@ export async function follow<T extends Run>(
 /** What a run asks a user, without the command for those who answer with kubectl. */
 export const describeQuestion = (run: RaftRestore | RaftRecovery): string => parseQuestionFacts(runRow(run).message);
 
-/** Says how a run has ended, or how far it is. Throws if it has failed. `omitted`: a part of its message that the caller says better. */
+/**
+ * Says how a run has ended, or how far it is. Throws if it has failed. `omitted`: a part of its message that the caller
+ * says better.
+ */
 export function report({ screen, flags: { output } }: Session, run: Run, omitted = ''): void {
   const { kind, name, outcome, message } = runRow(run);
   if (output) screen.data(run, output);

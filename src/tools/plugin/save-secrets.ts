@@ -1,4 +1,7 @@
-/** `save-secrets`: writes the Secrets that a rebuild needs, in a form that applies in any namespace, and over Secrets that exist. */
+/**
+ * `save-secrets`: writes the Secrets that a rebuild needs, in a form that applies in any namespace, and over Secrets
+ * that exist.
+ */
 import { type AnyCluster, isOwn, type RaftCluster } from '../../api/cluster.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -21,8 +24,8 @@ import { stamp } from './runs.ts';
 import type { Session } from './session.ts';
 
 /**
- * A saved password may be out of date by the time that it is applied, so it must not become root's by itself. `null` would not remove
- * the annotation from a Secret that exists: kubectl makes it an empty text.
+ * A saved password may be out of date by the time that it is applied, so it must not become root's by itself. `null`
+ * would not remove the annotation from a Secret that exists: kubectl makes it an empty text.
  */
 const LEFT_OUT = [SET_PASSWORD, 'kubectl.kubernetes.io/last-applied-configuration'];
 
@@ -33,7 +36,10 @@ function toSaved({ metadata: { name, labels, annotations = {} }, type, data }: S
   return { apiVersion: 'v1', kind: 'Secret', metadata, ...(type !== 'Opaque' && { type }), data };
 }
 
-/** An admission rule may demand these labels when the file is applied. An inherited annotation could make a controller copy the Secret. */
+/**
+ * An admission rule may demand these labels when the file is applied. An inherited annotation could make a controller
+ * copy the Secret.
+ */
 function withLabels<T extends KubeObject>(object: T, ...ancestors: readonly Ancestor[]): T {
   const labels = mergeInherited(...ancestors)?.labels;
   if (labels === undefined) return object;
@@ -55,8 +61,8 @@ async function saveStores(
   const objects: object[] = stores.map(({ apiVersion, kind, metadata: { name }, spec }) =>
     withLabels({ apiVersion, kind, metadata: { name }, spec }, cluster.spec, spec),
   );
-  const trusted = stores.map(({ spec }) => trustOf(spec)).filter((one) => one?.kind === 'ConfigMap');
-  for (const name of new Set(trusted.map((one) => one!.name))) {
+  const trusted = stores.map(({ spec }) => trustOf(spec)).filter((source) => source?.kind === 'ConfigMap');
+  for (const name of new Set(trusted.map((source) => source!.name))) {
     // A user who may read only Secrets still gets these.
     const found = await session.client
       .find<ConfigMap>(configMaps, session.ref(name), { signal: session.signal })
@@ -70,7 +76,7 @@ async function saveStores(
       );
     }
   }
-  const manifests = objects.map((one) => `${formatItem(one, 'yaml')}\n`).join('');
+  const manifests = objects.map((object) => `${formatItem(object, 'yaml')}\n`).join('');
   return stores.length === 0 ? [] : [buildSavedStores(cluster.metadata.name, manifests)];
 }
 
@@ -89,15 +95,15 @@ export async function saveSecrets(session: Session, { words: [name = ''], flags 
   const around = { policies: policies.items, stores: stores.items, runs: snapshots.items };
   const names = listNeededSecrets(cluster, around, ca);
   const built = isOwn(cluster) && ca ? buildSeed(cluster, ca) : undefined;
-  const find = (one: string) =>
-    one === built?.metadata.name ? built : client.find<Secret>(secrets, session.ref(one), { signal });
+  const find = (secretName: string) =>
+    secretName === built?.metadata.name ? built : client.find<Secret>(secrets, session.ref(secretName), { signal });
   const found = await Promise.all(names.map(find));
   const saved = [
-    ...found.filter((one) => one !== undefined).map(toSaved),
+    ...found.filter((secret) => secret !== undefined).map(toSaved),
     ...(await saveStores(session, cluster, listUsedStores(cluster, around))),
   ].map((secret) => withLabels(secret, cluster.spec));
   if (flags.output === 'json') screen.print([formatData({ apiVersion: 'v1', kind: 'List', items: saved }, 'json')]);
-  else if (flags.output) screen.print(saved.map((one) => formatItem(one, 'yaml')));
+  else if (flags.output) screen.print(saved.map((secret) => formatItem(secret, 'yaml')));
   else if (saved.length > 0)
     await writeSaved(session, flags.file ?? `${name}-secrets-${stamp(session.now)}.yaml`, saved);
   if (names.length === 0) screen.tell(`a rebuild of ${name} needs no Secret`);
@@ -112,7 +118,7 @@ export async function saveSecrets(session: Session, { words: [name = ''], flags 
 }
 
 async function writeSaved({ screen }: Session, file: string, saved: readonly Secret[]): Promise<void> {
-  await writeNewFile(file, saved.map((one) => `${formatItem(one, 'yaml')}\n`).join(''));
+  await writeNewFile(file, saved.map((secret) => `${formatItem(secret, 'yaml')}\n`).join(''));
   screen.print([`${file} has ${joinNames(saved.map(({ metadata }) => metadata.name))}`]);
   screen.tell('It is not encrypted. Keep it outside this Kubernetes, and outside the bucket');
 }

@@ -1,4 +1,7 @@
-/** What the plugin prints and asks. Results go to standard output. Progress and questions go to standard error, so that a pipe has only results. */
+/**
+ * What the plugin prints and asks. Results go to standard output. Progress and questions go to standard error, so that
+ * a pipe has only results.
+ */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
 import { formatContextFlag } from '../../operator/health/context-flag.ts';
@@ -110,7 +113,10 @@ export class Screen {
     process.stderr.write(`  ${plain(command)}\n`);
   }
 
-  /** A terminal gets one line that changes. A log gets a line for each step, and for each message that differs in more than numbers. Without `percent`, the bar only shows that time passes. */
+  /**
+   * A terminal gets one line that changes. A log gets a line for each step, and for each message that differs in more
+   * than numbers. Without `percent`, the bar only shows that time passes.
+   */
   progress(step: string, message: string, percent?: number): void {
     const { isTTY, columns } = process.stderr;
     if (step !== this.#lastStep) this.#noted.clear();

@@ -1,4 +1,7 @@
-/** The most needed commands of etcdctl, for machines that lack it. It takes the same variables, and prints keys and members in the same way. */
+/**
+ * The most needed commands of etcdctl, for machines that lack it. It takes the same variables, and prints keys and
+ * members in the same way.
+ */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { nearest } from '../../base/did-you-mean.ts';
@@ -87,7 +90,7 @@ async function carryOut(
         limit: Math.min(PAGE, left),
         keysOnly: flags['keys-only'],
       });
-      write(...page.kvs.flatMap((one) => (flags['print-value-only'] ? [one.value] : [one.key, one.value])));
+      write(...page.kvs.flatMap((record) => (flags['print-value-only'] ? [record.value] : [record.key, record.value])));
       if (!page.more) return;
       revision ||= page.header?.revision ?? 0;
       left -= page.kvs.length;

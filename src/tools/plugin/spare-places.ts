@@ -1,4 +1,4 @@
-/** Whether an extra member would take the only place that keeps a replaced member apart from the others. Pure. */
+/** Whether an extra member would take the only place that keeps a replaced member apart from the others. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Node, PersistentVolume } from '../../kube/kinds.ts';
 import { quantity } from '../../kube/quantity.ts';

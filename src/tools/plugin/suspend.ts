@@ -39,8 +39,9 @@ export async function suspendOrResume(
 const RESUMING = { fieldManager: 'raftsman-resume' };
 
 /**
- * Leaves the field without an owner, so that a later server-side apply can set it without a conflict. A patch cannot do that, not even with
- * null: the API server fills in the default, and counts that as the patch's value. So one apply takes the field, and the next gives it up.
+ * Leaves the field without an owner, so that a later server-side apply can set it without a conflict. A patch cannot do
+ * that, not even with null: the API server fills in the default, and counts that as the patch's value. So one apply
+ * takes the field, and the next gives it up.
  */
 async function resume({ client }: Session, type: ResourceType<Policy>, policy: Policy): Promise<void> {
   const { apiVersion, kind } = policy;

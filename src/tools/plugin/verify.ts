@@ -49,7 +49,7 @@ async function chooseSnapshot(session: Session, cluster: string, name: string | 
     items
       .filter(({ spec }) => spec.clusterName === cluster && spec.storeName === (flags.store ?? spec.storeName))
       .filter(({ metadata }) => metadata.name === (name ?? metadata.name))
-      .filter((one) => judgeArchive(one) !== undefined && (name !== undefined || !isAbsent(one))),
+      .filter((snapshot) => judgeArchive(snapshot) !== undefined && (name !== undefined || !isAbsent(snapshot))),
   );
   if (newest) return newest.name;
   await session.cluster(cluster);

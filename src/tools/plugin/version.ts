@@ -1,4 +1,7 @@
-/** `version`: the plugin's and the operator's. Scripts read the first, so it is all that a pipe gets, and the command does not fail. */
+/**
+ * `version`: the plugin's and the operator's. Scripts read the first, so it is all that a pipe gets, and the command
+ * does not fail.
+ */
 import { once } from 'node:events';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import { version } from '../../base/version.ts';
@@ -48,7 +51,9 @@ export async function printVersions(command: PluginCommand, screen: Screen): Pro
   screen.tell(`The operator ${operator.name} has version ${operator.version}${differs}.`);
 }
 
-/** The operator writes its version on the Lease by which it manages a namespace, and on the Services of its clusters. */
+/**
+ * The operator writes its version on the Lease by which it manages a namespace, and on the Services of its clusters.
+ */
 async function findOperator(session: Session): Promise<Operator> {
   const { client, namespace, signal } = session;
   const unlessHidden = (error: unknown) =>

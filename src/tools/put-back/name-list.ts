@@ -35,7 +35,7 @@ export function listWritten(preview: Preview, { kept, warnings = [] }: Written):
   const notWritten = new Set([...kept, ...warnings.filter(isWithheld)].map(identify));
   return {
     ...listPlanned(preview),
-    'comes back': preview.comesBack.filter((one) => notWritten.size === 0 || !notWritten.has(identify(one))),
+    'comes back': preview.comesBack.filter((object) => notWritten.size === 0 || !notWritten.has(identify(object))),
     warning: [...preview.warnings, ...warnings],
     kept,
   };
@@ -60,7 +60,7 @@ export function parseLoggedNames(lines: Iterable<string>): NameList {
   const list: Partial<Record<Topic, (Named & { reason?: string })[]>> = {};
   for (const line of lines) {
     const { message, kind, crd, namespace, name, reason } = parseLine(line);
-    const topic = topics.find((one) => one === message);
+    const topic = topics.find((topic) => topic === message);
     if (topic === undefined || typeof kind !== 'string' || typeof name !== 'string') continue;
     list[topic] ??= [];
     list[topic].push({

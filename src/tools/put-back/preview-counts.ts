@@ -1,16 +1,18 @@
-/** Turns the names of a plan into the counts that a status shows. Pure. */
+/** Turns the names of a plan into the counts that a status shows. */
 import type { PutBackFacts, WrittenCounts } from '../../archives/contract/job-result.ts';
 import type { Done } from './put-back.ts';
 import type { Preview } from './put-back-way.ts';
 
 export type PreviewCounts = Pick<PutBackFacts, 'isAtomic' | 'comesBack' | 'leftOut' | 'warnings' | 'unknownQuota'>;
 
-/** The largest counts come first. Beyond `maxKinds` in a list, further kinds count as `Other`, or only by their reason. */
+/**
+ * The largest counts come first. Beyond `maxKinds` in a list, further kinds count as `Other`, or only by their reason.
+ */
 export function countPreview(
   { isAtomic, comesBack, leftOut, warnings, unknownQuota }: Preview,
   maxKinds = Number.POSITIVE_INFINITY,
 ): PreviewCounts {
-  const fold = <T extends object>(counted: readonly Counted<T>[], rename: (one: T) => T): Counted<T>[] => [
+  const fold = <T extends object>(counted: readonly Counted<T>[], rename: (item: T) => T): Counted<T>[] => [
     ...counted.slice(0, maxKinds),
     ...countBy(counted.slice(maxKinds), rename, ({ count }) => count),
   ];
@@ -52,5 +54,7 @@ function countBy<T, G extends object>(
     if (!groups.has(id)) groups.set(id, { ...group, count: 0 });
     groups.get(id)!.count += weigh(item);
   }
-  return [...groups].sort(([a, one], [b, other]) => other.count - one.count || (a < b ? -1 : 1)).map(([, one]) => one);
+  return [...groups]
+    .sort(([a, first], [b, other]) => other.count - first.count || (a < b ? -1 : 1))
+    .map(([, group]) => group);
 }

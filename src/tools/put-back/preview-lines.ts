@@ -1,4 +1,4 @@
-/** What both command lines show of a put-back. Pure. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
+/** What both command lines show of a put-back. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
 import { explainPutBackReason, explainUnknownQuota, type LeftOutReason } from '../../api/put-back-reasons.ts';
 import type { WrittenCounts } from '../../archives/contract/job-result.ts';
 import type { NameList, Topic } from './name-list.ts';
@@ -18,7 +18,10 @@ const keyTerms: ReadonlyMap<string, string> = new Map([
   ['Deleted', 'deleted'],
 ]);
 
-/** Nearly each undelete leaves out such objects, and the user has nothing to do about them. So the preview only counts them. */
+/**
+ * Nearly each undelete leaves out such objects, and the user has nothing to do about them. So the preview only counts
+ * them.
+ */
 const routine: readonly string[] = ['Generated', 'DescribesPresent'] satisfies LeftOutReason[];
 
 const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Key' || keyTerms.has(kind ?? '');
@@ -26,21 +29,24 @@ const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Ke
 /** `names`: a row with at most `maxNames` of them follows each count. */
 export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, maxNames = MAX_NAMES): Row[] {
   const { isAtomic, comesBack = [], leftOut = [], warnings = [], unknownQuota } = counts;
-  const nameRows = (topic: Topic, count: number, isMeant: (one: Named & { reason?: string }) => boolean) =>
+  const nameRows = (topic: Topic, count: number, isMeant: (object: Named & { reason?: string }) => boolean) =>
     describeNames(names[topic]?.filter(isMeant), count, maxNames);
   const describeKeys = (): Row[] => [
     ...[...keyTerms].flatMap(([kind, term]): Row[] => {
-      const count = sum(comesBack.filter((one) => one.kind === kind));
+      const count = sum(comesBack.filter((object) => object.kind === kind));
       if (count === 0) return [];
-      return [[term, formatKinds([{ kind, count }])], ...nameRows('comes back', count, (one) => one.kind === kind)];
+      return [
+        [term, formatKinds([{ kind, count }])],
+        ...nameRows('comes back', count, (object) => object.kind === kind),
+      ];
     }),
     ['atomic', isAtomic ? 'yes, one transaction' : 'no, clients can see a part while it is written'],
   ];
   const describeLeftOut = (reason: string): Row[] => {
-    const kinds = leftOut.filter((one) => one.reason === reason);
+    const kinds = leftOut.filter((object) => object.reason === reason);
     return [
       ['left out', `${formatKinds(kinds)}. ${explainPutBackReason(reason)}`],
-      ...(routine.includes(reason) ? [] : nameRows('left out', sum(kinds), (one) => one.reason === reason)),
+      ...(routine.includes(reason) ? [] : nameRows('left out', sum(kinds), (object) => object.reason === reason)),
     ];
   };
   const coming: Row[] =
@@ -54,7 +60,7 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
     ...[...new Set(leftOut.map(({ reason }) => reason))].flatMap(describeLeftOut),
     ...warnings.flatMap(({ reason, count }): Row[] => [
       ['warning', `${formatCount(count, 'object')}. ${explainPutBackReason(reason)}`],
-      ...nameRows('warning', count, (one) => one.reason === reason),
+      ...nameRows('warning', count, (object) => object.reason === reason),
     ]),
     ...(unknownQuota ? [['warning', `${explainUnknownQuota(unknownQuota)}.`] as const] : []),
   ];
@@ -81,8 +87,8 @@ export function describeChangedNames(
   { 'comes back': after = [] }: NameList,
 ): Row[] {
   const describe = (term: string, these: readonly Named[], others: readonly Named[]) => {
-    const known = new Set(others.map((one) => JSON.stringify(one)));
-    const own = these.filter((one) => !known.has(JSON.stringify(one)));
+    const known = new Set(others.map((object) => JSON.stringify(object)));
+    const own = these.filter((object) => !known.has(JSON.stringify(object)));
     return describeNames(own, own.length, MAX_NAMES).map(([, text]): Row => [term, text]);
   };
   return [...describe('now also', after, before), ...describe('no longer', before, after)];
@@ -108,7 +114,7 @@ function describeNames(all: readonly Named[] = [], count: number, maxNames: numb
   const shown = chooseNames(all, maxNames);
   if (shown.length === 0) return [];
   const groups = [...new Set(shown.map(({ namespace = '' }) => namespace))].sort().map((namespace) => {
-    const named = shown.filter((one) => (one.namespace ?? '') === namespace);
+    const named = shown.filter((object) => (object.namespace ?? '') === namespace);
     return (namespace && `in ${quote(namespace)}: `) + named.map(formatName).join(', ');
   });
   return [['', groups.join('; ') + (count > shown.length ? ` and ${count - shown.length} more` : '')]];
@@ -119,12 +125,12 @@ function chooseNames(all: readonly Named[], maxNames: number): Named[] {
   const kinds = [...new Set(all.map(({ kind }) => kind))].slice(0, maxNames);
   const ranked = kinds.flatMap((kind) =>
     all
-      .filter((one) => one.kind === kind)
+      .filter((object) => object.kind === kind)
       .slice(0, maxNames)
-      .map((one, rank) => ({ one, rank })),
+      .map((object, rank) => ({ object, rank })),
   );
   const chosen = new Set(ranked.toSorted((a, b) => a.rank - b.rank).slice(0, maxNames));
-  return ranked.filter((each) => chosen.has(each)).map(({ one }) => one);
+  return ranked.filter((each) => chosen.has(each)).map(({ object }) => object);
 }
 
 const formatName = (named: Named): string =>
@@ -133,5 +139,5 @@ const formatName = (named: Named): string =>
 /** A key can hold any bytes, also those that a terminal takes for commands. */
 function quote(text: string): string {
   if (/^[^\p{C}\s",]+$/u.test(text)) return text;
-  return JSON.stringify(text).replace(/\p{C}/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
+  return JSON.stringify(text).replace(/\p{C}/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`);
 }

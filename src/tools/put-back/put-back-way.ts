@@ -45,7 +45,10 @@ export interface Step {
   readonly key: string;
   /** The `modRevision` of the value that is written. 0 for a deletion. */
   readonly sourceRevision: number;
-  /** The live `modRevision` of what is replaced. 0 if the key is missing, or if a newer revision must not change the hash. */
+  /**
+   * The live `modRevision` of what is replaced. 0 if the key is missing, or if a newer revision must not change the
+   * hash.
+   */
   readonly ifModRevision: number;
 }
 
@@ -74,11 +77,14 @@ export interface Checked {
 /** A way gets its selection and its signal when it is made. It refuses with a `PutBackError`. */
 export interface PutBackWay<P extends Plan = Plan, W extends Written = Written> {
   /**
-   * Reads the cluster at `base`, and writes nothing. The same past and base give the same steps, also after a part was written. It may be
-   * called again with a newer base, if `base` turns out to be compacted.
+   * Reads the cluster at `base`, and writes nothing. The same past and base give the same steps, also after a part was
+   * written. It may be called again with a newer base, if `base` turns out to be compacted.
    */
   plan(past: SourceAtMoment, live: LiveKeys, base: number): Promise<P>;
-  /** Refuses a plan that would fill the cluster. Not called for an acknowledged plan, of which a part may be written already. */
+  /**
+   * Refuses a plan that would fill the cluster. Not called for an acknowledged plan, of which a part may be written
+   * already.
+   */
   expectSpace?(plan: P, live: LiveKeys): Promise<UnknownQuota | undefined>;
   /** Writes what is part of the plan and still right now. It may be interrupted anywhere, and may run twice at once. */
   write(plan: P, live: LiveKeys, onProgress: (done: number, total: number) => void): Promise<W>;

@@ -88,7 +88,7 @@ async function checkAtPresent(way: PutBackWay, plan: Plan, live: LiveKeys, writt
 /** Values are left out: everyone who may read the restore sees the hash, and could try short values against it. */
 function hashSteps(steps: readonly Step[]): string {
   const hash = createHash('sha256');
-  for (const { key, sourceRevision, ifModRevision } of steps.toSorted((one, other) => (one.key < other.key ? -1 : 1)))
+  for (const { key, sourceRevision, ifModRevision } of steps.toSorted((step, other) => (step.key < other.key ? -1 : 1)))
     hash.update(`${sourceRevision} ${ifModRevision} ${key.length} ${key}`, 'latin1');
   return hash.digest('hex').slice(0, 16);
 }

@@ -1,4 +1,7 @@
-/** A cluster whose snapshots and changes a test writes into a volume, at times that it chooses. Its data are a store of the embedded engine. */
+/**
+ * A cluster whose snapshots and changes a test writes into a volume, at times that it chooses. Its data are a store of
+ * the embedded engine.
+ */
 
 import { rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

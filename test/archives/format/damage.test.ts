@@ -6,7 +6,8 @@ import { sampleState, verdict, verify, written } from './samples.ts';
 const key = { id: '2026-12', key: sampleState(32) };
 const keys: Keys = { place: 'Secret "backup-keys"', held: async () => new Map([[key.id, key.key]]) };
 const magic = 'raftsman-encrypted '.length;
-// A changed length may reach beyond the end of the archive. Without its first words the file is not recognized as an encrypted archive.
+// A changed length may reach beyond the end of the archive. Without its first words the file is not recognized as an
+// encrypted archive.
 const encrypted = (at: number) =>
   at < magic ? /^ARCHIVE_NOT_GZIP$/ : /^ARCHIVE_(ENCRYPTION_CORRUPT|TRUNCATED|TRAILING_BYTES)$/;
 

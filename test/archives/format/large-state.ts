@@ -7,8 +7,8 @@ import { memoryInUse } from './memory.ts';
 import { modifiedAt, sampleMeta } from './samples.ts';
 
 /**
- * Runs as its own process, with --expose-gc. Writes and verifies an archive of a large state, and prints the memory in use at the start and
- * the maximum.
+ * Runs as its own process, with --expose-gc. Writes and verifies an archive of a large state, and prints the memory in
+ * use at the start and the maximum.
  */
 const [path = '', size = '0'] = process.argv.slice(2);
 const total = Number(size);

@@ -6,8 +6,8 @@ export interface MemoryInUse {
 }
 
 /**
- * Runs the work, and measures meanwhile the memory that is left after a garbage collection. The resident set would include garbage, whose
- * amount depends on the machine. The process needs --expose-gc.
+ * Runs the work, and measures meanwhile the memory that is left after a garbage collection. The resident set would
+ * include garbage, whose amount depends on the machine. The process needs --expose-gc.
  */
 export async function memoryInUse(work: () => Promise<void>): Promise<MemoryInUse> {
   const inUse = () => {

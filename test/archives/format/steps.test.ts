@@ -23,7 +23,9 @@ import {
 } from './samples.ts';
 import { goraftFile, goraftJson } from './sources/samples.ts';
 
-/** The steps of writing and reading an archive: their order, the result without a snapshot, and the error of each step. */
+/**
+ * The steps of writing and reading an archive: their order, the result without a snapshot, and the error of each step.
+ */
 
 let folder: string;
 let target: string;

@@ -199,7 +199,8 @@ describe('a damaged archive', () => {
 
   test('NS-09 NS-19 every flipped bit is noticed', async () => {
     const bytes = await written(sampleState(1500));
-    // Bytes 4 to 9 of the gzip header hold time and operating system, and bit 0 of byte 3 is a hint. Readers ignore them.
+    // Bytes 4 to 9 of the gzip header hold time and operating system, and bit 0 of byte 3 is a hint. Readers ignore
+    // them.
     const place = fc.oneof(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 10, max: bytes.length - 1 }));
     await fc.assert(
       fc.asyncProperty(place, fc.integer({ min: 1, max: 255 }), async (at, mask) => {

@@ -1,4 +1,7 @@
-/** Values as kube-apiserver stores them. `test/tools/jobs/deleted-namespace.long.integration.test.ts` reads those of a real one. */
+/**
+ * Values as kube-apiserver stores them. `test/tools/jobs/deleted-namespace.long.integration.test.ts` reads those of a
+ * real one.
+ */
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encode } from 'cborg';
 

@@ -1,4 +1,7 @@
-/** After any disasters, a store answers with the true data, or refuses with advice that leads to true data. `SEEDS=` runs more. */
+/**
+ * After any disasters, a store answers with the true data, or refuses with advice that leads to true data. `SEEDS=`
+ * runs more.
+ */
 
 import { expect, test } from '@jest/globals';
 import type { Moment } from '../../../src/archives/format/moment.ts';
@@ -108,7 +111,10 @@ async function checkLast(world: Disasters): Promise<void> {
   }
 }
 
-/** With the pod's report, a list that ends early changes the last moment into a refusal at most. A whole list changes nothing. */
+/**
+ * With the pod's report, a list that ends early changes the last moment into a refusal at most. A whole list changes
+ * nothing.
+ */
 async function checkShortLists(world: Disasters, chance: Chance): Promise<void> {
   if (world.isSuspended) return;
   const { cluster, stored } = world.present;

@@ -156,7 +156,9 @@ export class Disasters {
     this.present.stored = this.present.cluster.data.revision;
   }
 
-  /** The members get their old data back, above the revision of the restored ones. `hasRun`: they had started on those. */
+  /**
+   * The members get their old data back, above the revision of the restored ones. `hasRun`: they had started on those.
+   */
   async #goBack(hasRun: boolean): Promise<void> {
     const { cluster, began } = this.present;
     if (began === 'byOwner') return;

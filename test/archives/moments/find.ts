@@ -60,7 +60,9 @@ export const whole = (cluster: ArchivedCluster, revision: number) => ({
   data: cluster.fingerprints.get(revision),
 });
 
-/** A store whose lists end at the first object that `isHidden` picks, and do not say so. `after`: where a list begins. */
+/**
+ * A store whose lists end at the first object that `isHidden` picks, and do not say so. `after`: where a list begins.
+ */
 export function withShortLists(
   store: Store,
   isHidden: (name: ChangeName, after: string | undefined) => boolean,

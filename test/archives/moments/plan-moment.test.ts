@@ -1,4 +1,7 @@
-/** Moments from snapshots and archived changes in a volume, against the store that had these data. Revision N is written in minute N − 1. */
+/**
+ * Moments from snapshots and archived changes in a volume, against the store that had these data. Revision N is written
+ * in minute N − 1.
+ */
 
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';

@@ -1,4 +1,6 @@
-/** A real etcd with the keys of a Kubernetes, which etcdutl restores from our exports, beside the real follower and Job. */
+/**
+ * A real etcd with the keys of a Kubernetes, which etcdutl restores from our exports, beside the real follower and Job.
+ */
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

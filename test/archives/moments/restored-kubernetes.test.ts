@@ -17,7 +17,10 @@ const ambiguous = { code: 'ARCHIVE_HISTORY_AMBIGUOUS' };
 const passedOver = (id: string) =>
   `history ${id} was passed over: that Kubernetes began empty, and never had a Deployment`;
 
-/** A snapshot of revision 3, and changes up to revision 7, of minute 6. `isNoted`: the facts name the Kubernetes, as since 0.8.0. */
+/**
+ * A snapshot of revision 3, and changes up to revision 7, of minute 6. `isNoted`: the facts name the Kubernetes, as
+ * since 0.8.0.
+ */
 async function begin({ isNoted = false, first = [system('a'), `${deployment}=1`] } = {}) {
   const bucket = new Bucket();
   const old = Object.assign(new ArchivedCluster(bucket), { kubernetesId: isNoted ? 'a' : undefined });

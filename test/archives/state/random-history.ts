@@ -1,4 +1,7 @@
-/** A seeded history, written by a client: puts, deletions of keys and ranges, transactions, puts that keep a value or a lease, leases that end, and compactions. */
+/**
+ * A seeded history, written by a client: puts, deletions of keys and ranges, transactions, puts that keep a value or a
+ * lease, leases that end, and compactions.
+ */
 import fc from 'fast-check';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import type { PutRequest } from '../../../src/etcd/gen/rpc.ts';

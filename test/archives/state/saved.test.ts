@@ -1,4 +1,6 @@
-/** Reads what `etcdctl snapshot save` wrote from embedded members, makes archives of it, and starts clusters from them. */
+/**
+ * Reads what `etcdctl snapshot save` wrote from embedded members, makes archives of it, and starts clusters from them.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

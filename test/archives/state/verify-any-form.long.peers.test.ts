@@ -184,7 +184,8 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
       });
       return summary?.meta.raftsman as TakenFacts | undefined;
     };
-    // The file has no seal, which would show any damage. Most bytes of a page belong to values, and the structure is at its beginning.
+    // The file has no seal, which would show any damage. Most bytes of a page belong to values, and the structure is at
+    // its beginning.
     const places = fc.oneof(
       fc.nat(onDisk.length - 1),
       fc.tuple(fc.nat(onDisk.length >> 12), fc.nat(200)).map(([page, at]) => (page << 12) + at),

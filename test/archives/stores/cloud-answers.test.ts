@@ -9,8 +9,8 @@ import type { Store } from '../../../src/archives/stores/store.ts';
 import { collect, sampleState, stream } from '../format/samples.ts';
 
 /**
- * Simulates answers that neither Azure and Google nor their emulators give: those of other servers, and of servers that do not work
- * properly.
+ * Simulates answers that neither Azure and Google nor their emulators give: those of other servers, and of servers that
+ * do not work properly.
  */
 
 const servers: Server[] = [];

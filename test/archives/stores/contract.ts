@@ -11,10 +11,10 @@ export interface Opened {
 }
 
 /**
- * The behaviour that all kinds of store share. Each call of `open` opens a store in the same empty place, below `prefix`. `write` stores a
- * text under its whole name, as another program does. `ignoresConditions`: the server is known to let a second writer
- * replace the first. The test of that must then fail, so that we notice when the server learns it. `sortsByFolder`: it lists
- * `a/b` before `a-b`.
+ * The behaviour that all kinds of store share. Each call of `open` opens a store in the same empty place, below
+ * `prefix`. `write` stores a text under its whole name, as another program does. `ignoresConditions`: the server is
+ * known to let a second writer replace the first. The test of that must then fail, so that we notice when the server
+ * learns it. `sortsByFolder`: it lists `a/b` before `a-b`.
  */
 export function everyStore(
   name: string,
@@ -133,7 +133,8 @@ export function everyStore(
       async () => {
         const store = open({ prefix: 'once' });
         const stored = async () => collect((await store.get('k')).chunks);
-        // With one part and with several. The cleanup after the refused upload must not remove anything of the other one.
+        // With one part and with several. The cleanup after the refused upload must not remove anything of the other
+        // one.
         for (const size of [1_000, 18 * mebibyte]) {
           const [first, bytes] = [sampleState(size + 1), sampleState(size)];
           async function* overtaken() {

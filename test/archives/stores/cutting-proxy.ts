@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A TCP proxy in front of a real server. After a number of bytes it closes all connections, and accepts no new ones. */
+/**
+ * A TCP proxy in front of a real server. After a number of bytes it closes all connections, and accepts no new ones.
+ */
 export interface CuttingProxy {
   readonly endpoint: string;
   /** Closes the connections after this many bytes more, counted over both directions and all connections. */

@@ -67,8 +67,8 @@ const places: Readonly<Record<string, () => Promise<Place>>> = {
 };
 
 /**
- * Google answers the question how much it has of an upload, after it has stored the data under way. The emulator would take that question
- * for the end of the upload.
+ * Google answers the question how much it has of an upload, after it has stored the data under way. The emulator would
+ * take that question for the end of the upload.
  */
 function remembersUploads(): Parameters<typeof startMoodyFront>[1] {
   const last = new Map<string | undefined, Promise<Said>>();

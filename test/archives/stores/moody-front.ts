@@ -2,7 +2,9 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { collect } from '../format/samples.ts';
 
-/** A proxy in front of the real server of a store. Its mood says what it does with a request instead of passing it on. */
+/**
+ * A proxy in front of the real server of a store. Its mood says what it does with a request instead of passing it on.
+ */
 export interface MoodyFront {
   readonly endpoint: string;
   /** The requests since the last mood, as `METHOD /path?query`. */

@@ -8,8 +8,8 @@ import { newFolder } from '../../setup/folder.ts';
 import { type Answer, closeStandIns, listing, says, serve } from './s3/s3-stand-in.ts';
 
 /**
- * In the first seconds of a pod, its identity or the proxy of its service mesh may not be ready. Connections are refused or reset, or the
- * proxy answers with 502 or 503.
+ * In the first seconds of a pod, its identity or the proxy of its service mesh may not be ready. Connections are
+ * refused or reset, or the proxy answers with 502 or 503.
  */
 
 let folder: string;

@@ -1,9 +1,11 @@
 /**
- * How the real services answer. Each row has the status, the error code and the shape from its source. The texts are our own. If a source
- * shows no headers or no whole body, the row has those of the service's other rows, or those of S3.
+ * How the real services answer. Each row has the status, the error code and the shape from its source. The texts are
+ * our own. If a source shows no headers or no whole body, the row has those of the service's other rows, or those of
+ * S3.
  *
- * A source is a `recording` of the answer, a `report` of it in a client's log or a user's words, `documentation`, or `server source`.
- * Rows are absent where we know no source: an empty list of Ceph, B2 and R2, an expired token of Ceph and B2, and a missing bucket of B2.
+ * A source is a `recording` of the answer, a `report` of it in a client's log or a user's words, `documentation`, or
+ * `server source`. Rows are absent where we know no source: an empty list of Ceph, B2 and R2, an expired token of Ceph
+ * and B2, and a missing bucket of B2.
  */
 
 export type Service = 'S3' | 'Ceph' | 'B2' | 'R2' | 'Garage' | 'Alibaba' | 'Tencent' | 'Google' | 'Azure';

@@ -14,7 +14,10 @@ const moments: readonly (readonly [RegExp, string])[] = [
   [/("dbSize\w*" ?: ?)\d+/gi, '$1<size>'],
 ];
 
-/** Replaces each ID by a name, in the order in which the IDs occur. So it can still be compared whether two IDs are equal. */
+/**
+ * Replaces each ID by a name, in the order in which the IDs occur. So it can still be compared whether two IDs are
+ * equal.
+ */
 export function comparable(transcript: readonly Said[], { members, folder }: TestCluster): readonly Said[] {
   const names = new Map<string, string>();
   const nameOf = (text: string): string => {

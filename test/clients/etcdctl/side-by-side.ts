@@ -14,7 +14,9 @@ export interface Sides {
   readonly realMembers?: number;
 }
 
-/** Starts both clusters for the tests of this file. Returns a `test` whose session must have the same output on both. */
+/**
+ * Starts both clusters for the tests of this file. Returns a `test` whose session must have the same output on both.
+ */
 export function sideBySide({
   flags,
   realMembers = 1,

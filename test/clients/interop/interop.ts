@@ -1,6 +1,6 @@
 /**
- * gRPC's interoperability cases with Node's client: `interop.ts PORT`. It exits with an error at the first case that fails.
- * https://github.com/grpc/grpc/blob/master/doc/interop-test-descriptions.md describes the cases.
+ * gRPC's interoperability cases with Node's client: `interop.ts PORT`. It exits with an error at the first case that
+ * fails. https://github.com/grpc/grpc/blob/master/doc/interop-test-descriptions.md describes the cases.
  */
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { once } from 'node:events';

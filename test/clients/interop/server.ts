@@ -108,7 +108,9 @@ function routesOf(messages: Codec) {
 
 const echoed = { head: 'x-grpc-test-echo-initial', end: 'x-grpc-test-echo-trailing-bin' } as const;
 
-/** Returns the client's own headers before and after the answers. A member has no such method, so no route can do this. */
+/**
+ * Returns the client's own headers before and after the answers. A member has no such method, so no route can do this.
+ */
 function echo(
   messages: Codec,
   { path, headers }: RequestHeaders,

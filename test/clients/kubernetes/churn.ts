@@ -1,4 +1,7 @@
-/** Clients that write ConfigMaps through a kube-apiserver, and repeat each write until it is answered. So the final objects are known. */
+/**
+ * Clients that write ConfigMaps through a kube-apiserver, and repeat each write until it is answered. So the final
+ * objects are known.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type ConfigMap, configMaps } from '../../../src/kube/kinds.ts';

@@ -118,7 +118,10 @@ export class StorageMembers {
     return text.includes('required revision has been compacted');
   }
 
-  /** Whether all members have the same data. Clients write all the time, so the comparison uses a revision that each member has. */
+  /**
+   * Whether all members have the same data. Clients write all the time, so the comparison uses a revision that each
+   * member has.
+   */
   async compared(): Promise<boolean> {
     const all = JSON.parse(await this.etcdctl('endpoint', 'status', '-w', 'json')) as EndpointStatus[];
     const revision = Math.min(...all.map(({ Status }) => Status.header.revision));

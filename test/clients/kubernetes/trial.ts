@@ -1,6 +1,6 @@
 /**
- * Writes objects through a kube-apiserver while members of its storage die. At the end, the members' data are compared with what was
- * written, and with what readers and watchers saw.
+ * Writes objects through a kube-apiserver while members of its storage die. At the end, the members' data are compared
+ * with what was written, and with what readers and watchers saw.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { createLog } from '../../../src/base/log.ts';

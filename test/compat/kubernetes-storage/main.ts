@@ -1,4 +1,7 @@
-/** `make test-kubernetes-storage`: Kubernetes' own tests of its storage, with an embedded member and with etcd. Arguments go to the tests. */
+/**
+ * `make test-kubernetes-storage`: Kubernetes' own tests of its storage, with an embedded member and with etcd.
+ * Arguments go to the tests.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempDisposableSync, readFileSync } from 'node:fs';

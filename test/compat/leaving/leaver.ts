@@ -1,4 +1,6 @@
-/** A user who follows docs/start/leave.md: a shell, a CA, and three machines for etcd, which are folders and ports here. */
+/**
+ * A user who follows docs/start/leave.md: a shell, a CA, and three machines for etcd, which are folders and ports here.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, writeFileSync } from 'node:fs';

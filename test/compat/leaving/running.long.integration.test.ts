@@ -42,7 +42,10 @@ async function createCluster(ground: Ground, engine: object): Promise<void> {
   for (const name of ['api', 'json']) await ground.condition(kinds.client, name, 'Ready', { status: 'True' });
 }
 
-/** Gives the user the real kubectl and plugin. Without a kubelet, the forwarded port is ours. Resolves to a client with all rights. */
+/**
+ * Gives the user the real kubectl and plugin. Without a kubelet, the forwarded port is ours. Resolves to a client with
+ * all rights.
+ */
 async function reach(ground: Ground, user: Leaver, stack: DisposableStack): Promise<EtcdClient> {
   const { hostname, port } = new URL(ground.node.endpoint('demo-0', 'https'));
   const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => {}));

@@ -1,6 +1,6 @@
 /**
- * Runs a real Prometheus on the host. It reads the targets of a ServiceMonitor and evaluates a PrometheusRule, as Prometheus' operator
- * would set it up.
+ * Runs a real Prometheus on the host. It reads the targets of a ServiceMonitor and evaluates a PrometheusRule, as
+ * Prometheus' operator would set it up.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

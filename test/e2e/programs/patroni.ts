@@ -70,7 +70,10 @@ export class Patroni {
     await Promise.all([this.#untilRole(pg2, 'primary'), this.#untilRole(pg1, 'replica')]);
   }
 
-  /** `primaries`: all that have ever taken a row, in their order. The last one holds the lock, and has every committed row. */
+  /**
+   * `primaries`: all that have ever taken a row, in their order. The last one holds the lock, and has every committed
+   * row.
+   */
   async expectPrimaries(...primaries: string[]): Promise<void> {
     const last = this.programs.find(({ name }) => name === primaries.at(-1))!;
     const holdsLock = async () => {

@@ -1,5 +1,6 @@
 /**
- * A real program beside an idle pod, so that it needs no image. It has the pod's address, its DNS and its mounted Secret, and is not root.
+ * A real program beside an idle pod, so that it needs no image. It has the pod's address, its DNS and its mounted
+ * Secret, and is not root.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -64,7 +65,10 @@ export class Program {
   /** The end of what it has printed. */
   log = (): string => readFileSync(join(this.folder, 'log'), 'utf8').slice(-3_000);
 
-  /** Starts it, and again only when it has ended, as the kubelet does, or when the restore's marker changes, as Reloader does. */
+  /**
+   * Starts it, and again only when it has ended, as the kubelet does, or when the restore's marker changes, as Reloader
+   * does.
+   */
   keep(start: Start): void {
     this.#keeping = (async () => {
       while (!this.#isOver) {

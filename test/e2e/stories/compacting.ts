@@ -9,7 +9,10 @@ import type { LiveCluster } from '../live-cluster.ts';
 const mebibyte = 1024 ** 2;
 const window = 40;
 
-/** Writes one key many times, several MB in all. Now and then, it writes a key that stays, so that old pages are not freed in one piece. */
+/**
+ * Writes one key many times, several MB in all. Now and then, it writes a key that stays, so that old pages are not
+ * freed in one piece.
+ */
 async function overwrite(cluster: LiveCluster): Promise<void> {
   const client = patientClient({ endpoints: await cluster.urls(), deadlineMs: patienceMs, ...cluster.connection() });
   try {

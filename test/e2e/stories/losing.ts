@@ -164,7 +164,8 @@ export function losing(day: () => Day): void {
         const selector = `--pod-selector=app.kubernetes.io/instance=${day().cluster.name}`;
         const drain = ['drain', node, selector, '--ignore-daemonsets', '--delete-emptydir-data', '--timeout=10s'];
         try {
-          // The node is cordoned, so evicted pods cannot return. The drain continues until the PodDisruptionBudget stops it.
+          // The node is cordoned, so evicted pods cannot return. The drain continues until the PodDisruptionBudget
+          // stops it.
           await expect(kubectl.run(drain)).rejects.toThrow(/disruption budget|timed out|timeout/i);
           const left = (await day().cluster.pods()).filter(({ metadata }) => before.has(metadata.uid));
           expect(left).toHaveLength(2);

@@ -29,7 +29,8 @@ const complete = (snapshot: Printed) => condition(snapshot, 'Complete')?.status 
 const revisionOf = (snapshot: Printed) => Number(snapshot.status?.['revision']);
 
 /**
- * A disaster and the recovery from it. The day's own cluster does not exist any more after it, so `compare` must stop its clients first.
+ * A disaster and the recovery from it. The day's own cluster does not exist any more after it, so `compare` must stop
+ * its clients first.
  */
 export function recovering(day: () => Day): void {
   test(

@@ -39,8 +39,9 @@ async function given({ cluster }: Day): Promise<ClientTls> {
 const authorities = ({ ca }: ClientTls): X509Certificate[] => certificatesOf(String(ca));
 
 /**
- * After each step, the operator waits two minutes until all clients have the new CA, and then for a proof from the members. Here, all have
- * it at once. So this tells the operator that the time is over, and it needs only the proof. test/operator/clusters/tls checks that it waits.
+ * After each step, the operator waits two minutes until all clients have the new CA, and then for a proof from the
+ * members. Here, all have it at once. So this tells the operator that the time is over, and it needs only the proof.
+ * test/operator/clusters/tls checks that it waits.
  */
 async function minutesLater({ cluster, kubectl }: Day): Promise<void> {
   const since = new Date(Date.now() - SPREAD_MS).toISOString();

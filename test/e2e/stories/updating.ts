@@ -16,8 +16,8 @@ async function made(day: Day): Promise<Map<string, { uid: string; at: string }>>
 }
 
 /**
- * Changes the spec, and waits until every member was replaced. The next one must not be replaced before the last one is back. The member
- * that led at the beginning comes last.
+ * Changes the spec, and waits until every member was replaced. The next one must not be replaced before the last one is
+ * back. The member that led at the beginning comes last.
  */
 async function rolled(day: Day, title: string, change: () => Promise<unknown>): Promise<void> {
   const before = await made(day);

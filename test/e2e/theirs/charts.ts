@@ -1,6 +1,6 @@
 /**
- * Creates what `helm install` of several etcd charts creates: Services, Secrets and a StatefulSet, with the names and settings of each
- * chart.
+ * Creates what `helm install` of several etcd charts creates: Services, Secrets and a StatefulSet, with the names and
+ * settings of each chart.
  */
 import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import { etcdImageName } from '../../../hack/kubernetes/etcd-image.ts';
@@ -20,7 +20,9 @@ interface Chart {
   readonly spec?: object;
 }
 
-/** Installs one member, as with `replicaCount=1`, unless `spec` says otherwise. Resolves to the address of the first. */
+/**
+ * Installs one member, as with `replicaCount=1`, unless `spec` says otherwise. Resolves to the address of the first.
+ */
 async function install(kubectl: Kubectl, chart: Chart): Promise<string> {
   const { name, serviceName, container, dataPath, volumes = [], spec } = chart;
   const labels = { 'app.kubernetes.io/instance': name, 'app.kubernetes.io/name': 'etcd' };
@@ -118,7 +120,10 @@ export async function installBitnamiCluster(
   return { target: { url: `http://${address}:2379` } };
 }
 
-/** Installs Bitnami's chart, with root's password in a Secret. `turnUsersOn` turns users on, as its image does when it starts. */
+/**
+ * Installs Bitnami's chart, with root's password in a Secret. `turnUsersOn` turns users on, as its image does when it
+ * starts.
+ */
 export async function installBitnami(
   kubectl: Kubectl,
 ): Promise<Theirs & { password: string; turnUsersOn(): Promise<void> }> {

@@ -65,7 +65,8 @@ test.concurrent('a stream is not ended for too many keepalives while its reader 
       let first = true;
       for await (const chunk of chunks) {
         yield chunk;
-        // Four keepalives and their answers fit into this time. etcd disconnects a client at the third one that comes too soon.
+        // Four keepalives and their answers fit into this time. etcd disconnects a client at the third one that comes
+        // too soon.
         if (first) await delay(30_000);
         first = false;
       }

@@ -48,7 +48,8 @@ describe.each([
       const { memberId } = statuses[Number(victim.slice(2))]!;
       const file = join(pods.disk(victim), 'etcd/member/snap/db');
       await until('the value is in the file', () => readFileSync(file).includes(marker), within);
-      // A transaction's pages are in the file before it is committed. Killed then, the member would write the value again from its log.
+      // A transaction's pages are in the file before it is committed. Killed then, the member would write the value
+      // again from its log.
       await client.put({ key: Buffer.from('l'), value: later });
       await until('a later transaction has begun', () => readFileSync(file).includes(later), within);
       await pods.kill(victim);
@@ -56,7 +57,8 @@ describe.each([
       // bbolt has no checksums for its contents, so the member starts and does not notice the change.
       expect(replaceAll(bytes, marker, Buffer.from('what only one member says..'))).toBeGreaterThan(0);
       writeFileSync(file, bytes);
-      // etcd names a member only if both others have the same hash. So the other follower ends its compaction before the victim begins.
+      // etcd names a member only if both others have the same hash. So the other follower ends its compaction before
+      // the victim begins.
       const at = pods.endpoint(other);
       const { header } = await clientOf(other).put({ key: Buffer.from('n'), value: Buffer.from('1') });
       await pods.engine.compact([at], header!.revision, { physical: true });

@@ -1,4 +1,7 @@
-/** While etcd gets no writes, it reports too late how much space a compaction has freed. The engine makes it count again. */
+/**
+ * While etcd gets no writes, it reports too late how much space a compaction has freed. The engine makes it count
+ * again.
+ */
 import { expect, test } from '@jest/globals';
 import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { patientClient } from '../../etcd/client.ts';

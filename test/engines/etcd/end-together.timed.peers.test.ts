@@ -8,8 +8,9 @@ import { Pods } from './pods.ts';
 const names = ['e-0', 'e-1', 'e-2'];
 let pods: Pods;
 beforeAll(async () => {
-  // Before a leader hands over, it waits for its open writes, which fail after a second here. A leader that hears from no member for an
-  // election timeout steps down, and then needs no successor. So the timeout is far longer than that second.
+  // Before a leader hands over, it waits for its open writes, which fail after a second here. A leader that hears from
+  // no member for an election timeout steps down, and then needs no successor. So the timeout is far longer than that
+  // second.
   pods = await Pods.of({ engine: { etcd: { heartbeatMilliseconds: 100, electionMilliseconds: 4_000 } } });
   await pods.form(3);
   Object.assign(pods.config, { 'initial-cluster-state': 'existing', formed: 'true' });
@@ -17,9 +18,9 @@ beforeAll(async () => {
 afterAll(() => pods?.close());
 
 /**
- * Ends them while clients write to the leader. Resolves to the seconds that the leader takes, and its log. All confirmed writes must be there
- * afterwards. The others stand still first: when all get the signal at once, it is chance whether the leader's successor ends before or
- * after it was chosen.
+ * Ends them while clients write to the leader. Resolves to the seconds that the leader takes, and its log. All
+ * confirmed writes must be there afterwards. The others stand still first: when all get the signal at once, it is
+ * chance whether the leader's successor ends before or after it was chosen.
  */
 async function endAndReturn(grace: number): Promise<{ seconds: number; log: string }> {
   const statuses = await Promise.all(names.map((name) => pods.engine.status(pods.endpoint(name))));

@@ -228,7 +228,8 @@ describe('etcd as an engine', () => {
     expect((await engine.members(others)).map(({ name }) => name).sort()).toEqual(members);
     await pods.kill('e-3');
     await pods.start('e-3');
-    // etcd ends by itself. Its exit status is 0 if it knows that it was removed, so the operator cannot rely on its last log line.
+    // etcd ends by itself. Its exit status is 0 if it knows that it was removed, so the operator cannot rely on its
+    // last log line.
     expect([0, 1]).toContain(await pods.ended('e-3'));
   });
 
@@ -306,7 +307,8 @@ describe('etcd as an engine', () => {
           const { keys, hash } = await target.engine.fingerprint(target.endpoint(name), at);
           expect({ keys, hash }).toEqual({ keys: saved.keys, hash: saved.hash });
           expect((await target.engine.status(target.endpoint(name))).revision).toBe(at);
-          // etcd reports all revisions of the archive's cluster as compacted, so no client continues to read or watch from one of them.
+          // etcd reports all revisions of the archive's cluster as compacted, so no client continues to read or watch
+          // from one of them.
           const client = patientClient({ endpoints: [target.endpoint(name).url] });
           for (const revision of [saved.revision!, at - 1])
             expect(await verdict(client.range({ key: bytes('k5'), revision }))).toBe('ETCD_COMPACTED');

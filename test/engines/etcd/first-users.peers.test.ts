@@ -1,4 +1,7 @@
-/** Changes of users and roles pass the alarm that keeps clients out. So etcds that end one after the other begin with different ones. */
+/**
+ * Changes of users and roles pass the alarm that keeps clients out. So etcds that end one after the other begin with
+ * different ones.
+ */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { compareBeginnings, isSameBeginning, raisedAbove, volumeReportIn } from '../../../src/base/lineage.ts';

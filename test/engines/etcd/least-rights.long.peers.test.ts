@@ -1,6 +1,6 @@
 /**
- * Checks what each version of etcd allows a user other than root, and what a Job reports if the user lacks a right. docs/external/README.md has
- * the same table.
+ * Checks what each version of etcd allows a user other than root, and what a Job reports if the user lacks a right.
+ * docs/external/README.md has the same table.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -77,8 +77,8 @@ describe.each([etcdVersions[0], etcdVersions[2], etcdVersions[3]])('a member of 
       const at = join(pods.disk('e-0'), 'etcd', folder);
       const file = join(at, readdirSync(at).find((name) => name.endsWith(ending))!);
       const bytes = readFileSync(file);
-      // In the log, one byte of a value changes. If the bytes were zeros, etcd would take the log for cut off, and continue without the
-      // rest. The database is overwritten completely.
+      // In the log, one byte of a value changes. If the bytes were zeros, etcd would take the log for cut off, and
+      // continue without the rest. The database is overwritten completely.
       if (ending === 'db') bytes.fill(0xa5);
       else bytes[100_000] = 1;
       writeFileSync(file, bytes);

@@ -1,4 +1,6 @@
-/** An earlier state takes the place of a cluster's data, and is undone again: etcds, in the containers of their pods. */
+/**
+ * An earlier state takes the place of a cluster's data, and is undone again: etcds, in the containers of their pods.
+ */
 import { afterAll, beforeAll, test } from '@jest/globals';
 import { joinWithoutData, type Members, returnWithOldData, takeUpAndGiveBack, takeUpArchive } from '../lineages.ts';
 import { formedEtcds } from './etcd-members.ts';

@@ -1,4 +1,7 @@
-/** etcd lets a call wait until its log reaches the index in the caller's token. A client that keeps its token must be refused instead. */
+/**
+ * etcd lets a call wait until its log reaches the index in the caller's token. A client that keeps its token must be
+ * refused instead.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

@@ -1,6 +1,6 @@
 /**
- * Runs the pods of an engine's profile without a node: with the containers' own command lines, a folder for each disk, and an address for
- * each pod. Only paths and addresses are replaced.
+ * Runs the pods of an engine's profile without a node: with the containers' own command lines, a folder for each disk,
+ * and an address for each pod. Only paths and addresses are replaced.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -111,7 +111,10 @@ export class Pods {
     return this.#running.get(name)!.pid!;
   }
 
-  /** Stops the process of a member, and resolves when all its threads have stopped. On a busy machine, that takes a while. */
+  /**
+   * Stops the process of a member, and resolves when all its threads have stopped. On a busy machine, that takes a
+   * while.
+   */
   async freeze(name: string): Promise<void> {
     const pid = this.pid(name);
     process.kill(pid, 'SIGSTOP');
@@ -159,8 +162,8 @@ export class Pods {
   }
 
   /**
-   * The status of the member's answer to a probe, or undefined if there is no answer. Without a leader, etcd waits for seven seconds, and
-   * for as long again if another read came before.
+   * The status of the member's answer to a probe, or undefined if there is no answer. Without a leader, etcd waits for
+   * seven seconds, and for as long again if another read came before.
    */
   async probe(name: string, path: '/livez' | '/readyz'): Promise<number | undefined> {
     try {

@@ -9,7 +9,8 @@ describe('a cluster that is restored from an archive of etcd', () => {
     ['3.6.0', undefined],
     ['v3.5.37', '3.5.37'],
     ['3.7.0', '3.7.5'],
-    // These releases are newer than all that Raftsman knows. Members have run them, and no older release reads their data.
+    // These releases are newer than all that Raftsman knows. Members have run them, and no older release reads their
+    // data.
     ['3.5.99', '3.5.99'],
     ['3.6.99', '3.6.99'],
     ['v3.9.1', '3.9.1'],

@@ -1,4 +1,7 @@
-/** How etcd ends on the data of a removed member. The kubelet keeps nothing of a log after status 0, and only its end after a failure. */
+/**
+ * How etcd ends on the data of a removed member. The kubelet keeps nothing of a log after status 0, and only its end
+ * after a failure.
+ */
 import { expect, test } from '@jest/globals';
 import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs real etcds for a test, with TLS. They identify users by their certificates unless flags say otherwise. `ctl` is etcd's own command
- * line.
+ * Runs real etcds for a test, with TLS. They identify users by their certificates unless flags say otherwise. `ctl` is
+ * etcd's own command line.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** Tests real etcds with users: what they report to whom, how the operator becomes a user, and that it can do its work then. */
+/**
+ * Tests real etcds with users: what they report to whom, how the operator becomes a user, and that it can do its work
+ * then.
+ */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { EtcdVersion } from '../../../hack/kubernetes/parts.ts';
@@ -24,8 +27,8 @@ async function work(etcd: SecuredEtcd, name: string): Promise<void> {
   expect(status.refusal).toBeUndefined();
   await engine.proveWrite(endpoints);
   expect((await engine.status(first)).revision).toBe(status.revision);
-  // etcd derives a member's ID from its address and the current second, and never accepts the ID of a removed member again. So each member
-  // here has a new address.
+  // etcd derives a member's ID from its address and the current second, and never accepts the ID of a removed member
+  // again. So each member here has a new address.
   const added = await engine.addMember(endpoints, { peerUrls: [`http://127.0.0.1:${++strangers}`], learner: true });
   await engine.removeMember(endpoints, added.id);
   await etcd.ctl(name, 'put', 'history', 'more');

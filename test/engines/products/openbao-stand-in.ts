@@ -1,6 +1,7 @@
 /**
- * OpenBao cannot be installed for the tests. This proxy makes a real Vault answer as the source of OpenBao 2.6.2 does: http/sys_health.go
- * and vault/logical_system.go for the fields, and http/logical.go for a standby, which answers both requests for snapshots itself.
+ * OpenBao cannot be installed for the tests. This proxy makes a real Vault answer as the source of OpenBao 2.6.2 does:
+ * http/sys_health.go and vault/logical_system.go for the fields, and http/logical.go for a standby, which answers both
+ * requests for snapshots itself.
  */
 import { buffer } from 'node:stream/consumers';
 import { changeJson, type Passed, startFront } from './front.ts';

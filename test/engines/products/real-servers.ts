@@ -1,4 +1,7 @@
-/** Real servers of Vault, Nomad and Consul as processes, on the loopback address. Nomad runs no client, so it looks for no cloud. */
+/**
+ * Real servers of Vault, Nomad and Consul as processes, on the loopback address. Nomad runs no client, so it looks for
+ * no cloud.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -112,7 +115,10 @@ export class RealServer extends Admin {
     this.#folder = folder;
   }
 
-  /** `more`: further settings. `listeners` in it are further listeners of Vault. `autopilot`: the settings of Vault's autopilot. */
+  /**
+   * `more`: further settings. `listeners` in it are further listeners of Vault. `autopilot`: the settings of Vault's
+   * autopilot.
+   */
   static async start(
     product: Product,
     { listeners, ...more }: { readonly listeners?: readonly object[]; readonly [setting: string]: unknown } = {},
@@ -175,7 +181,10 @@ export const argumentsOf: Readonly<Record<Product, readonly string[]>> = {
   Consul: ['agent', '-config-file'],
 };
 
-/** Vault 2.0.1 hangs for good if it begins a restore just when its autopilot looks at the servers. This one looks only when it starts. */
+/**
+ * Vault 2.0.1 hangs for good if it begins a restore just when its autopilot looks at the servers. This one looks only
+ * when it starts.
+ */
 const idleAutopilot = { autopilot_update_interval: '1h', autopilot_reconcile_interval: '1h' };
 
 /** One server with ACLs. `host`: where clients reach it. */

@@ -1,6 +1,7 @@
 /**
- * What the members of Tally run. This engine exists only in tests and resembles etcd in nothing: it has ports, flags, messages and versions
- * of its own. So a test fails if the operator takes something for granted that only holds for etcd.
+ * What the members of Tally run. This engine exists only in tests and resembles etcd in nothing: it has ports, flags,
+ * messages and versions of its own. So a test fails if the operator takes something for granted that only holds for
+ * etcd.
  */
 import {
   basics,

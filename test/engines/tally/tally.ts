@@ -1,4 +1,6 @@
-/** Calls to the members of Tally: JSON over HTTP. They report their status and accept new members, and refuse all else. */
+/**
+ * Calls to the members of Tally: JSON over HTTP. They report their status and accept new members, and refuse all else.
+ */
 import type { EngineType } from '../../../src/api/cluster.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import type { CallOptions, Endpoint, Engine, Member, MemberStatus, NewMember } from '../../../src/engines/engine.ts';

@@ -1,4 +1,7 @@
-/** Clients of our HTTP/2 server: Node's, and a raw one that sends any bytes. Tests that use them call `endAll` after each test. */
+/**
+ * Clients of our HTTP/2 server: Node's, and a raw one that sends any bytes. Tests that use them call `endAll` after
+ * each test.
+ */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,

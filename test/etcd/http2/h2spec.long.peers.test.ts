@@ -10,7 +10,8 @@ import { buildProgram, perform } from '../../compat/go-program.ts';
 test('h2spec finds only one difference: a wrong preface is answered as HTTP/1', async () => {
   const program = await buildProgram(join(import.meta.dirname, 'h2spec'));
   const routes = [unary(healthMethods.check, () => Promise.resolve({ status: 1 }))];
-  // The whole request is read before the answer. After an early answer the server would not report errors in the rest of the request.
+  // The whole request is read before the answer. After an early answer the server would not report errors in the rest
+  // of the request.
   const pages: RequestListener = (request, response) => void request.resume().on('end', () => response.end('a page'));
   const server = await serveEtcd({ routes, pages, listen: ['http://127.0.0.1:0'], maxStreams: 100 });
   try {

@@ -1,6 +1,6 @@
 /**
- * Clients that are broken or hostile. Each can take only a limited amount of memory and work. Its connection ends with the error that
- * HTTP/2 has for it, and other clients are served.
+ * Clients that are broken or hostile. Each can take only a limited amount of memory and work. Its connection ends with
+ * the error that HTTP/2 has for it, and other clients are served.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';

@@ -1,4 +1,7 @@
-/** Broken servers, and servers of other protocols. Each call to them ends with a response or an error, and other clients work on. */
+/**
+ * Broken servers, and servers of other protocols. Each call to them ends with a response or an error, and other clients
+ * work on.
+ */
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from '@jest/globals';

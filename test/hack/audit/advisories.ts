@@ -1,6 +1,6 @@
 /**
- * An npm registry on loopback that has only advisories, and Node.js' list of releases. For the packages of Node.js, which a release packs, it
- * leads to the machine's own.
+ * An npm registry on loopback that has only advisories, and Node.js' list of releases. For the packages of Node.js,
+ * which a release packs, it leads to the machine's own.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,6 +1,6 @@
 /**
- * `make bench ARGS=thousand` with a few clusters. Its API server and pods are stand-ins, which can fall behind what the operator needs.
- * No time is judged here.
+ * `make bench ARGS=thousand` with a few clusters. Its API server and pods are stand-ins, which can fall behind what the
+ * operator needs. No time is judged here.
  *
  * @needs linux
  */

@@ -13,8 +13,8 @@ import { commitWorkTree } from '../release/clone.ts';
 const AUTHORITIES = '/usr/local/share/ca-certificates/host.crt';
 
 /**
- * `chroot` would not do, since a process that enters a cluster's mount namespace gets that namespace's root. The folders
- * after the first argument stay those of the host.
+ * `chroot` would not do, since a process that enters a cluster's mount namespace gets that namespace's root. The
+ * folders after the first argument stay those of the host.
  */
 const ENTER = `root=$0 shared=$1; shift
 mount --bind "$root" "$root"

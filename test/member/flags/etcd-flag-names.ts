@@ -1,4 +1,7 @@
-/** All flags of etcd, by minor version. test/compat/etcd-flags.long.peers.test.ts writes them from etcd's sources (UPDATE_GOLDEN=1). */
+/**
+ * All flags of etcd, by minor version. test/compat/etcd-flags.long.peers.test.ts writes them from etcd's sources
+ * (UPDATE_GOLDEN=1).
+ */
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
 export const etcdFlags: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,7 @@
-/** Reads in slices of a few keys give what a real etcd gives in one go, while keys are written, deleted and compacted between the slices. */
+/**
+ * Reads in slices of a few keys give what a real etcd gives in one go, while keys are written, deleted and compacted
+ * between the slices.
+ */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {

@@ -60,7 +60,10 @@ export function txn(
   return { kind: 'txn', compare, success, failure };
 }
 
-/** Few keys, so that operations often concern the same one. Some have the lowest or highest bytes, and some are prefixes of others. */
+/**
+ * Few keys, so that operations often concern the same one. Some have the lowest or highest bytes, and some are prefixes
+ * of others.
+ */
 const keys = ['\0', 'a', 'a\0', 'ab', 'b', 'c', '\xfe', '\xff', '\xff\xff'];
 
 export const anyKey = fc.constantFrom(...keys);

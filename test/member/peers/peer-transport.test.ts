@@ -127,7 +127,8 @@ describe('two members', () => {
     await new Promise<void>((resolve) => silent.listen(ports[1], '127.0.0.1', resolve));
     await until('it is found', async () => connections.length > 0);
     const before = first.ended.length;
-    // A closed connection does not show that the machine refuses the port, so it must not count as the end of the process.
+    // A closed connection does not show that the machine refuses the port, so it must not count as the end of the
+    // process.
     for (let n = 1; n < 4; n++) {
       connections.at(-1)!.destroy();
       await until('it is dialled again', async () => connections.length > n);
@@ -291,7 +292,10 @@ describe('members that come and go', () => {
 });
 
 describe('two processes with one ID', () => {
-  /** A main connection of a1 from this address, which also names its process. It sends a heartbeat without waiting for the answer. */
+  /**
+   * A main connection of a1 from this address, which also names its process. It sends a heartbeat without waiting for
+   * the answer.
+   */
   function dialFrom(port: number, localAddress: string, round: number, purpose: Meeting['purpose'] = 'messages') {
     const socket = connect({ port, host: '127.0.0.1', localAddress });
     const { promise: answer, resolve } = Promise.withResolvers<unknown>();

@@ -187,7 +187,8 @@ describe('votes', () => {
   test('GR-15 an old term is refused with the current one, and so is a second candidate of the term', () => {
     const raft = member();
     receive(raft, vote(3, 0, 0));
-    // The candidate that has the vote asks with an old term. Another one asks with an old term, and with the current one.
+    // The candidate that has the vote asks with an old term. Another one asks with an old term, and with the current
+    // one.
     const asked = [vote(2, 9, 1), vote(2, 9, 1, false, b), vote(3, 9, 2, false, b)];
     const refusals = receive(raft, ...asked).filter(({ type }) => type === 'send');
     expect(refusals).toEqual(

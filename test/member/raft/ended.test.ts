@@ -15,9 +15,9 @@ const leading = (simulation: Simulation): Member | undefined =>
   simulation.members.find(({ raft, down }) => !down && raft.role === 'leader');
 
 /**
- * Kills the leader in the middle of its work, so that all logs may differ. In each round all clocks tick once, at a random moment. The
- * network is fast enough for several exchanges in a round. Returns the number of rounds between the last member's hearing of it and the
- * next leader.
+ * Kills the leader in the middle of its work, so that all logs may differ. In each round all clocks tick once, at a
+ * random moment. The network is fast enough for several exchanges in a round. Returns the number of rounds between the
+ * last member's hearing of it and the next leader.
  */
 function roundsUntilReplaced({ members: size, seed, within, settings = {} }: Crash): number {
   const simulation = new Simulation({ members: size, seed, settings: { electionTicks: 10, ...settings } });
@@ -83,7 +83,9 @@ describe('a leader that has ended, when all members are told', () => {
   });
 });
 
-/** Members that cannot reach another one are told at every tick that it has ended. Returns the terms that had a leader. */
+/**
+ * Members that cannot reach another one are told at every tick that it has ended. Returns the terms that had a leader.
+ */
 function refuse(simulation: Simulation, ticks: number): Set<number> {
   const terms = new Set<number>();
   for (let tick = 0; tick < ticks; tick++) {

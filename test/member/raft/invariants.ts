@@ -1,6 +1,7 @@
 /**
- * Checks the promises of a cluster at everything that its members do (thesis §3.2, §4, §6.4). Majorities are counted here again, in the
- * simplest way and from the contents of the disks, so that a mistake in the core's arithmetic is noticed.
+ * Checks the promises of a cluster at everything that its members do (thesis §3.2, §4, §6.4). Majorities are counted
+ * here again, in the simplest way and from the contents of the disks, so that a mistake in the core's arithmetic is
+ * noticed.
  */
 import { membersOf } from '../../../src/member/raft/configuration.ts';
 import { decodeConfiguration, equalConfigurations } from '../../../src/member/raft/membership.ts';
@@ -88,7 +89,10 @@ export class Invariants {
     return newest === null ? null : { index: newest.index, ...decodeConfiguration(newest.data)! };
   }
 
-  /** A member gives one vote in each term, and makes no promise in an earlier term than before, crashes included (D1, D5). */
+  /**
+   * A member gives one vote in each term, and makes no promise in an earlier term than before, crashes included (D1,
+   * D5).
+   */
   sent(message: Message): void {
     if (isPromise(message)) {
       const { from, term } = message;
@@ -186,7 +190,9 @@ export class Invariants {
     if (hardState !== null && this.#leaders.get(term) === member.id) this.#leaderCommits(member);
   }
 
-  /** Checks Log Matching: entries with the same position and term have the same value, and the same term before them. */
+  /**
+   * Checks Log Matching: entries with the same position and term have the same value, and the same term before them.
+   */
   #write(member: Member, entry: Entry, entries: readonly Entry[]): void {
     const inBatch = entries.find(({ index }) => index === entry.index - 1);
     const before = inBatch ?? member.log.find(({ index }) => index === entry.index - 1);
@@ -221,7 +227,8 @@ export class Invariants {
   }
 
   /**
-   * Checks Leader Append-Only, that there is one uncommitted configuration at a time, and none before a commit in the leader's own term.
+   * Checks Leader Append-Only, that there is one uncommitted configuration at a time, and none before a commit in the
+   * leader's own term.
    */
   #appends(member: Member, entries: readonly Entry[]): void {
     const { term, commit } = member.raft;
@@ -247,8 +254,8 @@ export class Invariants {
   }
 
   /**
-   * A leader commits entries of its own term only, and only if they are on the disks of a majority of both halves. Its own disk counts like
-   * the others.
+   * A leader commits entries of its own term only, and only if they are on the disks of a majority of both halves. Its
+   * own disk counts like the others.
    */
   #leaderCommits(member: Member): void {
     const { commit, configuration } = member.raft.status();
@@ -301,7 +308,9 @@ export class Invariants {
     this.#isOfItsPosition(`${member.id} takes`, meta);
   }
 
-  /** A snapshot holds what was committed at its position, with the configuration of that position (HR-03, HR-19, HR-20). */
+  /**
+   * A snapshot holds what was committed at its position, with the configuration of that position (HR-03, HR-19, HR-20).
+   */
   #isOfItsPosition(who: string, meta: SnapshotMeta): void {
     const last = this.committed.get(meta.index);
     if (last?.term !== meta.term) throw new SafetyViolation(`${who} snapshot ${meta.index}@${meta.term}`);

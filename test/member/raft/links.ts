@@ -1,4 +1,7 @@
-/** Decides which messages arrive in a simulated cluster. The two directions between a pair of members are separate links. */
+/**
+ * Decides which messages arrive in a simulated cluster. The two directions between a pair of members are separate
+ * links.
+ */
 interface End {
   readonly id: string;
 }
@@ -21,7 +24,8 @@ export class Links {
   }
 
   /**
-   * Cuts the leader off from one member after another. So the first of them may start an election while the others still follow the leader.
+   * Cuts the leader off from one member after another. So the first of them may start an election while the others
+   * still follow the leader.
    */
   besiege(leader: End, other: End, all: Iterable<End>): void {
     if (this.loses(leader.id, other.id)) this.isolate(leader, all);

@@ -8,15 +8,17 @@ type Kind = (seed: number) => { readonly world: World; readonly steps: number };
 
 const members = (seed: number): number => 1 + (seed % 5);
 
-/** Every second run keeps few entries in memory. A member that is behind then needs a snapshot that does not exist yet. */
+/**
+ * Every second run keeps few entries in memory. A member that is behind then needs a snapshot that does not exist yet.
+ */
 export const hostile: Kind = (seed) => {
   const settings = { maxKeptEntries: seed % 2 === 0 ? 4 : 20_000 };
   return { world: { seed, members: members(seed), settings }, steps: 3000 };
 };
 
 /**
- * Without pre-votes, with one entry in each message and one message under way. Leaders often fall while an entry is on some disks only.
- * Without that, a wrong commit rule for old terms would not be noticed.
+ * Without pre-votes, with one entry in each message and one message under way. Leaders often fall while an entry is on
+ * some disks only. Without that, a wrong commit rule for old terms would not be noticed.
  */
 export const storm: Kind = (seed) => {
   const settings = {

@@ -1,6 +1,7 @@
 /**
- * A member for tests: the core, and a driver in memory that follows the protocol in types.ts and does nothing by itself. Disk and state
- * machine advance only when told to. A crash loses what was not durable, and a restart reads the disk.
+ * A member for tests: the core, and a driver in memory that follows the protocol in types.ts and does nothing by
+ * itself. Disk and state machine advance only when told to. A crash loses what was not durable, and a restart reads the
+ * disk.
  */
 import { Raft } from '../../../src/member/raft/raft.ts';
 import type {

@@ -1,8 +1,8 @@
 /** The events of a simulated cluster as small numbers, and where the numbers come from. */
 
 /**
- * The kind of event, and two numbers that choose members or messages, modulo how many there are. From 1000 on, the events change the
- * membership.
+ * The kind of event, and two numbers that choose members or messages, modulo how many there are. From 1000 on, the
+ * events change the membership.
  */
 export type Move = readonly [what: number, whom: number, which: number];
 
@@ -11,8 +11,8 @@ export interface World {
   readonly seed: number;
   readonly settings?: Record<string, number | boolean>;
   /**
-   * The clock of every running member ticks once a round, at any moment in it. So two clocks differ by a tick at most, and a member that
-   * stood still is told so. Otherwise, each clock runs at its own speed.
+   * The clock of every running member ticks once a round, at any moment in it. So two clocks differ by a tick at most,
+   * and a member that stood still is told so. Otherwise, each clock runs at its own speed.
    */
   readonly steadyClocks?: boolean;
 }
@@ -28,7 +28,10 @@ export function seeded(seed: number): () => number {
   };
 }
 
-/** For steady clocks. Most events are traffic, so that an election, and reads at any moment of it, fit into the time of a lease. */
+/**
+ * For steady clocks. Most events are traffic, so that an election, and reads at any moment of it, fit into the time of
+ * a lease.
+ */
 const steady: readonly (readonly [what: number, weight: number])[] = [
   [0, 50], // deliver
   [420, 20], // persist

@@ -1,6 +1,6 @@
 /**
- * A member in any role gets anything that a peer can send, in any order. It never throws, never takes back a committed entry, and never
- * lowers its term or commit index.
+ * A member in any role gets anything that a peer can send, in any order. It never throws, never takes back a committed
+ * entry, and never lowers its term or commit index.
  */
 import { describe, test } from '@jest/globals';
 import fc from 'fast-check';

@@ -21,8 +21,8 @@ export const leading = (simulation: Simulation): Member[] =>
   simulation.members.filter(({ raft }) => raft.role === 'leader');
 
 /**
- * Throws unless exactly one member that hears a majority leads, and continues to lead, also after the links are repaired. If no member
- * hears a majority, none may lead.
+ * Throws unless exactly one member that hears a majority leads, and continues to lead, also after the links are
+ * repaired. If no member hears a majority, none may lead.
  */
 export function leaderStays(size: number, pairs: readonly boolean[], seed: number): void {
   const simulation = new Simulation({ members: size, seed });

@@ -1,6 +1,6 @@
 /**
- * `node test/member/raft/search.ts --seeds 400` looks for a run of the core that breaks a promise. It exits with 1 and the first such seed, or
- * with 0 if there is none. `--seed N` runs only that one, and `--from N` begins there.
+ * `node test/member/raft/search.ts --seeds 400` looks for a run of the core that breaks a promise. It exits with 1 and
+ * the first such seed, or with 0 if there is none. `--seed N` runs only that one, and `--from N` begins there.
  */
 import { parseArgs } from 'node:util';
 import { turn } from './long-runs.ts';

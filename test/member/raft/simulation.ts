@@ -1,8 +1,9 @@
 /**
- * A cluster in a hostile world. A list of small numbers drives it, so that a failing run can be shrunk to few steps. Messages are lost,
- * doubled and reordered. Links are cut, also in one direction. Disks are slow. Members crash and return, without what was not durable or
- * with a part of the write under way, or stand still for a while. Snapshots are taken, streamed and lost. Members join, learn, vote and
- * leave, one by one or several at once. Leadership is transferred. `invariants.ts` checks every step.
+ * A cluster in a hostile world. A list of small numbers drives it, so that a failing run can be shrunk to few steps.
+ * Messages are lost, doubled and reordered. Links are cut, also in one direction. Disks are slow. Members crash and
+ * return, without what was not durable or with a part of the write under way, or stand still for a while. Snapshots are
+ * taken, streamed and lost. Members join, learn, vote and leave, one by one or several at once. Leadership is
+ * transferred. `invariants.ts` checks every step.
  */
 import { configurationOf, initialState, membersOf } from '../../../src/member/raft/configuration.ts';
 import { isJoint } from '../../../src/member/raft/membership.ts';
@@ -124,8 +125,8 @@ export class Simulation {
     else if (what < 1092) this.#destroyRemoved();
     else if (what < 1093) this.#act(member, () => member.step({ type: 'campaign' }));
     else if (what < 1095) {
-      // A member is told that another one has ended, or cannot be reached. If that is false, it may disturb the cluster, but must break no
-      // promise.
+      // A member is told that another one has ended, or cannot be reached. If that is false, it may disturb the
+      // cluster, but must break no promise.
       const down = this.members.filter((one) => one.down);
       if (which % 3 === 0)
         this.#act(member, () => member.step({ type: 'unreachable', member: this.#anybody(which).id }));
@@ -277,7 +278,9 @@ export class Simulation {
     this.#read(member);
   }
 
-  /** Time passes differently for one member: faster or, with steady clocks, not at all while its process stands still. */
+  /**
+   * Time passes differently for one member: faster or, with steady clocks, not at all while its process stands still.
+   */
   #leap(member: Member): void {
     if (this.#world.steadyClocks === true) this.#still.set(member.id, 20);
     else for (let ticks = 0; ticks < 10; ticks++) this.#tick(member);
@@ -419,7 +422,10 @@ export class Simulation {
     }
   }
 
-  /** The member loses its part of a stream, and the sender is told. `hears`: the members that are told of the end at once. */
+  /**
+   * The member loses its part of a stream, and the sender is told. `hears`: the members that are told of the end at
+   * once.
+   */
   crash(member: Member, torn = 0, hears: (at: number) => boolean = () => false): void {
     member.crash(torn);
     const broken = this.#spooling.filter(({ message }) => message.to === member.id);

@@ -1,4 +1,6 @@
-/** `RAFT_STORIES=rewrite` writes the present outcome into the stories. Commit that only if you know why it has changed. */
+/**
+ * `RAFT_STORIES=rewrite` writes the present outcome into the stories. Commit that only if you know why it has changed.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';

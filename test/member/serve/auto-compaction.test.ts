@@ -5,7 +5,8 @@ const minute = 60_000;
 const hour = 60 * minute;
 
 /**
- * One revision is written each minute, and the retention is asked as often as it wants. Returns when it compacts, and up to which revision.
+ * One revision is written each minute, and the retention is asked as often as it wants. Returns when it compacts, and
+ * up to which revision.
  * `leads`: the time from which this member is the leader.
  */
 function compactions(

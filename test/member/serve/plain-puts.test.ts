@@ -1,6 +1,6 @@
 /**
- * A put with only a key and a value is decoded by a faster path, if the two fields come in this order. In the other order, the same put
- * takes the general path. So the test can compare the two.
+ * A put with only a key and a value is decoded by a faster path, if the two fields come in this order. In the other
+ * order, the same put takes the general path. So the test can compare the two.
  */
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';

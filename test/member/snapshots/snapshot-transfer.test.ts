@@ -74,8 +74,8 @@ afterEach(() => {
 });
 
 /**
- * The faults of the connections, in order: a connection is closed after a number of bytes, or one of its bytes is changed. Later
- * connections have no fault.
+ * The faults of the connections, in order: a connection is closed after a number of bytes, or one of its bytes is
+ * changed. Later connections have no fault.
  */
 interface Trouble {
   readonly cutAfter?: number;
@@ -244,7 +244,8 @@ describe('a snapshot that does not arrive', () => {
         },
       },
     });
-    // The snapshot is so long that the sender is still sending when it is refused. The receiver reads on, so that the reason arrives.
+    // The snapshot is so long that the sender is still sending when it is refused. The receiver reads on, so that the
+    // reason arrives.
     await expect(send(await save(source, 7, state(20_000_000)))).rejects.toThrow('no space left on device');
     expect(asked).toEqual(['offered']);
     expect(attempts).toBe(1);

@@ -13,7 +13,10 @@ export type Change = { readonly folder: Node; readonly doomed?: true } & (
   | { readonly type: 'unlink'; readonly name: string }
 );
 
-/** `doomed`: its sync has failed. The kernel still shows the bytes and takes them for written, so no later sync writes them to the disk. */
+/**
+ * `doomed`: its sync has failed. The kernel still shows the bytes and takes them for written, so no later sync writes
+ * them to the disk.
+ */
 export interface Write {
   readonly type: 'write';
   readonly file: Node;
@@ -22,7 +25,9 @@ export interface Write {
   readonly doomed?: true;
 }
 
-/** What is left of an unsynced operation after a power failure: everything, nothing, or some of its bytes or sectors. */
+/**
+ * What is left of an unsynced operation after a power failure: everything, nothing, or some of its bytes or sectors.
+ */
 export type Fate = 'kept' | 'lost' | { readonly bytes: number } | { readonly sectors: (at: number) => boolean };
 
 /** The bytes of a file, in a buffer that grows. */

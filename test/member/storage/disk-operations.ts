@@ -4,7 +4,10 @@ import type { Change, Node, Write } from './disk-image.ts';
 export type Operation =
   | Change
   | Write
-  /** `only`: syncs the write at this place in the journal. Absent: all writes to the file. `failed`: the writes are doomed. */
+  /**
+   * `only`: syncs the write at this place in the journal. Absent: all writes to the file. `failed`: the writes are
+   * doomed.
+   */
   | { readonly type: 'sync'; readonly file: Node; readonly only?: number; readonly failed?: true }
   | { readonly type: 'syncFolder'; readonly folder: Node; readonly failed?: true }
   | { readonly type: 'flip'; readonly file: Node; readonly at: number; readonly mask: number }

@@ -1,6 +1,6 @@
 /**
- * Runs the same series of moves of a log and its snapshots many times. Each time another operation fails, or the disk becomes full at
- * another byte.
+ * Runs the same series of moves of a log and its snapshots many times. Each time another operation fails, or the disk
+ * becomes full at another byte.
  */
 import { describe, expect, test } from '@jest/globals';
 import { born, Life, type Move, Promises } from './life.ts';
@@ -75,7 +75,9 @@ async function tell(fails: (asked: Asked, number: number) => Failure | undefined
   return { disk, promises, failure, started, later };
 }
 
-/** The next process must find what was promised. It makes more moves, and all of it must then survive a power failure. */
+/**
+ * The next process must find what was promised. It makes more moves, and all of it must then survive a power failure.
+ */
 async function goesOn(disk: MemoryDisk, promises: Promises, moves = story.slice(0, 6)): Promise<void> {
   const again = promises.copy();
   await (await Life.begin(disk, again)).run(moves);
@@ -92,7 +94,10 @@ const fates: readonly (() => Fate)[] = [
   () => ({ bytes: 100 }),
 ];
 
-/** Checks the disk after the death of the process, and after power failures that keep all, none or part of the unsynced operations. */
+/**
+ * Checks the disk after the death of the process, and after power failures that keep all, none or part of the unsynced
+ * operations.
+ */
 async function holds({ disk, promises }: Pick<Told, 'disk' | 'promises'>): Promise<void> {
   const count = disk.journal.length;
   await goesOn(disk.killed(count), promises);
@@ -157,7 +162,10 @@ describe('each operation of a series of moves', () => {
 });
 
 describe('a disk that is full', () => {
-  /** Makes all moves on a disk of this size. `onFull` is called each time the log finds no room, with the number of times so far. */
+  /**
+   * Makes all moves on a disk of this size. `onFull` is called each time the log finds no room, with the number of
+   * times so far.
+   */
   async function within(capacity: number, onFull: (disk: MemoryDisk, times: number) => 'wait' | 'die') {
     const disk = new MemoryDisk();
     await born(disk);

@@ -1,6 +1,6 @@
 /**
- * Flips bits of the log and of snapshots, on the disk or while they are read. A start must refuse with an error of storage, which for the
- * log names file and offset, or must have read exactly what was acknowledged.
+ * Flips bits of the log and of snapshots, on the disk or while they are read. A start must refuse with an error of
+ * storage, which for the log names file and offset, or must have read exactly what was acknowledged.
  */
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
@@ -34,7 +34,10 @@ beforeAll(async () => {
   expect(promises.acknowledged).toBe(promises.states.length - 1);
 });
 
-/** Starts a member from the disk. Returns whether the data are the same, or the error code of the refusal. Throws any other error. */
+/**
+ * Starts a member from the disk. Returns whether the data are the same, or the error code of the refusal. Throws any
+ * other error.
+ */
 async function outcome(left: MemoryDisk): Promise<string> {
   try {
     await Life.begin(left, promises.copy());

@@ -1,6 +1,6 @@
 /**
- * A member as storage sees it: a log and snapshots on one disk, through restarts. It records its requests and their answers, so that the
- * data of each start can be checked against them.
+ * A member as storage sees it: a log and snapshots on one disk, through restarts. It records its requests and their
+ * answers, so that the data of each start can be checked against them.
  */
 import { recoverSnapshot } from '../../../src/member/storage/recover.ts';
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
@@ -57,7 +57,10 @@ export class Promises {
     return this.states.push(held) - 1;
   }
 
-  /** Finds the submitted state that was read. From here on it is the only one that counts. Throws if a promise is broken. */
+  /**
+   * Finds the submitted state that was read. From here on it is the only one that counts. Throws if a promise is
+   * broken.
+   */
   judge(found: Held): void {
     const same = ({ entries, hardState }: Held): boolean =>
       entries.join() === found.entries.join() &&

@@ -202,7 +202,10 @@ describe('a start that is interrupted', () => {
     return { disk, from };
   }
 
-  /** The next start, with the record that was there. Whatever was acknowledged is in its lineage's data, and nothing is made twice. */
+  /**
+   * The next start, with the record that was there. Whatever was acknowledged is in its lineage's data, and nothing is
+   * made twice.
+   */
   async function goesOn(disk: MemoryDisk, number: number, noted: readonly string[]): Promise<void> {
     const { state } = await enter(disk, fromAside(number, 1));
     expect(['new', 'present']).toContain(state);

@@ -1,7 +1,7 @@
 /**
- * Members that die again and again on a slow disk. Each operation takes any time and ends in any order. At any moment the process dies with
- * half-done writes, or the power fails, and unsynced writes are kept, lost or torn. Now and then an operation fails. Each start must find
- * what was promised.
+ * Members that die again and again on a slow disk. Each operation takes any time and ends in any order. At any moment
+ * the process dies with half-done writes, or the power fails, and unsynced writes are kept, lost or torn. Now and then
+ * an operation fails. Each start must find what was promised.
  */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';

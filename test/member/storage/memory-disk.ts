@@ -1,7 +1,8 @@
 /**
- * A disk in memory with the faults of real ones: it loses, tears and reorders unsynced writes, fails, fills up, flips bits, and is slow.
- * `kill` and `losePower` end the process that uses it, and return the disk that the next process finds. It can also keep a journal of all
- * operations, so that a test can ask later what a crash before any of them would have left.
+ * A disk in memory with the faults of real ones: it loses, tears and reorders unsynced writes, fails, fills up, flips
+ * bits, and is slow. `kill` and `losePower` end the process that uses it, and return the disk that the next process
+ * finds. It can also keep a journal of all operations, so that a test can ask later what a crash before any of them
+ * would have left.
  */
 import { basename, dirname } from 'node:path';
 import {
@@ -30,7 +31,10 @@ export { type Fate, sector } from './disk-image.ts';
 export { type Asked, type Failure, type Operation, once } from './disk-operations.ts';
 
 export interface MemoryDiskOptions {
-  /** Called before an operation takes effect, and again before it is answered. While it waits, other operations continue. */
+  /**
+   * Called before an operation takes effect, and again before it is answered. While it waits, other operations
+   * continue.
+   */
   readonly pause?: (asked: Asked, when: 'before' | 'after') => Promise<void>;
   /** `false`: no journal, which would grow forever. `killed`, `powerLost` and `syncFailed` need one. */
   readonly journal?: boolean;
@@ -63,8 +67,8 @@ function insideOf(platter: Image, journal: boolean, nodes = 1): Inside {
 
 export class MemoryDisk implements Disk {
   /**
-   * Called before an operation takes effect. Its result says how the operation fails. If a sync fails, its writes are doomed: the kernel
-   * shows them and takes them for clean, and only `losePower` decides what is left of them.
+   * Called before an operation takes effect. Its result says how the operation fails. If a sync fails, its writes are
+   * doomed: the kernel shows them and takes them for clean, and only `losePower` decides what is left of them.
    */
   fails: ((asked: Asked) => Failure | undefined) | undefined;
   /** Can change the bytes of one read, or of one chunk of a stream. */
@@ -94,8 +98,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Ends the process now. None of its later requests has an effect or an answer. `underWay` decides about each write, sync or rename that
-   * has not taken effect yet. All earlier writes can be read.
+   * Ends the process now. None of its later requests has an effect or an answer. `underWay` decides about each write,
+   * sync or rename that has not taken effect yet. All earlier writes can be read.
    */
   kill(underWay: (operation: Operation) => Fate = () => 'lost'): MemoryDisk {
     for (const operation of this.#die()) {
@@ -121,7 +125,10 @@ export class MemoryDisk implements Disk {
     return this.#next(insideOf(platter.copy(), base !== undefined, nodes));
   }
 
-  /** The disk as if the process had died after `count` operations. If the last one is a write, only `lastBytes` of it are written. */
+  /**
+   * The disk as if the process had died after `count` operations. If the last one is a write, only `lastBytes` of it
+   * are written.
+   */
   killed(count: number, lastBytes = Number.POSITIVE_INFINITY): MemoryDisk {
     return this.#replayed(count, (last) =>
       last.type === 'write' ? { ...last, bytes: last.bytes.subarray(0, lastBytes) } : last,
@@ -173,7 +180,10 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  /** As on a real disk, a file can be read to its end after it was removed. The buffer of a chunk is used again for the next one. */
+  /**
+   * As on a real disk, a file can be read to its end after it was removed. The buffer of a chunk is used again for the
+   * next one.
+   */
   async *stream(path: string, offset: number): AsyncGenerator<Uint8Array> {
     await this.#perform({ type: 'open', path });
     const file = this.#inside.now.file(this.#file(path))!;
@@ -217,7 +227,10 @@ export class MemoryDisk implements Disk {
     };
   }
 
-  /** It takes none of the capacity, because its size depends on garbage collection. Its writes fail while the disk has a limit. */
+  /**
+   * It takes none of the capacity, because its size depends on garbage collection. Its writes fail while the disk has a
+   * limit.
+   */
   openNameless(folder: string): NamelessFile {
     const written = new Map<number, Buffer>();
     const writeNow = (bytes: Uint8Array, at: number): void => {

@@ -2,8 +2,8 @@
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 
 /**
- * Overwrites up to `length` bytes. `at` is a fraction of the written part of the file: the end of a log is allocated but unused, and damage
- * there would show nothing.
+ * Overwrites up to `length` bytes. `at` is a fraction of the written part of the file: the end of a log is allocated
+ * but unused, and damage there would show nothing.
  */
 export function rot(file: string, at: number, length: number): void {
   const bytes = readFileSync(file);

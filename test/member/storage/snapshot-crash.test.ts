@@ -44,7 +44,10 @@ async function contentOf(disk: MemoryDisk, { id }: StoredSnapshotMeta): Promise<
   return Buffer.concat(chunks);
 }
 
-/** Every listed snapshot must be whole. The newest snapshots that were reported as stored must be there, and another one can be stored. */
+/**
+ * Every listed snapshot must be whole. The newest snapshots that were reported as stored must be there, and another one
+ * can be stored.
+ */
 async function holds(disk: MemoryDisk, stored: readonly number[]): Promise<void> {
   const store = await newStore(disk);
   const listed = await store.list();

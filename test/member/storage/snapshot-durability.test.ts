@@ -1,4 +1,6 @@
-/** Checks in which order the files of a snapshot are synced. They survive a power failure only in this order (ES-21). */
+/**
+ * Checks in which order the files of a snapshot are synced. They survive a power failure only in this order (ES-21).
+ */
 import * as callbacks from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { basename, join } from 'node:path';

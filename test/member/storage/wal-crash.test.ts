@@ -1,7 +1,7 @@
 /**
- * Checks the log's promise after a crash at any point: acknowledged entries are there, overwritten ones do not come back, and nothing
- * appears that was never submitted. Random histories run on a disk with a journal. For every prefix of the journal, the log is opened as
- * the death of the process, or a power failure, would leave it.
+ * Checks the log's promise after a crash at any point: acknowledged entries are there, overwritten ones do not come
+ * back, and nothing appears that was never submitted. Random histories run on a disk with a journal. For every prefix
+ * of the journal, the log is opened as the death of the process, or a power failure, would leave it.
  */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
@@ -226,7 +226,10 @@ interface Promises {
   told: number;
 }
 
-/** Opens the log after a crash, adds entries, and lets the power fail. What was read before must then be as durable as the new entries. */
+/**
+ * Opens the log after a crash, adds entries, and lets the power fail. What was read before must then be as durable as
+ * the new entries.
+ */
 async function revived(history: History, left: MemoryDisk, promises: Promises, again: boolean): Promise<void> {
   const opened = await Wal.open(folder, { ...sizes, disk: left }).catch((error: Error) => {
     if (!promises.created && 'code' in error && error.code === 'WAL_MISSING') return undefined;

@@ -1,6 +1,6 @@
 /**
- * Acknowledged entries are never lost silently. After a crash in the middle of a write, the log opens with all of them. If acknowledged
- * entries are damaged, it refuses to open, and names file and offset.
+ * Acknowledged entries are never lost silently. After a crash in the middle of a write, the log opens with all of them.
+ * If acknowledged entries are damaged, it refuses to open, and names file and offset.
  */
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Opens logs with bytes that Raftsman never writes. The log must have its original contents, without the last write where a crash could
- * have removed that, or be refused with file and offset. Other contents or other errors are a defect.
+ * Opens logs with bytes that Raftsman never writes. The log must have its original contents, without the last write
+ * where a crash could have removed that, or be refused with file and offset. Other contents or other errors are a
+ * defect.
  */
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
@@ -161,7 +162,8 @@ const damages: Record<string, fc.Arbitrary<Damage>> = {
     const [name, file] = pick(files, which);
     files.delete(name);
     files.set(segmentName({ number, firstIndex }), file);
-    // A log without its first segment looks as if that was released. One without its last segment looks like an older state.
+    // A log without its first segment looks as if that was released. One without its last segment looks like an older
+    // state.
     return name !== names[0] && name !== names.at(-1);
   }),
   'a segment removed from the middle': segment.map((which) => (files) => {

@@ -1,5 +1,6 @@
 /**
- * Restores from a ReadWriteOnce claim, with real members of both engines and a real archive server. The data are compared.
+ * Restores from a ReadWriteOnce claim, with real members of both engines and a real archive server. The data are
+ * compared.
  *
  * @needs root conda go history
  */

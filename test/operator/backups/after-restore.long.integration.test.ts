@@ -1,4 +1,7 @@
-/** Backups after a restore into the cluster, with a real API server, and real members, Jobs and archives on a stand-in node. */
+/**
+ * Backups after a restore into the cluster, with a real API server, and real members, Jobs and archives on a stand-in
+ * node.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';

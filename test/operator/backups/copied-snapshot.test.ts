@@ -1,4 +1,7 @@
-/** Velero has copied a RaftSnapshot into another namespace. Its archive is the original's, so no Job may write a note beside it. */
+/**
+ * Velero has copied a RaftSnapshot into another namespace. Its archive is the original's, so no Job may write a note
+ * beside it.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { chooseArchive } from '../../../src/operator/backups/policy/choose-archive.ts';
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';

@@ -1,5 +1,6 @@
 /**
- * After a mass deletion, the test types what the screens print, and compares all values. Real members, Jobs and an S3 server.
+ * After a mass deletion, the test types what the screens print, and compares all values. Real members, Jobs and an S3
+ * server.
  * @needs root conda go
  */
 

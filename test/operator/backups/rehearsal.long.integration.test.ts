@@ -1,5 +1,6 @@
 /**
- * A second cluster with production's files. Two namespaces whose folders are copied to each other stand in for two Kubernetes clusters.
+ * A second cluster with production's files. Two namespaces whose folders are copied to each other stand in for two
+ * Kubernetes clusters.
  * @needs root conda history
  */
 import { cpSync, readdirSync, statSync } from 'node:fs';

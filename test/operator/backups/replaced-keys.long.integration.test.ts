@@ -1,5 +1,6 @@
 /**
- * An encryption key is replaced or removed: with a real API server, a real S3 server, real members and Jobs, and the real kubectl.
+ * An encryption key is replaced or removed: with a real API server, a real S3 server, real members and Jobs, and the
+ * real kubectl.
  *
  * @needs root conda go git
  */

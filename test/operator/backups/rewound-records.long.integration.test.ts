@@ -1,6 +1,7 @@
 /**
- * RaftSnapshots that go back in time, with a real API server, a real S3 server, and real members and Jobs. No API brings an object back with
- * its UID, so the tests make the state that a rollback leaves: they write the earlier status, and delete behind the operator's back.
+ * RaftSnapshots that go back in time, with a real API server, a real S3 server, and real members and Jobs. No API
+ * brings an object back with its UID, so the tests make the state that a rollback leaves: they write the earlier
+ * status, and delete behind the operator's back.
  *
  * @needs root conda go
  */
@@ -93,7 +94,9 @@ async function remove({ client, namespace, until }: Ground, name: string) {
 const annotate = ({ client, namespace }: Ground, kind: 'store' | 'snapshot', name: string, annotations: object) =>
   client.patch(kinds[kind] as never, { namespace, name }, { metadata: { annotations } } as never);
 
-/** Resolves to a function that takes the store's status back to now, and loses the snapshots that were created since. */
+/**
+ * Resolves to a function that takes the store's status back to now, and loses the snapshots that were created since.
+ */
 async function rememberMoment(ground: Ground) {
   const [{ status }, records] = await Promise.all([
     ground.get(kinds.store, 's').then((one) => one!),

@@ -1,4 +1,7 @@
-/** The Job for changes through the life of clusters, with a real API server, and real members, Jobs and archives on a stand-in node. */
+/**
+ * The Job for changes through the life of clusters, with a real API server, and real members, Jobs and archives on a
+ * stand-in node.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

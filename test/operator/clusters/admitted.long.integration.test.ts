@@ -1,4 +1,7 @@
-/** Pods that differ from their template: a real LimitRange gives them a limit, and a real webhook a first container and a mirror. */
+/**
+ * Pods that differ from their template: a real LimitRange gives them a limit, and a real webhook a first container and
+ * a mirror.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';

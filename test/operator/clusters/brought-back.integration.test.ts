@@ -1,4 +1,7 @@
-/** Velero creates a namespace's objects again, pods first: in the same namespace, or in another. No kubelet runs these pods. */
+/**
+ * Velero creates a namespace's objects again, pods first: in the same namespace, or in another. No kubelet runs these
+ * pods.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { madeForVariable } from '../../../src/base/namespace-guard.ts';

@@ -1,4 +1,7 @@
-/** A user has added a member to an etcd of three (`etcdctl member add`) and never started it. Its vote counts nevertheless. */
+/**
+ * A user has added a member to an etcd of three (`etcdctl member add`) and never started it. Its vote counts
+ * nevertheless.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ExternalCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';

@@ -1,4 +1,7 @@
-/** A restarted operator finds its clusters as it has left them. With a thousand, one needless write each would load Kubernetes. */
+/**
+ * A restarted operator finds its clusters as it has left them. With a thousand, one needless write each would load
+ * Kubernetes.
+ */
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { standInApi } from '../../../hack/bench/stand-in-api.ts';
 import { versions } from '../../../hack/kubernetes/parts.ts';

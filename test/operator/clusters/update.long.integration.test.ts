@@ -1,4 +1,6 @@
-/** Updates with a real API server and controller-manager, with real members on a stand-in node, and clients that write. */
+/**
+ * Updates with a real API server and controller-manager, with real members on a stand-in node, and clients that write.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -21,7 +23,9 @@ afterAll(async () => {
 
 const names = ['c-0', 'c-1', 'c-2'];
 
-/** A cluster of three with clients that write all the time. In the end every member must have all acknowledged writes. */
+/**
+ * A cluster of three with clients that write all the time. In the end every member must have all acknowledged writes.
+ */
 async function underLoad(name: string, work: (ground: Ground, clients: Clients) => Promise<void>): Promise<void> {
   const ground = await server.ground(name);
   try {

@@ -96,7 +96,8 @@ test.concurrent('a compaction continues after the operator died with the lock, a
     await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation === undefined);
     expect(left?.holder).toBe('RaftCompaction/n');
 
-    // A run waits while another object has the cluster's lock. When it is deleted while it has the lock itself, it releases it.
+    // A run waits while another object has the cluster's lock. When it is deleted while it has the lock itself, it
+    // releases it.
     await ground.stopOperator();
     const cluster = (await ground.get(kinds.cluster, 'c'))!;
     await ground.create(kinds.compaction, 'gone', { clusterName: 'c', keepRevisions: 0 });

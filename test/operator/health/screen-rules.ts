@@ -21,7 +21,10 @@ export function findBrokenRule(cluster: AnyCluster, around: Surroundings, now: n
   return cause ? { rule: `it advises logs for "${first?.title}", although ${cause}`, screen } : undefined;
 }
 
-/** Messages quote each other after a colon, so those end a sentence too. A title is one sentence. Short phrases, and the rows of tables, may recur. */
+/**
+ * Messages quote each other after a colon, so those end a sentence too. A title is one sentence. Short phrases, and the
+ * rows of tables, may recur.
+ */
 const listSentences = (lines: readonly string[]) =>
   lines
     .filter((line, at) => at === 0 || !line.trim().includes('  '))

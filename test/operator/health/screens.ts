@@ -12,7 +12,10 @@ import { policyOf } from '../resources/objects.ts';
 
 const screen = { columns: 4000, toned: (_: unknown, text: string) => text, formatCommand: String };
 
-/** A cluster without `status.health` gets the one that the operator would write. `more`: what `check` may see beside our own kinds. */
+/**
+ * A cluster without `status.health` gets the one that the operator would write. `more`: what `check` may see beside our
+ * own kinds.
+ */
 export function readScreens(given: AnyCluster, around: Surroundings, now: number, more: Partial<CheckFacts> = {}) {
   const { health = recordHealth(given, given.status ?? {}, around, now).status.health } = given.status ?? {};
   const cluster = { ...given, status: { ...given.status, health } };

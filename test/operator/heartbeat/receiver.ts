@@ -1,4 +1,7 @@
-/** A service that takes heartbeats. The first part of the path is the status of its answer: without one, it never answers. `?body=` is its text. */
+/**
+ * A service that takes heartbeats. The first part of the path is the status of its answer: without one, it never
+ * answers. `?body=` is its text.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';

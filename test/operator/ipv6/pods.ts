@@ -1,4 +1,7 @@
-/** A network without IPv4. Each pod has its own network namespace and address, and can be found by its name, as in a cluster. */
+/**
+ * A network without IPv4. Each pod has its own network namespace and address, and can be found by its name, as in a
+ * cluster.
+ */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import type { PodNetwork } from '../resources/stand-in-node.ts';

@@ -33,7 +33,8 @@ export async function runWithoutIPv4(
   const folder = newFolder();
   const words = [process.execPath, '--disable-warning=ExperimentalWarning', program, ...args];
   const child = spawn('unshare', [...apart, 'sh', '-c', prepare, folder, ...words], {
-    // Clusters of the machine cannot be seen from there. With the usual folder, they would be taken for dead and removed.
+    // Clusters of the machine cannot be seen from there. With the usual folder, they would be taken for dead and
+    // removed.
     env: { ...process.env, NODE_OPTIONS: '', RAFTSMAN_KUBERNETES_STATE: join(folder, 'state') },
     stdio: ['ignore', 'pipe', 'pipe'],
   });

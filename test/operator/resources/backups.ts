@@ -43,7 +43,9 @@ export function marked(snapshot: Live<RaftSnapshot>, presence: Presence): Live<R
 
 export const encrypted = { volume: { claimName: 'archives' }, encryption: { secretName: 'keys' } };
 
-/** The store and its snapshots after a trial of the Secret's entries. `lacking`: the key that each named snapshot lacks. */
+/**
+ * The store and its snapshots after a trial of the Secret's entries. `lacking`: the key that each named snapshot lacks.
+ */
 export function afterKeyTrial(
   snapshots: readonly Live<RaftSnapshot>[],
   lacking: Readonly<Record<string, string | null>>,

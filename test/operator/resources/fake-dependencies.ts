@@ -1,6 +1,6 @@
 /**
- * The dependencies of controllers, for tests without an API server. A test gives the parts that it needs. The others exist and do nothing:
- * caches are empty, events are ignored, and the clock stands still.
+ * The dependencies of controllers, for tests without an API server. A test gives the parts that it needs. The others
+ * exist and do nothing: caches are empty, events are ignored, and the clock stands still.
  */
 
 import { createLog } from '../../../src/base/log.ts';

@@ -1,4 +1,6 @@
-/** Shared by the operator's integration tests: a control plane with our CRDs, the operator itself, and stand-in nodes. */
+/**
+ * Shared by the operator's integration tests: a control plane with our CRDs, the operator itself, and stand-in nodes.
+ */
 import { findCondition } from '../../../src/api/conditions.ts';
 import {
   raftClient,
@@ -39,7 +41,9 @@ export const kinds = {
 };
 
 export interface Plane extends ApiServer {
-  /** A namespace with an operator of its own that watches only this namespace, and a stand-in node that runs its pods. */
+  /**
+   * A namespace with an operator of its own that watches only this namespace, and a stand-in node that runs its pods.
+   */
   ground(name: string, options?: GroundOptions): Promise<Ground>;
   /** Runs `work` on a ground that is stopped afterwards. */
   on(name: string, work: (ground: Ground) => Promise<void>, options?: GroundOptions): Promise<void>;
@@ -57,7 +61,10 @@ export const patience: LeaseTimings = {
 interface GroundOptions {
   /** Pods never run, and claims get no volume. */
   readonly withoutNode?: boolean;
-  /** The clock of the operator's node is wrong by this much. Without it, the operator takes `ground.clock` for the API server's time. */
+  /**
+   * The clock of the operator's node is wrong by this much. Without it, the operator takes `ground.clock` for the API
+   * server's time.
+   */
   readonly nodeAheadMs?: number;
   readonly podNetwork?: PodNetwork;
   /** Options that replace or complete the usual ones. */

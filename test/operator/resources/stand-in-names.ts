@@ -1,4 +1,6 @@
-/** Replaces the cluster's DNS inside a member's process. It reads the names of pods from a file that the node writes. */
+/**
+ * Replaces the cluster's DNS inside a member's process. It reads the names of pods from a file that the node writes.
+ */
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

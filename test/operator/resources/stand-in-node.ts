@@ -1,6 +1,7 @@
 /**
- * Replaces kubelet, DNS and storage when there is only a control plane. It runs the containers of a namespace's pods as real processes,
- * each on its own loopback address, and reports their status like kubelet. Members and Jobs are real, only without a container around them.
+ * Replaces kubelet, DNS and storage when there is only a control plane. It runs the containers of a namespace's pods as
+ * real processes, each on its own loopback address, and reports their status like kubelet. Members and Jobs are real,
+ * only without a container around them.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -79,7 +80,10 @@ export interface StandInNode {
   proxies: boolean;
   /** Runs a pod only once a scheduler has given it a Node. */
   awaitsScheduler: boolean;
-  /** Keeps probing members that start from now on, so a pod is running before it is ready, and stops being ready when its member does. */
+  /**
+   * Keeps probing members that start from now on, so a pod is running before it is ready, and stops being ready when
+   * its member does.
+   */
   keepsProbing: boolean;
   /** The last output of the pod's processes. */
   output(pod: string): string;
@@ -177,8 +181,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     return container.args.map((argument) => {
       let text = argument.replaceAll('$(POD_NAME)', name);
       if (podNetwork === undefined) text = text.replaceAll('0.0.0.0', ip);
-      // Members keep their names in URLs: the operator finds them in the member list by these, and certificates are issued for them. Other
-      // Jobs only need to reach the members.
+      // Members keep their names in URLs: the operator finds them in the member list by these, and certificates are
+      // issued for them. Other Jobs only need to reach the members.
       if (podNetwork === undefined && container.args[0] === 'job' && !argument.includes('https://'))
         text = text.replace(/([a-z0-9-]+)\.[a-z0-9-]+-peers\.[a-z0-9-]+\.svc/g, (_, member: string) =>
           addressOf(member),

@@ -1,6 +1,6 @@
 /**
- * Objects of every kind in each state that users see, with the status that the operator writes, and the conclusion of a program that waits
- * for them.
+ * Objects of every kind in each state that users see, with the status that the operator writes, and the conclusion of a
+ * program that waits for them.
  */
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction } from '../../../src/api/compaction.ts';
@@ -61,7 +61,9 @@ const asleep = running({ spec: { replicas: 0 } });
 const operation = { type: 'Compaction', holder: 'RaftCompaction/x', since: '2026-11-22T02:00:00Z' } as const;
 const replacement = { step: 'Replacing', since: '2026-11-22T02:00:00Z', lineage: { number: 2 } } as const;
 
-/** The default of `status` in the schema: the API server returns it for an object that no operator has reconciled yet. */
+/**
+ * The default of `status` in the schema: the API server returns it for an object that no operator has reconciled yet.
+ */
 const unseen = { observedGeneration: 0 };
 const edited = { ...cluster(running()), metadata: { ...meta('c'), generation: 2 } } as Live;
 

@@ -44,8 +44,8 @@ export function noting(client: KubeClient, used: Set<string>): KubeClient {
 }
 
 /**
- * Each right on its own, written as in `used`. Rights on finalizers are left out: Kubernetes checks them when an object names an owner, so
- * no request shows them.
+ * Each right on its own, written as in `used`. Rights on finalizers are left out: Kubernetes checks them when an object
+ * names an owner, so no request shows them.
  */
 export const rightsIn = (rules: readonly Rule[]): string[] =>
   rules

@@ -1,5 +1,6 @@
 /**
- * No restore hands a lock to its former holder. The stand-in node has no DNS for programs other than ours, so there is one member of etcd.
+ * No restore hands a lock to its former holder. The stand-in node has no DNS for programs other than ours, so there is
+ * one member of etcd.
  *
  * @needs root conda go
  */

@@ -1,4 +1,7 @@
-/** Clusters that lose the majority of their members, with a real API server and real members on a stand-in node. The data are compared. */
+/**
+ * Clusters that lose the majority of their members, with a real API server and real members on a stand-in node. The
+ * data are compared.
+ */
 
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

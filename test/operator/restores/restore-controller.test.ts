@@ -1,4 +1,6 @@
-/** The order in which a restore's plan is carried out, and the requests to the server before a restore fails for good. */
+/**
+ * The order in which a restore's plan is carried out, and the requests to the server before a restore fails for good.
+ */
 import { expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';

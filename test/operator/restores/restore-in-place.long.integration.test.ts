@@ -1,6 +1,6 @@
 /**
- * Other data take the place of a cluster's, with a real API server and real members of both engines. The data are compared. The stand-in node has
- * no DNS for programs other than ours, so there is one member of etcd.
+ * Other data take the place of a cluster's, with a real API server and real members of both engines. The data are
+ * compared. The stand-in node has no DNS for programs other than ours, so there is one member of etcd.
  *
  * @needs root conda go
  */

@@ -1,4 +1,6 @@
-/** The operator, its Jobs and a member each have a wrong clock. Only the API server and this test have the right one. */
+/**
+ * The operator, its Jobs and a member each have a wrong clock. Only the API server and this test have the right one.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Measures whether long work lets other tasks have their turn of the event loop. It counts the work in each turn, and uses no clock. */
+/**
+ * Measures whether long work lets other tasks have their turn of the event loop. It counts the work in each turn, and
+ * uses no clock.
+ */
 export interface Turns {
   /** One piece of work that takes at least so many milliseconds. */
   work(milliseconds: number): void;

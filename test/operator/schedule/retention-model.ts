@@ -1,5 +1,8 @@
 /// <reference lib="esnext.temporal" />
-/** A simple and slow model of retention: it compares each snapshot with all others, and uses the calendar of the runtime. */
+/**
+ * A simple and slow model of retention: it compares each snapshot with all others, and uses the calendar of the
+ * runtime.
+ */
 import { type Kept, type PeriodRule, periodRules, type Retention } from '../../../src/operator/schedule/index.ts';
 
 const hour = 3_600_000;

@@ -4,8 +4,9 @@ import { createTask } from 'node-cron';
 import { nextAfter, parseSchedule } from '../../../src/operator/schedule/index.ts';
 
 /**
- * node-cron cannot decide when snapshots are due (docs/internals/adr/0002-cron.md). But for most expressions it has the same rules as CronJob. There
- * it is an independent implementation, which needs no golden data and can check any expression on any day.
+ * node-cron cannot decide when snapshots are due (docs/internals/adr/0002-cron.md). But for most expressions it has the
+ * same rules as CronJob. There it is an independent implementation, which needs no golden data and can check any
+ * expression on any day.
  */
 const step = fc.integer({ min: 2, max: 9 });
 function fieldOf(min: number, max: number): fc.Arbitrary<string> {
@@ -21,7 +22,10 @@ function fieldOf(min: number, max: number): fc.Arbitrary<string> {
   );
 }
 
-/** One of the day fields is `*`, because node-cron requires both to match otherwise. Days go up to 28, because it refuses 30 February. */
+/**
+ * One of the day fields is `*`, because node-cron requires both to match otherwise. Days go up to 28, because it
+ * refuses 30 February.
+ */
 const plain = fc.oneof(
   fc.tuple(fieldOf(0, 59), fieldOf(0, 23), fieldOf(1, 28), fieldOf(1, 12), fc.constant('*')),
   fc.tuple(fieldOf(0, 59), fieldOf(0, 23), fc.constant('*'), fieldOf(1, 12), fieldOf(0, 6)),

@@ -111,7 +111,9 @@ async function underChart(
   }
 }
 
-/** One policy for all clusters with a label, with copies and proofs. Returns the name of the only policy that it makes. */
+/**
+ * One policy for all clusters with a label, with copies and proofs. Returns the name of the only policy that it makes.
+ */
 async function fleetOf(ground: Ground, labels: Record<string, string>): Promise<string> {
   const { client, namespace } = ground;
   await ground.create(kinds.policy, 'all', {
@@ -195,7 +197,8 @@ const rare = [
   // for retention, and for disks that grow
   'delete raftsnapshots.raftsman.dev',
   'delete statefulsets.apps',
-  // for the disks of a temporary cluster, which Kubernetes may have deleted before, and for pods that the operator does not create
+  // for the disks of a temporary cluster, which Kubernetes may have deleted before, and for pods that the operator does
+  // not create
   'delete persistentvolumeclaims.',
   'list events.events.k8s.io',
   // for an update, and after a restore from a store
@@ -236,7 +239,8 @@ describe('what the chart grants', () => {
     const other = await fresh('other');
     await underChart('named', home, async (ground, log, used) => {
       await install('raftsman', home, `watchNamespaces={${ground.namespace},${other}}`, 'admissionPolicy=true');
-      // The operator started before its role existed. When it acts it has read every kind, and from then on no request may be refused.
+      // The operator started before its role existed. When it acts it has read every kind, and from then on no request
+      // may be refused.
       await until(async () => log.some((line) => line.includes('"message":"acts"')));
       log.splice(0);
       await life(ground);

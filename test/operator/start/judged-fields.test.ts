@@ -1,4 +1,7 @@
-/** Compares the lists of plain and guarded fields with the schemas. `authors.integration.test.ts` proves them against the chart. */
+/**
+ * Compares the lists of plain and guarded fields with the schemas. `authors.integration.test.ts` proves them against
+ * the chart.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { type Fields, judged, listPaths } from './judged-fields.ts';
 

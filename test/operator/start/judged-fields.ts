@@ -1,9 +1,9 @@
 /**
- * Every field that the chart's guards for authors judge, as plain or as guarded. A narrow account may create these kinds and get the Secret
- * `own`, and nothing else.
+ * Every field that the chart's guards for authors judge, as plain or as guarded. A narrow account may create these
+ * kinds and get the Secret `own`, and nothing else.
  *
- * A new field is guarded until charts/raftsman/templates/authors.yaml names it. Make it plain only if its author reaches no Secret, identity
- * or CA by it, and gets no say over pods or over who may connect.
+ * A new field is guarded until charts/raftsman/templates/authors.yaml names it. Make it plain only if its author
+ * reaches no Secret, identity or CA by it, and gets no say over pods or over who may connect.
  */
 import { raftRestore, raftSnapshotPolicy, raftSnapshotStore } from '../../../src/api/kinds.ts';
 
@@ -21,7 +21,10 @@ interface Judged {
   wrap(part: object): object;
   /** A field is plain if one of these examples sets it. */
   readonly plain: readonly object[];
-  /** An example for each guarded field, which includes all fields inside it. A field that is also plain is guarded for this value. */
+  /**
+   * An example for each guarded field, which includes all fields inside it. A field that is also plain is guarded for
+   * this value.
+   */
   readonly guarded: Readonly<Record<string, object>>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What kstatus (sigs.k8s.io/cli-utils/pkg/kstatus) concludes from an object whose kind has no rules of its own. Flux and others wait by
- * this result.
+ * What kstatus (sigs.k8s.io/cli-utils/pkg/kstatus) concludes from an object whose kind has no rules of its own. Flux
+ * and others wait by this result.
  */
 import type { Condition } from '../../../src/api/conditions.ts';
 import type { KubeObject } from '../../../src/kube/objects.ts';

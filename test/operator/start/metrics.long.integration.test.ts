@@ -1,4 +1,7 @@
-/** The metrics that a running operator serves to Prometheus for a real cluster, and whether the alerts and the dashboard use only these. */
+/**
+ * The metrics that a running operator serves to Prometheus for a real cluster, and whether the alerts and the dashboard
+ * use only these.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -148,7 +151,8 @@ test('alerts and dashboard use only metrics that an operator or a member serves,
       const ofMember = seriesOf(await (await fetch(`${ground.node.endpoint('g-0')}/metrics`)).text());
       const served = new Set([...series.keys(), ...ofMember.keys()].map((each) => each.split('{')[0]));
       const unserved = (file: string) => [...namesIn(file)].filter((name) => !served.has(name));
-      // This operator can read its namespace. watched-namespaces.integration.test.ts gets that metric from one that cannot.
+      // This operator can read its namespace. watched-namespaces.integration.test.ts gets that metric from one that
+      // cannot.
       expect(unserved('alerts.yaml')).toEqual(['raftsman_namespace_unreadable']);
       expect(unserved('dashboard.json')).toEqual([]);
 

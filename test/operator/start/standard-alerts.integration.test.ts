@@ -1,7 +1,8 @@
 /**
- * A healthy cluster raises no standard alert. The states of the objects, with a real API server and controller-manager, are checked against
- * what the rules of kubernetes-mixin (aa38e2b, alerts/apps_alerts.libsonnet) look at. Its rules for claims, in storage_alerts.libsonnet, fire
- * only for volumes that are nearly full or have failed. `changes/handover.integration.test.ts` has the age of the Job for changes.
+ * A healthy cluster raises no standard alert. The states of the objects, with a real API server and controller-manager,
+ * are checked against what the rules of kubernetes-mixin (aa38e2b, alerts/apps_alerts.libsonnet) look at. Its rules for
+ * claims, in storage_alerts.libsonnet, fire only for volumes that are nearly full or have failed.
+ * `changes/handover.integration.test.ts` has the age of the Job for changes.
  *
  * @needs root conda go
  */

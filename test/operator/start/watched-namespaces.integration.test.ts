@@ -1,4 +1,7 @@
-/** An operator with a Role in each of its namespaces, as the chart's `watchNamespaces` gives it, while one of them is deleted. */
+/**
+ * An operator with a Role in each of its namespaces, as the chart's `watchNamespaces` gives it, while one of them is
+ * deleted.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

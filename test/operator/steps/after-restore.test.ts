@@ -1,4 +1,7 @@
-/** What policies and snapshots do once other data have taken the place of a cluster's data. A revision here is a second since the start. */
+/**
+ * What policies and snapshots do once other data have taken the place of a cluster's data. A revision here is a second
+ * since the start.
+ */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';

@@ -1,6 +1,6 @@
 /**
- * An API server in memory with the parts that matter to an operator that may end at any write: versions, uids, finalizers, owners and
- * statuses.
+ * An API server in memory with the parts that matter to an operator that may end at any write: versions, uids,
+ * finalizers, owners and statuses.
  */
 import { createHash } from 'node:crypto';
 import { Check } from 'typebox/schema';

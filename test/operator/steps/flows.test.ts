@@ -4,8 +4,9 @@ import { flows } from './flows.ts';
 import { type End, live } from './world.ts';
 
 /**
- * Every flow about archives, with an operator that ends after each single write, and with some that end after a few. The next operator
- * starts with empty caches. The result must be the same as with one that never ends, and no archive may be written twice.
+ * Every flow about archives, with an operator that ends after each single write, and with some that end after a few.
+ * The next operator starts with empty caches. The result must be the same as with one that never ends, and no archive
+ * may be written twice.
  */
 
 const lives: Readonly<Record<string, () => () => End | undefined>> = {

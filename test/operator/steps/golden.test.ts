@@ -1,4 +1,7 @@
-/** What users see of each kind of restore and of a recovery, step by step. The transcripts are in test/operator/resources/testdata/steps. */
+/**
+ * What users see of each kind of restore and of a recovery, step by step. The transcripts are in
+ * test/operator/resources/testdata/steps.
+ */
 import { test } from '@jest/globals';
 import type { RaftRestore } from '../../../src/api/restore.ts';
 import type { ArchiveResult, JobOutcome, ProductComparison } from '../../../src/archives/contract/job-result.ts';

@@ -1,4 +1,7 @@
-/** The members of a cluster whose data are replaced, and the part of the cluster's own controller that gives them other data. */
+/**
+ * The members of a cluster whose data are replaced, and the part of the cluster's own controller that gives them other
+ * data.
+ */
 
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';

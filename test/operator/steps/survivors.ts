@@ -1,4 +1,7 @@
-/** The members of a cluster that has lost its majority, and the part of the cluster's own controller that a recovery needs. */
+/**
+ * The members of a cluster that has lost its majority, and the part of the cluster's own controller that a recovery
+ * needs.
+ */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';

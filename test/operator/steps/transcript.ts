@@ -1,4 +1,7 @@
-/** Writes down what users can see of restores and recoveries, in order: statuses, events, the lock, and the objects that are created. */
+/**
+ * Writes down what users can see of restores and recoveries, in order: statuses, events, the lock, and the objects that
+ * are created.
+ */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Condition } from '../../../src/api/conditions.ts';
 import type { Engine } from '../../../src/engines/engine.ts';

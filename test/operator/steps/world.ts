@@ -51,7 +51,10 @@ export class World {
     this.server.delete(kind, { namespace, name });
   }
 
-  /** Records with their reasons, remaining Jobs, and archives, by their names alone. The clusters that users made are not included. */
+  /**
+   * Records with their reasons, remaining Jobs, and archives, by their names alone. The clusters that users made are
+   * not included.
+   */
   get rest(): readonly string[] {
     const records = ['RaftSnapshot', 'RaftSnapshotPolicy', 'RaftRestore'].flatMap((kind) => this.server.all(kind));
     const said = records.map((object) => {

@@ -364,13 +364,15 @@ describe('over the years', () => {
         for (const { days, generation, ...news } of words) {
           now += days * DAY;
           members.forEach((member, ordinal) => {
-            // No party is further behind than the time for which certificates are renewed in advance, or they would expire.
+            // No party is further behind than the time for which certificates are renewed in advance, or they would
+            // expire.
             if (news.projected.includes(ordinal) || now - projected[ordinal]! > 2 * DAY) {
               member.files = copy();
               projected[ordinal] = now;
             }
-            // Certificates are read at every handshake. Without reloading, trusted CAs are read only at the start. The operator replaces
-            // members whose CAs are old. If it cannot replace a member before a CA ends, that member is cut off in any case.
+            // Certificates are read at every handshake. Without reloading, trusted CAs are read only at the start. The
+            // operator replaces members whose CAs are old. If it cannot replace a member before a CA ends, that member
+            // is cut off in any case.
             if (reloads || news.started.includes(ordinal) || now - started[ordinal]! > 14 * DAY) {
               member.held = member.files;
               started[ordinal] = now;

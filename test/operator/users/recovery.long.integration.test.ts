@@ -1,6 +1,6 @@
 /**
- * Users and RaftClients while a cluster recovers from the loss of its majority, with a real API server and real members. The stand-in node
- * has no DNS for programs other than ours, so the members are embedded ones.
+ * Users and RaftClients while a cluster recovers from the loss of its majority, with a real API server and real
+ * members. The stand-in node has no DNS for programs other than ours, so the members are embedded ones.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

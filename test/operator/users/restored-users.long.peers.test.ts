@@ -1,5 +1,6 @@
 /**
- * Users while a restore replaces the data, with real members of both engines. A second cluster stands for the restored data.
+ * Users while a restore replaces the data, with real members of both engines. A second cluster stands for the restored
+ * data.
  *
  * @needs go history
  */

@@ -1,5 +1,6 @@
 /**
- * The commands for root's password that `status` prints, pasted into a shell with the real kubectl. With real members of both engines.
+ * The commands for root's password that `status` prints, pasted into a shell with the real kubectl. With real members
+ * of both engines.
  *
  * @needs root conda go
  */

@@ -1,5 +1,6 @@
 /**
- * An annotated Secret sets root's password, with real members of both engines. The API server is replaced by a map of Secrets.
+ * An annotated Secret sets root's password, with real members of both engines. The API server is replaced by a map of
+ * Secrets.
  *
  * @needs go history
  */

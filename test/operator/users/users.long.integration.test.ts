@@ -25,7 +25,10 @@ afterAll(async () => {
   await server?.stop();
 });
 
-/** Runs etcdctl with the certificate for clients, on the only member of a cluster. The names of members are in no DNS here. */
+/**
+ * Runs etcdctl with the certificate for clients, on the only member of a cluster. The names of members are in no DNS
+ * here.
+ */
 async function ctl(ground: Ground, cluster: string, ...words: readonly string[]): Promise<string> {
   const given = await ground.client.get(secrets, { namespace: ground.namespace, name: `${cluster}-client-tls` });
   const folder = newFolder();

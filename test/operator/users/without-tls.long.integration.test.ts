@@ -1,6 +1,7 @@
 /**
- * Clusters with users and without TLS, with a real API server and real members of both engines. The operator and its Jobs sign in with
- * root's password. The stand-in node has no DNS for programs other than ours, so there is one member of etcd.
+ * Clusters with users and without TLS, with a real API server and real members of both engines. The operator and its
+ * Jobs sign in with root's password. The stand-in node has no DNS for programs other than ours, so there is one member
+ * of etcd.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';

@@ -1,6 +1,6 @@
 /**
- * Archived changes in the web UI, the plugin and the metrics, with a real operator, member and follower. The tests tell one story, in their
- * order. `SCREENSHOTS=FOLDER` keeps what the browser shows.
+ * Archived changes in the web UI, the plugin and the metrics, with a real operator, member and follower. The tests tell
+ * one story, in their order. `SCREENSHOTS=FOLDER` keeps what the browser shows.
  *
  * @needs root conda chromium
  */
@@ -156,7 +156,8 @@ test('keyboard, mouse and finger choose a point on the timeline, and the plugin 
 });
 
 test('a pod that does not answer does not look quiet', async () => {
-  // The put-back before has replaced the Job twice. The successor of an outgoing pod would take over, and rightly nothing would warn.
+  // The put-back before has replaced the Job twice. The successor of an outgoing pod would take over, and rightly
+  // nothing would warn.
   const { metadata } = await until('one pod that holds no folders', async () => {
     const [pod, other] = await listFollowers();
     const { items } = await server.client.listAll(jobs, { namespace: shop.namespace, labelSelector: CHANGES });

@@ -1,6 +1,6 @@
 /**
- * A mass deletion long before the next snapshot, as the web UI shows it. The test types what the page and the plugin print. Real members,
- * Jobs and an S3 server. `SCREENSHOTS=FOLDER` keeps what the browser shows.
+ * A mass deletion long before the next snapshot, as the web UI shows it. The test types what the page and the plugin
+ * print. Real members, Jobs and an S3 server. `SCREENSHOTS=FOLDER` keeps what the browser shows.
  *
  * @needs root conda go chromium
  */

@@ -1,6 +1,6 @@
 /**
- * What the page makes of the API server's answers, and how long it remembers them. The answers are scripted here, since a real server
- * neither fails on demand nor counts questions. `rights.integration.test.ts` asks a real one.
+ * What the page makes of the API server's answers, and how long it remembers them. The answers are scripted here, since
+ * a real server neither fails on demand nor counts questions. `rights.integration.test.ts` asks a real one.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -23,7 +23,9 @@ afterEach(() => {
   for (const end of endings.splice(0)) end();
 });
 
-/** `decide` returns the status of a review, or the HTTP status of a failure. Tokens that begin with `bad` are refused. */
+/**
+ * `decide` returns the status of a review, or the HTTP status of a failure. Tokens that begin with `bad` are refused.
+ */
 async function scripted(decide: (asked: Attributes, token: string) => object | number) {
   const asked: Attributes[] = [];
   const refused = new Set<string>();

@@ -15,7 +15,10 @@ const readers = {} as Record<'both' | 'shop' | 'clustersOnly' | 'allButClusters'
 
 const otherKinds = Object.values(kinds).flatMap((kind) => (kind === kinds.cluster ? [] : [kind.plural]));
 
-/** One object of each kind and view. All their names begin with `prefix`, so that a leak shows in the text of any answer. */
+/**
+ * One object of each kind and view. All their names begin with `prefix`, so that a leak shows in the text of any
+ * answer.
+ */
 async function fill(place: Place, prefix: string): Promise<void> {
   const [clusterName, storeName, schedule] = [`${prefix}-cluster`, `${prefix}-store`, '@hourly'];
   const bad = [condition('Complete', 'True', 'Done'), condition('Verified', 'False', 'Damaged', `${prefix}-damage`)];

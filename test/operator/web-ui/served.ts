@@ -1,4 +1,7 @@
-/** The page as the operator serves it, over real caches, but without controllers: objects stay as a test has written them. */
+/**
+ * The page as the operator serves it, over real caches, but without controllers: objects stay as a test has written
+ * them.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,5 +1,6 @@
 /**
- * The drawings of a cluster's page in a real Chromium, for pasts that no test can wait for. `SCREENSHOTS=FOLDER` keeps what it shows.
+ * The drawings of a cluster's page in a real Chromium, for pasts that no test can wait for. `SCREENSHOTS=FOLDER` keeps
+ * what it shows.
  *
  * @needs chromium
  */

@@ -1,6 +1,6 @@
 /**
- * Clusters in trouble, with a real operator and real members. The page, the plugin and `kubectl get` give one answer, in their first line.
- * `SCREENSHOTS=FOLDER` keeps what the browser shows.
+ * Clusters in trouble, with a real operator and real members. The page, the plugin and `kubectl get` give one answer,
+ * in their first line. `SCREENSHOTS=FOLDER` keeps what the browser shows.
  *
  * @needs root conda chromium
  */

@@ -1,6 +1,6 @@
 /**
- * The page in a real Chromium, served by an operator with real members. The tests tell one story, in their order. `UPDATE_GOLDEN=1` writes
- * the screenshots of the manual.
+ * The page in a real Chromium, served by an operator with real members. The tests tell one story, in their order.
+ * `UPDATE_GOLDEN=1` writes the screenshots of the manual.
  *
  * @needs root conda chromium
  */

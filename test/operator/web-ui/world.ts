@@ -1,4 +1,7 @@
-/** Accounts, rights and objects in a real API server, for tests in which no controller of ours runs. The tests write each status. */
+/**
+ * Accounts, rights and objects in a real API server, for tests in which no controller of ours runs. The tests write
+ * each status.
+ */
 import { apiVersion } from '../../../src/api/meta.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { createTransport } from '../../../src/kube/api-transport.ts';
@@ -90,7 +93,10 @@ export class Place {
     return { ...this.ref(name), user: `system:serviceaccount:${this.namespace}:${name}`, token };
   }
 
-  /** Gives a right in this namespace, and resolves to a function that takes it away. Both wait until the API server decides so. */
+  /**
+   * Gives a right in this namespace, and resolves to a function that takes it away. Both wait until the API server
+   * decides so.
+   */
   async allow(account: Account, right: Right): Promise<() => Promise<void>> {
     const { resources, verbs = ['list'], group = apiVersion.split('/')[0] } = right;
     const name = `grant-${++this.#grants}`;

@@ -1,4 +1,7 @@
-/** Tries changed inputs on a parser, and keeps those that take a new path through it. This runs in a thread, which may hang or die. */
+/**
+ * Tries changed inputs on a parser, and keeps those that take a new path through it. This runs in a thread, which may
+ * hang or die.
+ */
 import { Chance } from '../soak/random.ts';
 import { counts } from './counts.ts';
 import { mutate } from './mutate.ts';

@@ -1,6 +1,7 @@
 /**
- * `make fuzz`: tries changed inputs on each of Raftsman's own parsers, guided by the branches that they reach. Inputs with a new path stay
- * in the cache for the next run. An input on which a parser fails is stored in `found`, and the tests try it from then on.
+ * `make fuzz`: tries changed inputs on each of Raftsman's own parsers, guided by the branches that they reach. Inputs
+ * with a new path stay in the cache for the next run. An input on which a parser fails is stored in `found`, and the
+ * tests try it from then on.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Raftsman's own parsers, each with its target in `targets`. The branches of these files guide the search: those of the parser itself, and
- * not of what it uses.
+ * Raftsman's own parsers, each with its target in `targets`. The branches of these files guide the search: those of the
+ * parser itself, and not of what it uses.
  */
 export const parsers: Readonly<Record<string, readonly string[]>> = {
   archive: [

@@ -1,6 +1,6 @@
 /**
- * The checkers that can catch a mutant. Each is a process of its own, which runs against the mutant's copy of the source and prints what it
- * found.
+ * The checkers that can catch a mutant. Each is a process of its own, which runs against the mutant's copy of the
+ * source and prints what it found.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -66,13 +66,18 @@ function run(args: readonly string[], cwd: string): Promise<Ended> {
   });
 }
 
-/** If a checker ends without its own result, that does not count as a catch. A program that does not even start proves nothing. */
+/**
+ * If a checker ends without its own result, that does not count as a catch. A program that does not even start proves
+ * nothing.
+ */
 function failed(name: CheckerName, { code, out, timedOut }: Ended): Error {
   const why = timedOut ? `did not end in ${patienceMs / 1000} s` : `ended with ${code}`;
   return new Error(`the checker ${name} ${why}:\n${out.slice(-3000)}`);
 }
 
-/** Runs a program that looks for a seed. It exits with 1 and prints the seed, or with 0 and prints the number of runs. */
+/**
+ * Runs a program that looks for a seed. It exits with 1 and prints the seed, or with 0 and prints the number of runs.
+ */
 async function seek(name: CheckerName, program: readonly string[], cwd: string): Promise<Found> {
   const ended = await run(program, cwd);
   const { code, out } = ended;

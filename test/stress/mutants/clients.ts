@@ -1,4 +1,6 @@
-/** Mutants for the rules that keep a cluster the same to its clients. The simulation of the operator has to catch each. */
+/**
+ * Mutants for the rules that keep a cluster the same to its clients. The simulation of the operator has to catch each.
+ */
 import type { Mutant } from './mutant.ts';
 
 const checkers = ['world'] as const;
@@ -13,7 +15,7 @@ export const clients: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/users/clients/declared-users.ts',
-        from: 'await asked.users.remove(asked.endpoints, name, asked.options);',
+        from: 'await target.users.remove(target.endpoints, name, target.options);',
         to: '',
       },
     ],
@@ -27,8 +29,8 @@ export const clients: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/users/clients/declared-users.ts',
-        from: 'if (same(held.declared.get(user.name), user)) continue;',
-        to: 'if (held.declared.has(user.name)) continue;',
+        from: 'if (same(known.declared.get(user.name), user)) continue;',
+        to: 'if (known.declared.has(user.name)) continue;',
       },
     ],
     search: ['--kind', 'client-locked-out', '--only', 'changeClient'],

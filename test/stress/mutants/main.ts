@@ -1,6 +1,7 @@
 /**
- * `make mutants`: disables one rule at a time, and runs the checkers that must notice that. Prints which checker caught which mutant, after
- * how much work and how long. Exits with 1 if a checker misses a mutant, or if one reports an error in the unchanged source.
+ * `make mutants`: disables one rule at a time, and runs the checkers that must notice that. Prints which checker caught
+ * which mutant, after how much work and how long. Exits with 1 if a checker misses a mutant, or if one reports an error
+ * in the unchanged source.
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';

@@ -7,8 +7,9 @@ export const root = join(import.meta.dirname, '../../..');
 const copies = join(root, '.mutants');
 
 /**
- * The checkers in `checkers.ts`: the simulation of the core alone, the crash tests of the log and of snapshots, the simulation of whole
- * clusters, the property tests of leases and watches, the tests of a recovery, and the simulation of the operator.
+ * The checkers in `checkers.ts`: the simulation of the core alone, the crash tests of the log and of snapshots, the
+ * simulation of whole clusters, the property tests of leases and watches, the tests of a recovery, and the simulation
+ * of the operator.
  */
 export type CheckerName = 'core' | 'log' | 'snapshots' | 'cluster' | 'leases' | 'watches' | 'recovery' | 'world';
 
@@ -27,9 +28,15 @@ export interface Mutant {
   /** The source of the rule: the thesis, or an ID from docs/internals/conformance.md. */
   readonly source: string;
   readonly changes: readonly Change[];
-  /** In the simulations of whole clusters and of the operator, a mutant can cause many errors. Only those that match count. Default: all. */
+  /**
+   * In the simulations of whole clusters and of the operator, a mutant can cause many errors. Only those that match
+   * count. Default: all.
+   */
   readonly shows?: RegExp;
-  /** For the simulation of the operator: flags of `test/stress/world/main.ts` that choose the deeds and the kind of failure. */
+  /**
+   * For the simulation of the operator: flags of `test/stress/world/main.ts` that choose the deeds and the kind of
+   * failure.
+   */
   readonly search?: readonly string[];
   /** Each of them must catch the mutant. */
   readonly checkers: readonly CheckerName[];

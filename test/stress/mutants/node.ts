@@ -1,5 +1,6 @@
 /**
- * Mutants for the rules of the member around the core: in which order disk, network and state are used, and which client gets which answer.
+ * Mutants for the rules of the member around the core: in which order disk, network and state are used, and which
+ * client gets which answer.
  */
 import type { Mutant } from './mutant.ts';
 
@@ -77,8 +78,8 @@ export const node: readonly Mutant[] = [
       },
       {
         file: 'member/run/proposals.ts',
-        from: 'if (one.term !== undefined && one.term < term && !one.unknown) this.#lost(one);',
-        to: 'if (one.term !== undefined && one.term < term) this.#lost(one);',
+        from: 'if (waiter.term !== undefined && waiter.term < term && !waiter.unknown) this.#lost(waiter);',
+        to: 'if (waiter.term !== undefined && waiter.term < term) this.#lost(waiter);',
       },
     ],
     shows: /is in the log twice/,

@@ -1,4 +1,7 @@
-/** Mutants for the recovery of a cluster that has lost a majority: which data go on, who may start, and what a user has accepted. */
+/**
+ * Mutants for the recovery of a cluster that has lost a majority: which data go on, who may start, and what a user has
+ * accepted.
+ */
 import type { Mutant } from './mutant.ts';
 
 const checkers = ['recovery'] as const;

@@ -1,4 +1,6 @@
-/** Mutants for the rules that keep a restore from making things worse. The simulation of the operator has to catch each. */
+/**
+ * Mutants for the rules that keep a restore from making things worse. The simulation of the operator has to catch each.
+ */
 import type { Mutant } from './mutant.ts';
 
 const source = 'docs/internals/architecture.md';
@@ -96,7 +98,7 @@ export const restores: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/restores/in-place/order.ts',
-        from: 'if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;',
+        from: 'if (risk === undefined || restore.spec.acknowledge === acknowledge) return undefined;',
         to: 'if (acknowledge) return undefined;',
       },
     ],

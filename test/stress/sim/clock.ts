@@ -1,10 +1,11 @@
 /**
- * Simulates time with a queue of events. While a world runs, `install` replaces the timers, immediates and clocks of this process by
- * simulated ones. This happens before the product is loaded. The clock takes the next event, waits until all promises that it leads to have
- * settled, and takes the next one. Nothing else ever happens, so the same seed always gives the same story.
+ * Simulates time with a queue of events. While a world runs, `install` replaces the timers, immediates and clocks of
+ * this process by simulated ones. This happens before the product is loaded. The clock takes the next event, waits
+ * until all promises that it leads to have settled, and takes the next one. Nothing else ever happens, so the same seed
+ * always gives the same story.
  *
- * Every event belongs to the simulated process that asked for it, or to none. When a process ends, its events are dropped. So it can end
- * whenever it waits for a timer, a disk or the network.
+ * Every event belongs to the simulated process that asked for it, or to none. When a process ends, its events are
+ * dropped. So it can end whenever it waits for a timer, a disk or the network.
  */
 import type { Chance } from '../soak/random.ts';
 
@@ -51,7 +52,9 @@ const real = {
 };
 export const realNow = real.performanceNow;
 
-/** The number of events that are passed to the real event loop at a time. It settles promises between any two of them. */
+/**
+ * The number of events that are passed to the real event loop at a time. It settles promises between any two of them.
+ */
 const batch = 64;
 /** The time at the beginning of a world. */
 const epoch = Date.UTC(2026, 0, 1);

@@ -216,7 +216,10 @@ export class Deeds {
     this.#cutOneWay(other, one, ms, which >> 1);
   }
 
-  /** `held`: the connection survives, and delivers its messages later. `lost`: the connection ends, and both sides may notice. */
+  /**
+   * `held`: the connection survives, and delivers its messages later. `lost`: the connection ends, and both sides may
+   * notice.
+   */
   #cutOneWay(from: Member, to: Member, ms: number, which: number): void {
     const world = this.#world;
     const { network, clock } = world;

@@ -1,6 +1,6 @@
 /**
- * The contents of a member's disk, derived from the bytes that its log has synced. So majorities are counted on what would survive a power
- * failure, and not on what a member believes.
+ * The contents of a member's disk, derived from the bytes that its log has synced. So majorities are counted on what
+ * would survive a power failure, and not on what a member believes.
  */
 import { basename } from 'node:path';
 import type { AppendFile, Disk } from '../../../src/member/storage/disk.ts';

@@ -1,6 +1,6 @@
 /**
- * The end of every run: all faults stop, and all members run again. Within a limited time one must lead, all must have applied the same and
- * serve, no acknowledged write may be lost, and every state must be the one that the log gives.
+ * The end of every run: all faults stop, and all members run again. Within a limited time one must lead, all must have
+ * applied the same and serve, no acknowledged write may be lost, and every state must be the one that the log gives.
  */
 import { membersOf } from '../../../src/member/raft/configuration.ts';
 import { isJoint } from '../../../src/member/raft/membership.ts';
@@ -12,8 +12,8 @@ import { Violation } from './violation.ts';
 import type { World } from './world.ts';
 
 /**
- * Far more than is needed. A member takes five seconds to give up a connection whose other end has lost its power, and that can happen
- * twice.
+ * Far more than is needed. A member takes five seconds to give up a connection whose other end has lost its power, and
+ * that can happen twice.
  */
 const patienceMs = 30_000;
 const lookEveryMs = 100;
@@ -89,7 +89,10 @@ export class Ending {
     return agree ? (members as Serving[]) : undefined;
   }
 
-  /** Whether so many voters have lost their data that no majority remains, in the committed configuration or in the current one. */
+  /**
+   * Whether so many voters have lost their data that no majority remains, in the committed configuration or in the
+   * current one.
+   */
   #isBeyondHelp(): boolean {
     const world = this.#world;
     if (!world.members.some(({ isDamaged, isGone }) => isDamaged && isGone)) return false;

@@ -1,8 +1,8 @@
 /**
- * Compares the requests of clients and their answers with the log. The log gives all changes one order, and a read comes after the last
- * entry that was applied when it was answered. This order must match what clients saw (linearizability): a request that was answered before
- * another one was made comes before it. Each change occurs once, and refused ones do not occur. Every answer must follow from the changes
- * before it.
+ * Compares the requests of clients and their answers with the log. The log gives all changes one order, and a read
+ * comes after the last entry that was applied when it was answered. This order must match what clients saw
+ * (linearizability): a request that was answered before another one was made comes before it. Each change occurs once,
+ * and refused ones do not occur. Every answer must follow from the changes before it.
  */
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../src/etcd/gen/rpc.ts';
 import type { Entry } from '../../../src/member/raft/types.ts';

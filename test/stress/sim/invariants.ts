@@ -1,6 +1,6 @@
 /**
- * Checks the promises of a Raft cluster (thesis §3.2, §4, §6.4) at every command of the core and every message, before anything is done
- * about it. Majorities are counted in the simplest way, from the contents of the disks.
+ * Checks the promises of a Raft cluster (thesis §3.2, §4, §6.4) at every command of the core and every message, before
+ * anything is done about it. Majorities are counted in the simplest way, from the contents of the disks.
  */
 import { decodeConfiguration, equalConfigurations } from '../../../src/member/raft/membership.ts';
 import type {
@@ -157,7 +157,9 @@ export class Invariants {
     if (hardState !== null) this.#leaderCommits(member, hardState.commit, entries.some(isConfiguration));
   }
 
-  /** Checks Log Matching: entries with the same position and term have the same value, and the same term before them. */
+  /**
+   * Checks Log Matching: entries with the same position and term have the same value, and the same term before them.
+   */
   #write({ name, log }: Seen, { index, term, data }: Entry, commit: number): void {
     const before = log.pending?.index === index - 1 ? log.pending.term : log.term(index - 1);
     log.pending = { index, term };
@@ -176,7 +178,8 @@ export class Invariants {
   }
 
   /**
-   * Checks Leader Append-Only, that there is one uncommitted configuration at a time, and none before a commit in the leader's own term.
+   * Checks Leader Append-Only, that there is one uncommitted configuration at a time, and none before a commit in the
+   * leader's own term.
    */
   #appends({ name, log, driver }: Seen, entries: readonly Entry[], reign: Reign): void {
     const first = entries[0]!.index;
@@ -205,9 +208,9 @@ export class Invariants {
   }
 
   /**
-   * A leader commits entries of its own term only, and only if they are on the disks of a majority of both halves. The majority may be that
-   * of the current configuration, or of the one before if that counted until this batch. (Any majority of one overlaps with all majorities
-   * of the other.)
+   * A leader commits entries of its own term only, and only if they are on the disks of a majority of both halves. The
+   * majority may be that of the current configuration, or of the one before if that counted until this batch. (Any
+   * majority of one overlaps with all majorities of the other.)
    */
   #leaderCommits({ name, log, driver }: Seen, commit: number, isChanged: boolean): void {
     const { term } = driver;

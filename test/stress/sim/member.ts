@@ -1,5 +1,6 @@
 /**
- * One member of a simulated cluster. It consists of the product's own parts, connected as in member/start/member.ts, on a simulated machine.
+ * One member of a simulated cluster. It consists of the product's own parts, connected as in member/start/member.ts, on
+ * a simulated machine.
  */
 
 import type { Log, Pairs } from '../../../src/base/log.ts';

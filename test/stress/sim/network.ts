@@ -1,7 +1,8 @@
 /**
- * Messages between members. They can be late, lost, doubled, reordered, or held back while a link is cut. The two directions between a pair
- * of members are separate links. A message becomes bytes when it is sent. The core allows all of these faults, except that proposals arrive
- * at most once. A link may have a limited bandwidth, so that messages queue up, and urgent ones overtake them.
+ * Messages between members. They can be late, lost, doubled, reordered, or held back while a link is cut. The two
+ * directions between a pair of members are separate links. A message becomes bytes when it is sent. The core allows all
+ * of these faults, except that proposals arrive at most once. A link may have a limited bandwidth, so that messages
+ * queue up, and urgent ones overtake them.
  */
 import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
 import type { Chance } from '../soak/random.ts';
@@ -16,7 +17,10 @@ interface Letter {
   readonly frame: Buffer;
 }
 
-/** One connection of a link. Urgent messages are so small that the bandwidth which they take from the others is not counted. */
+/**
+ * One connection of a link. Urgent messages are so small that the bandwidth which they take from the others is not
+ * counted.
+ */
 interface Lane {
   /** When the last byte so far has left the sender. */
   sendsUntil: number;
@@ -30,7 +34,10 @@ const writeOverheadBytes = 200;
 interface Link {
   readonly main: Lane;
   readonly urgent: Lane;
-  /** While the link is cut: whether messages are lost, or are held and delivered later, as by a connection that survives. */
+  /**
+   * While the link is cut: whether messages are lost, or are held and delivered later, as by a connection that
+   * survives.
+   */
   cut: 'lost' | 'held' | undefined;
   readonly held: Letter[];
   slowMs: number;

@@ -1,4 +1,7 @@
-/** Derives a plan from a seed: the climate of a world, and a list of all deeds. The list can be shortened, and is still a plan. */
+/**
+ * Derives a plan from a seed: the climate of a world, and a list of all deeds. The list can be shortened, and is still
+ * a plan.
+ */
 import { Chance } from '../soak/random.ts';
 
 /** Settings for a whole run. */
@@ -25,7 +28,9 @@ export interface Climate {
   readonly valueBytes: number;
   /** The average time of a message, in milliseconds. */
   readonly latencyMs: number;
-  /** How many writes a second fill a link. With the size of the values, that gives its bandwidth. 0: it has no limit. */
+  /**
+   * How many writes a second fill a link. With the size of the values, that gives its bandwidth. 0: it has no limit.
+   */
   readonly linkWrites: number;
   /** Whether heartbeats and votes have a connection of their own. With members of 0.5.0 they do not. */
   readonly hasLanes: boolean;
@@ -73,7 +78,10 @@ export type Fault = keyof typeof faults;
 
 export type What = Call | Fault;
 
-/** The three numbers are below 1000, and choose members, variants and durations. Each is taken modulo the number of choices. */
+/**
+ * The three numbers are below 1000, and choose members, variants and durations. Each is taken modulo the number of
+ * choices.
+ */
 export interface Deed {
   readonly at: number;
   readonly what: What;
@@ -82,7 +90,10 @@ export interface Deed {
   readonly long: number;
 }
 
-/** `anyOrder`: members start at random times. `newestLast`: the newest volume starts after the election, while the leader needs it. */
+/**
+ * `anyOrder`: members start at random times. `newestLast`: the newest volume starts after the election, while the
+ * leader needs it.
+ */
 type Return = 'anyOrder' | 'newestLast';
 
 export interface Plan {

@@ -1,7 +1,10 @@
 import { expect } from '@jest/globals';
 import { sim } from './process.ts';
 
-/** Simulates `count` clusters from the seed `from` on, and expects that all kept their promises through faults of each kind. */
+/**
+ * Simulates `count` clusters from the seed `from` on, and expects that all kept their promises through faults of each
+ * kind.
+ */
 export async function expectPromisesKept(from: number, count: number): Promise<void> {
   process.stderr.write(`simulating: make sim SEEDS=${count} ARGS='--from ${from}'\n`);
   const { code, out } = await sim('--from', String(from), '--seeds', String(count), '--processes', '1');

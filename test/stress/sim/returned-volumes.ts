@@ -1,7 +1,7 @@
 /**
- * Volumes are copied under writes, each at another time, and later all members start from their copies. Raft's promises do not hold then, so
- * only this is checked: exactly those members stop whose committed entries the leader lacks, these answer no read, and a new entry is
- * committed only when a majority has it.
+ * Volumes are copied under writes, each at another time, and later all members start from their copies. Raft's promises
+ * do not hold then, so only this is checked: exactly those members stop whose committed entries the leader lacks, these
+ * answer no read, and a new entry is committed only when a majority has it.
  */
 import { majorities } from '../../member/raft/majorities.ts';
 import type { MemoryDisk } from '../../member/storage/memory-disk.ts';
@@ -15,7 +15,10 @@ const OFF_MS = 2_000;
 /** A member that starts this late misses the election. */
 const LATEST_START_MS = 3_000;
 const SETTLE_MS = 25_000;
-/** With `newestLast`, the other copies are at most this much older. So a few writes take the leader's log past the newest one. */
+/**
+ * With `newestLast`, the other copies are at most this much older. So a few writes take the leader's log past the
+ * newest one.
+ */
 const OLDER_MS = 1_500;
 const WRITES_WITHOUT_MAJORITY = 20;
 const DOWN_MS = 3_000;
@@ -82,7 +85,10 @@ export class ReturnedVolumes {
     clock.after(OFF_MS + LATEST_START_MS * chance.next() ** 2, undefined, () => member.start());
   }
 
-  /** So many followers end that the leader needs `late` for a majority. That one starts before the leader notices the loss. */
+  /**
+   * So many followers end that the leader needs `late` for a majority. That one starts before the leader notices the
+   * loss.
+   */
   #startLate(late: Member, leader: Member): void {
     const world = this.#world;
     const { clock, chance, members } = world;
@@ -147,7 +153,8 @@ export class ReturnedVolumes {
       world.violate(new Violation(`a majority without ${this.#late.name} has committed nothing since the return`));
       return;
     }
-    // Copies from different terms may use one term twice, which no message shows. And a majority that has stopped proves no fork.
+    // Copies from different terms may use one term twice, which no message shows. And a majority that has stopped
+    // proves no fork.
     if (new Set([...this.#starts.values()].map(({ term }) => term)).size > 1) return;
     world.count('returns of volumes');
     for (const member of world.members) {

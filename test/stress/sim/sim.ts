@@ -1,7 +1,7 @@
 /**
- * `make sim SEEDS=2000 [SEED=n]`: simulates whole clusters with the real core, storage and driver. Time, network, disks and random numbers
- * are simulated, so that every run can be repeated. It stops at the first seed that breaks a promise, prints the shortest story of it that
- * it finds, and exits with 1.
+ * `make sim SEEDS=2000 [SEED=n]`: simulates whole clusters with the real core, storage and driver. Time, network, disks
+ * and random numbers are simulated, so that every run can be repeated. It stops at the first seed that breaks a
+ * promise, prints the shortest story of it that it finds, and exits with 1.
  */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';

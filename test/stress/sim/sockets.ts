@@ -1,6 +1,6 @@
 /**
- * A pair of sockets in a simulated network, for the product's own `Channel`. Bytes arrive in pieces and late, and the connection can end
- * anywhere.
+ * A pair of sockets in a simulated network, for the product's own `Channel`. Bytes arrive in pieces and late, and the
+ * connection can end anywhere.
  */
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';

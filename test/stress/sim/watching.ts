@@ -1,6 +1,6 @@
 /**
- * At each member, a client watches all keys, and continues where it was when the member returns. All clients must get the same events for a
- * revision. No revision may be missing, and none may come before it is committed (RS-29).
+ * At each member, a client watches all keys, and continues where it was when the member returns. All clients must get
+ * the same events for a revision. No revision may be missing, and none may come before it is committed (RS-29).
  */
 
 import { WatchResponse } from '../../../src/etcd/gen/rpc.ts';
@@ -27,7 +27,10 @@ export class Watching {
     this.#guard = guard;
   }
 
-  /** Called when a member's process begins. The caller tells the returned hub what is applied. `commit`: the member's commit index. */
+  /**
+   * Called when a member's process begins. The caller tells the returned hub what is applied. `commit`: the member's
+   * commit index.
+   */
   begin(
     { watchHub, watcher }: Product,
     name: string,

@@ -266,7 +266,8 @@ export class World {
     if (!life) return;
     member.disk = member.disk.kill(() => this.#fate());
     for (const pair of this.#pairs) pair.reset(life);
-    // The member's machine reports at once that no process listens there, or the other members only lose their connections.
+    // The member's machine reports at once that no process listens there, or the other members only lose their
+    // connections.
     for (const other of this.members) {
       if (other === member || other.id === undefined || member.id === undefined) continue;
       const hears = this.chance.below(4) > 0;

@@ -1,4 +1,7 @@
-/** The archived changes of a cluster in the soak: the gaps that its policy has told, and whether rebuilt moments are what clients saw. */
+/**
+ * The archived changes of a cluster in the soak: the gaps that its policy has told, and whether rebuilt moments are
+ * what clients saw.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -231,7 +231,10 @@ async function whileStoreIsAway({ kubectl }: Life, meanwhile: () => Promise<unkn
   }
 }
 
-/** The operator reaches no member for a while. Meanwhile an update is due, and a process ends. The operator must leave all pods alone. */
+/**
+ * The operator reaches no member for a while. Meanwhile an update is due, and a process ends. The operator must leave
+ * all pods alone.
+ */
 async function blinded(life: Life): Promise<void> {
   const { cluster, chance, kubectl } = life;
   const operatorPods = () => kubectl.in(systemNamespace).list('pods', '-l', 'app.kubernetes.io/component=operator');
@@ -280,7 +283,10 @@ async function turnUsers({ cluster }: Life): Promise<void> {
   await cluster.untilCondition('UsersReady', { status: 'True', reason: enabled ? 'Enabled' : 'Disabled' }, 120_000);
 }
 
-/** A record that is created again without its status must report the same result for the same archive, and take no new snapshot. */
+/**
+ * A record that is created again without its status must report the same result for the same archive, and take no new
+ * snapshot.
+ */
 async function createdAnew(life: Life): Promise<void> {
   const { kubectl, clients } = life;
   const { name } = await snapshot(life, 'Retain');

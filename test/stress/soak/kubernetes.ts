@@ -1,6 +1,6 @@
 /**
- * `make soak-kubernetes MINUTES=60`: a Kubernetes that keeps its state in three members, whose leaders are killed while objects are
- * written. If an object is lost or stale, it exits with 1 and keeps the logs.
+ * `make soak-kubernetes MINUTES=60`: a Kubernetes that keeps its state in three members, whose leaders are killed while
+ * objects are written. If an object is lost or stale, it exits with 1 and keeps the logs.
  */
 import { parseArgs } from 'node:util';
 import { startCluster, stopCluster } from '../../../hack/kubernetes/cluster.ts';

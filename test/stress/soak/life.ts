@@ -13,8 +13,8 @@ import type { Chance } from './random.ts';
 /** How long a cluster may take to recover from a deed, in milliseconds. */
 const calmWithinMs = 300_000;
 /**
- * After this many deeds, new clients replace the old ones, and their data are compared. At the end, the data of all clients are compared
- * again.
+ * After this many deeds, new clients replace the old ones, and their data are compared. At the end, the data of all
+ * clients are compared again.
  */
 const deedsPerRound = 12;
 /** After this time, the operator has noticed a deed through a watch or a poll, in milliseconds. */

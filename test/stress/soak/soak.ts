@@ -1,7 +1,7 @@
 /**
- * `make soak MINUTES=60`: random operations and faults on real clusters of both engines, while clients write. At the end, all acknowledged
- * writes are compared with every member, and with moments that are rebuilt from archived changes. If a write is lost, a gap was not told or
- * a cluster does not recover, it keeps everything as it is, and exits with 1.
+ * `make soak MINUTES=60`: random operations and faults on real clusters of both engines, while clients write. At the
+ * end, all acknowledged writes are compared with every member, and with moments that are rebuilt from archived changes.
+ * If a write is lost, a gap was not told or a cluster does not recover, it keeps everything as it is, and exits with 1.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -60,7 +60,9 @@ function parse(argv: readonly string[]): Options {
 const progress = toStderr();
 const say = (line: string): void => progress.note(line);
 
-/** A Kubernetes with the operator and a store. It is not removed when this process ends, so that everything can be kept. */
+/**
+ * A Kubernetes with the operator and a store. It is not removed when this process ends, so that everything can be kept.
+ */
 async function ground(name: string): Promise<Kubectl> {
   const image = 'raftsman:soak';
   const cluster = await startCluster(name, { depth: 'node', progress });

@@ -31,7 +31,10 @@ export class DamagedError extends Error {
 export const prefix = 't/';
 const keyOf = (group: string, key: number): string => `${prefix}${group}/${key}`;
 
-/** Some values are long, so that entries, batches and snapshots have many sizes. The length follows from the value itself. */
+/**
+ * Some values are long, so that entries, batches and snapshots have many sizes. The length follows from the value
+ * itself.
+ */
 function padded(value: string): string {
   let sum = 0;
   for (const char of value) sum = (sum * 31 + char.charCodeAt(0)) >>> 0;

@@ -1,6 +1,6 @@
 /**
- * Causes several faults at once, in eras. Each era strikes some members, mostly few enough that the others are a quorum, and ends with a
- * moment without faults. Meanwhile, operators do their work. All choices come from the seed.
+ * Causes several faults at once, in eras. Each era strikes some members, mostly few enough that the others are a
+ * quorum, and ends with a moment without faults. Meanwhile, operators do their work. All choices come from the seed.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Chance } from '../soak/random.ts';

@@ -75,8 +75,8 @@ export class Cluster {
   }
 
   /**
-   * Starts each member again, with data of this lineage. Only the members that begin it make them, and the others join later. Faults can strike
-   * each as soon as it has started.
+   * Starts each member again, with data of this lineage. Only the members that begin it make them, and the others join
+   * later. Faults can strike each as soon as it has started.
    */
   async renew(members: readonly Member[], lineage: Lineage, chance: Chance): Promise<void> {
     const flags = [`--initial-cluster=${initial(members)}`, '--initial-cluster-state=existing'];

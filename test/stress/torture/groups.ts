@@ -1,7 +1,7 @@
 /**
- * Histories of a few keys each, which are used for some seconds. So each is short enough to be checked quickly, and together they have
- * everything that clients saw. When the time of a group is over, it is read once more, and written to a file. Its final keys are compared
- * at the end of the round.
+ * Histories of a few keys each, which are used for some seconds. So each is short enough to be checked quickly, and
+ * together they have everything that clients saw. When the time of a group is over, it is read once more, and written
+ * to a file. Its final keys are compared at the end of the round.
  */
 import { appendFileSync, createReadStream } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,9 @@ import {
 const liveGroups = 6;
 const maxOperations = 150;
 const maxAgeUs = 10_000_000;
-/** Each write without an answer may have been done at any time. With too many of them, the check would take too long. */
+/**
+ * Each write without an answer may have been done at any time. With too many of them, the check would take too long.
+ */
 const maxUnknown = 6;
 const linesAtOnce = 500;
 
@@ -147,8 +149,8 @@ export class Groups {
   }
 
   /**
-   * Ends all groups, and resolves to their names when each has been read for the last time. Call this while no client can write: writes without
-   * an answer will not be done any more then.
+   * Ends all groups, and resolves to their names when each has been read for the last time. Call this while no client
+   * can write: writes without an answer will not be done any more then.
    */
   async cut(): Promise<ReadonlySet<string>> {
     const open = [...this.#open];

@@ -1,6 +1,6 @@
 /**
- * Clients that hold leases, each with a key, and keep them alive through any member. A lease must not end before the time that the last
- * answer promised. When it is no longer kept alive, it must end at some time.
+ * Clients that hold leases, each with a key, and keep them alive through any member. A lease must not end before the
+ * time that the last answer promised. When it is no longer kept alive, it must end at some time.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../../src/etcd/client.ts';

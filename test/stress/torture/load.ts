@@ -6,7 +6,10 @@ import { DamagedError, isRefusal, perform } from './calls.ts';
 import { clock, type Group, Groups } from './groups.ts';
 import { type Answer, all, drawTransaction, hasChanged, type Operation, type Transaction } from './operations.ts';
 
-/** The outcomes of one kind of operation. `unknown`: without an answer, or with one that leaves open whether it was done. */
+/**
+ * The outcomes of one kind of operation. `unknown`: without an answer, or with one that leaves open whether it was
+ * done.
+ */
 export interface Outcomes {
   answered: number;
   refused: number;
@@ -38,7 +41,10 @@ const paceMs = 40;
 const backoffMs = 200;
 const deadlinesMs = [1000, 2000, 4000] as const;
 const callsPerConnection = 60;
-/** One call in this many asks for a member's own state. It may be old, but not older than an earlier answer of this member. */
+/**
+ * One call in this many asks for a member's own state. It may be old, but not older than an earlier answer of this
+ * member.
+ */
 const localReads = 25;
 
 export class Load {

@@ -29,7 +29,10 @@ const fullForMs = 10_000;
 /** Messages of processes that ended because of their disk. */
 const noSpace = /ENOSPC|no space left/i;
 const removed = /NODE_REMOVED/;
-/** The data of a member that was killed right after it had said that clients were kept out. It then has to join the others. */
+/**
+ * The data of a member that was killed right after it had said that clients were kept out. It then has to join the
+ * others.
+ */
 const lacking = /holds only earlier data, which cannot be used/;
 /** Messages of a new member that got no answer from the others. */
 const notLetIn = /NODE_NO_ANSWER|NODE_NOT_A_MEMBER/;

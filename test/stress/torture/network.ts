@@ -1,8 +1,8 @@
 /**
- * A network for one test. Each member has a network namespace. A bridge connects them, in the namespace of this process, where the clients
- * are too. The machine's own network is not changed, and everything disappears with this process (sandbox.ts). Links are cut silently and
- * in one direction: the sender gets a hardware address that does not exist, so its packets are lost. Slow links have a limited rate:
- * packets queue, and are lost when the queue is full.
+ * A network for one test. Each member has a network namespace. A bridge connects them, in the namespace of this
+ * process, where the clients are too. The machine's own network is not changed, and everything disappears with this
+ * process (sandbox.ts). Links are cut silently and in one direction: the sender gets a hardware address that does not
+ * exist, so its packets are lost. Slow links have a limited rate: packets queue, and are lost when the queue is full.
  */
 import { run } from '../../../hack/kubernetes/command.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The operations of clients, in the form that the checker reads. Each is a transaction over a few keys of its group, mostly with a single
- * step. They are chosen at random.
+ * The operations of clients, in the form that the checker reads. Each is a transaction over a few keys of its group,
+ * mostly with a single step. They are chosen at random.
  */
 import type { Chance } from '../soak/random.ts';
 
@@ -46,7 +46,10 @@ export interface Answer {
   readonly results: readonly Result[];
 }
 
-/** An operation without an answer may have been done at any time after the call, or not at all. Times are whole microseconds. */
+/**
+ * An operation without an answer may have been done at any time after the call, or not at all. Times are whole
+ * microseconds.
+ */
 export interface Operation extends Transaction {
   readonly client: number;
   readonly call: number;

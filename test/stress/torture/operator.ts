@@ -11,8 +11,8 @@ export interface Operation {
 const withinMs = 5000;
 
 /**
- * Replaces a member. The new one has the address of the old one, or another address. In the second case it joins before the old one leaves,
- * or after that.
+ * Replaces a member. The new one has the address of the old one, or another address. In the second case it joins before
+ * the old one leaves, or after that.
  */
 async function replace(cluster: Cluster, chance: Chance): Promise<void> {
   const leaving = chance.pick(cluster.serving);

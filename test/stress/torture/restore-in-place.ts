@@ -1,7 +1,8 @@
 /**
  * An earlier state takes the place of the cluster's data, and is mostly undone again, in the steps of a RaftRestore
- * (`restores/in-place/replacing-data.ts`). Faults go on meanwhile. For the histories it is a known change of state: all groups are read for the
- * last time while clients are kept out, and the cluster then has the contents that they had at the chosen revision.
+ * (`restores/in-place/replacing-data.ts`). Faults go on meanwhile. For the histories it is a known change of state: all
+ * groups are read for the last time while clients are kept out, and the cluster then has the contents that they had at
+ * the chosen revision.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Lineage, raisedAbove } from '../../../src/base/lineage.ts';
@@ -95,8 +96,8 @@ class Restoring {
   }
 
   /**
-   * Keeps clients out. Lets them in again if not every member confirms that in time, or if the history that is `needed` was compacted
-   * meanwhile.
+   * Keeps clients out. Lets them in again if not every member confirms that in time, or if the history that is `needed`
+   * was compacted meanwhile.
    */
   async shut(needed?: number): Promise<Shut> {
     const { groups } = this.#parts;

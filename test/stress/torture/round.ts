@@ -1,6 +1,6 @@
 /**
- * One round: a cluster, clients, faults, and the comparison at the end. sandbox.ts runs this program in namespaces of its own. When it
- * ends, all processes in them end.
+ * One round: a cluster, clients, faults, and the comparison at the end. sandbox.ts runs this program in namespaces of
+ * its own. When it ends, all processes in them end.
  */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -30,7 +30,10 @@ const backWithinMs = 90_000;
 /** Keys that never change, so that snapshots have some size. */
 const ballast = { keys: 2000, valueBytes: 1000, perTransaction: 100 } as const;
 
-/** Clusters differ in how many entries come between snapshots, and in how much of the log is kept for followers that are behind. */
+/**
+ * Clusters differ in how many entries come between snapshots, and in how much of the log is kept for followers that are
+ * behind.
+ */
 function flagsOf(chance: Chance): string[] {
   const [heartbeat, election] = chance.pick([
     [50, 500],

@@ -1,6 +1,6 @@
 /**
- * Runs a round in mount, network and process namespaces of its own. Disks, links and members belong to the namespaces, and disappear with
- * their first process, however it ends. The machine and other clusters on it are not affected.
+ * Runs a round in mount, network and process namespaces of its own. Disks, links and members belong to the namespaces,
+ * and disappear with their first process, however it ends. The machine and other clusters on it are not affected.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * `make torture MINUTES=60`: runs members as processes in a network of their own, with many kinds of faults at once. Clients read, write
- * and watch through the etcd protocol, and hold leases. Porcupine checks whether everything that was read and written is linearizable.
- * Rounds of some minutes follow each other, each with a new cluster, of three and five members in turn.
+ * `make torture MINUTES=60`: runs members as processes in a network of their own, with many kinds of faults at once.
+ * Clients read, write and watch through the etcd protocol, and hold leases. Porcupine checks whether everything that
+ * was read and written is linearizable. Rounds of some minutes follow each other, each with a new cluster, of three and
+ * five members in turn.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Clients that watch every key, each at one member. If the member falls silent, they continue at another one. All clients must get the same
- * events for a revision. No revision may be missing, come twice or be split.
+ * Clients that watch every key, each at one member. If the member falls silent, they continue at another one. All
+ * clients must get the same events for a revision. No revision may be missing, come twice or be split.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -46,7 +46,10 @@ export class Watchers {
     return Math.min(...this.#got);
   }
 
-  /** Other data begin with this revision, which has no events. Those who watch from an earlier one are told that it was compacted. */
+  /**
+   * Other data begin with this revision, which has no events. Those who watch from an earlier one are told that it was
+   * compacted.
+   */
   onReplaced(revision: number): void {
     this.#begun = revision;
   }

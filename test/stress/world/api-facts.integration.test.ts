@@ -1,4 +1,7 @@
-/** One table of calls and answers, for the model's API server and for a real one. A fact that the model relies on gets a row here. */
+/**
+ * One table of calls and answers, for the model's API server and for a real one. A fact that the model relies on gets a
+ * row here.
+ */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { raftCluster, raftRecovery } from '../../../src/api/kinds.ts';
 import type { KubeClient, WatchOptions } from '../../../src/kube/contract.ts';

@@ -14,7 +14,8 @@ export class Clients {
   constructor(world: World, acknowledged: Acknowledged) {
     this.#world = world;
     this.#acknowledged = acknowledged;
-    // Each write makes the operator reconcile. So clients write rarely, except when members come and go, or a record changes.
+    // Each write makes the operator reconcile. So clients write rarely, except when members come and go, or a record
+    // changes.
     const goOn = (): void => {
       this.write(100, false);
       world.time.after(world.between(0, 60 * SECOND), goOn);

@@ -63,7 +63,10 @@ function createAgain({ api }: World, { type, object }: Saved): void {
   api.create(type, { ...object, metadata, ...unscheduled });
 }
 
-/** An older backup is drawn only while it has the present spec and volumes. Restores, recoveries and snapshots may have happened since. */
+/**
+ * An older backup is drawn only while it has the present spec and volumes. Restores, recoveries and snapshots may have
+ * happened since.
+ */
 const describeWishes = (saved: readonly Saved[]): unknown[] =>
   saved.flatMap(({ object: { kind, spec, metadata } }) =>
     ['RaftCluster', 'PersistentVolumeClaim'].includes(kind) ? [[spec, metadata.deletionTimestamp ?? '']] : [],

@@ -1,6 +1,6 @@
 /**
- * One story of calls and answers, for the model's members and for both real engines. A fact that the model relies on gets a row here. The
- * rows build on each other.
+ * One story of calls and answers, for the model's members and for both real engines. A fact that the model relies on
+ * gets a row here. The rows build on each other.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

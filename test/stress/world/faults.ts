@@ -108,7 +108,8 @@ export const faults = {
     machine.killsAfter = chance.below(12);
   }),
   fillVolume: ofOneMember((scene, chance, { volume, name }) => {
-    // With more, a member of either engine goes on, and one of etcd has no room for another folder. With less, `Embedded` has none either.
+    // With more, a member of either engine goes on, and one of etcd has no room for another folder. With less,
+    // `Embedded` has none either.
     volume.foreignBytes += Math.max(0, volume.freeBytes - chance.pick([2_000_000, 110_000_000]));
     scene.endAfter(pickDuration(chance), `fillVolume of ${name}`, () => {
       volume.foreignBytes = 0;
@@ -142,7 +143,10 @@ export const faults = {
   },
 } satisfies Record<string, Deed>;
 
-/** A user cancels a restore, and ends the alarm just after the operator has decided to go back. Chance alone does not hit this moment. */
+/**
+ * A user cancels a restore, and ends the alarm just after the operator has decided to go back. Chance alone does not
+ * hit this moment.
+ */
 export const losePatience: Deed = (scene, chance) => {
   const { api, time, story } = scene.world;
   chance.pick([harmlessDeeds.moment, harmlessDeeds.archive])(scene, chance);

@@ -65,7 +65,10 @@ function growNamedClaims(scene: Scene): void {
   }
 }
 
-/** An extra member stays for as long as an undo needs the old disks, which is longer than a run. `Ready` names the way out. */
+/**
+ * An extra member stays for as long as an undo needs the old disks, which is longer than a run. `Ready` names the way
+ * out.
+ */
 function giveUpNamedUndo(scene: Scene): void {
   const { message = '' } = findCondition(scene.world.cluster()?.status?.conditions, 'Ready') ?? {};
   const [, lineages] = new RegExp(`To give up the undo now: .* ${CONFIRMED}=(\\S+)`).exec(message) ?? [];
@@ -91,7 +94,9 @@ function correctFirstSpec(scene: Scene): void {
   scene.editCluster({ spec: { engine: { flags: { [MISTYPED_FLAG]: null } } } });
 }
 
-/** Types the command that a cluster without data prints, or the one that starts it empty if no backup is left or wanted. */
+/**
+ * Types the command that a cluster without data prints, or the one that starts it empty if no backup is left or wanted.
+ */
 function chooseFirstData(scene: Scene): void {
   const { world } = scene;
   const { health, commands = [] } = world.cluster()?.status ?? {};
@@ -106,7 +111,10 @@ function chooseFirstData(scene: Scene): void {
   else scene.createRecord(raftRestore, { source, target: { cluster: { name: CLUSTER } } });
 }
 
-/** A lost machine keeps its member, unless the cure of a cluster that is down names it. The world has no Node objects to taint. */
+/**
+ * A lost machine keeps its member, unless the cure of a cluster that is down names it. The world has no Node objects to
+ * taint.
+ */
 function replaceLostMachine(scene: Scene): void {
   const { world } = scene;
   const { troubles } = clusterDetails(world.cluster()!, listAround(world), world.time.now());

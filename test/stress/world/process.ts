@@ -1,4 +1,7 @@
-/** Runs seeds in a process of their own, as `make world` does. Jest's module loader takes real time, and would make runs differ. */
+/**
+ * Runs seeds in a process of their own, as `make world` does. Jest's module loader takes real time, and would make runs
+ * differ.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
@@ -25,7 +28,10 @@ export const runSeeds = (from: number, seeds: number, ...choice: string[]): Prom
     ...choice,
   );
 
-/** One process runs them all. Its first run takes several times as long as a later one, since V8 compiles the operator meanwhile. */
+/**
+ * One process runs them all. Its first run takes several times as long as a later one, since V8 compiles the operator
+ * meanwhile.
+ */
 export async function runList(seeds: readonly number[], ...choice: string[]): Promise<Report[]> {
   const { out } = await runMain('--json', '--list', seeds.join(), ...choice);
   const lines = out.split('\n').filter((line) => line.startsWith('{"seed"'));

@@ -28,7 +28,8 @@ const PATIENCE_MS = 45 * MINUTE;
 const HELP_EVERY_MS = 6 * MINUTE;
 
 export async function run(plan: Plan): Promise<Outcome> {
-  // The operator lets others have a turn of the event loop after ten milliseconds of real work. A run must not depend on that.
+  // The operator lets others have a turn of the event loop after ten milliseconds of real work. A run must not depend
+  // on that.
   performance.now = () => 0;
   const scene = new Scene(plan.seed, plan.setting);
   const { world } = scene;

@@ -1,4 +1,6 @@
-/** Stalls some work, fills the database, and tries a cure. Takes a list of `Stall` as JSON, and prints a line for each. */
+/**
+ * Stalls some work, fills the database, and tries a cure. Takes a list of `Stall` as JSON, and prints a line for each.
+ */
 // The operator imports this when it first needs it. Loading takes real time, which must not pass in a story.
 import '../../../src/operator/tls/x509.ts';
 import { findCondition } from '../../../src/api/conditions.ts';

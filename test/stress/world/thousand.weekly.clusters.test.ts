@@ -1,4 +1,6 @@
-/** The long run of the simulated operator. Add a seed that finds a fault to those in found-seeds.long.clusters.test.ts. */
+/**
+ * The long run of the simulated operator. Add a seed that finds a fault to those in found-seeds.long.clusters.test.ts.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { recoveryStatus } from '../../../src/api/recovery.ts';
 import { restoreStatus } from '../../../src/api/restore.ts';

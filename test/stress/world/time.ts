@@ -1,4 +1,7 @@
-/** Virtual time: a queue of timers. After each timer all promises run to their end, so a seed always gives the same story. */
+/**
+ * Virtual time: a queue of timers. After each timer all promises run to their end, so a seed always gives the same
+ * story.
+ */
 import type { Clock } from '../../../src/base/clock.ts';
 
 export const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000];

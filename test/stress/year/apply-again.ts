@@ -1,4 +1,7 @@
-/** The cluster is lost with its disks, and applied again with `spec.autoRestore`. The real plans decide which data it gets. */
+/**
+ * The cluster is lost with its disks, and applied again with `spec.autoRestore`. The real plans decide which data it
+ * gets.
+ */
 
 import { findCondition } from '../../../src/api/conditions.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';

@@ -1,4 +1,6 @@
-/** Stands in for the pod that archives changes. Its real plans decide what expires, what is copied and what is offered. */
+/**
+ * Stands in for the pod that archives changes. Its real plans decide what expires, what is copied and what is offered.
+ */
 import { MAX_GAPS } from '../../../src/api/changes.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';

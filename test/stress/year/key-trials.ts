@@ -1,4 +1,7 @@
-/** The operator's real trial of a store's encryption keys, and the check that retention waits for a key that may come back. */
+/**
+ * The operator's real trial of a store's encryption keys, and the check that retention waits for a key that may come
+ * back.
+ */
 import { isTrue } from '../../../src/api/conditions.ts';
 import { tryKeys } from '../../../src/archives/stores/key-trial.ts';
 import { planKeyMarks, planKeyStatus } from '../../../src/operator/backups/store/key-marks.ts';
@@ -19,7 +22,10 @@ export async function tryStoreKeys(state: State, store: ModelStore): Promise<voi
     if (action.kind === 'status') store.resource = { ...store.resource, status: action.status };
 }
 
-/** Call it when retention deletes a snapshot or a copy. One that the policy has taken because of a key counts as no successor. */
+/**
+ * Call it when retention deletes a snapshot or a copy. One that the policy has taken because of a key counts as no
+ * successor.
+ */
 export function checkNotEarly(state: State, name: string): void {
   const { policy, snapshots, records, replacedAt } = state;
   const { spec, status, metadata } = records.get(name)!;

@@ -1,4 +1,7 @@
-/** `make year`: `--seeds N` from `--first`, or the story of one `--seed`. `--without` switches a rule off, and ends at the first violation. */
+/**
+ * `make year`: `--seeds N` from `--first`, or the story of one `--seed`. `--without` switches a rule off, and ends at
+ * the first violation.
+ */
 import { parseArgs } from 'node:util';
 import { switchOff } from './rules.ts';
 

@@ -8,7 +8,9 @@ export interface Write {
   readonly time: number;
 }
 
-/** The writes that a readable archive has, or leads to through readable changes. Archives have no history of their own. */
+/**
+ * The writes that a readable archive has, or leads to through readable changes. Archives have no history of their own.
+ */
 export const selectRestorable = (writes: Iterable<Write>, objects: Iterable<Archive | Changes>): Set<Write> =>
   selectWithKeys(
     writes,

@@ -1,4 +1,7 @@
-/** The policy is pointed at another cluster for some runs, and back. That happens on a copy of the records, so the year goes on as it was. */
+/**
+ * The policy is pointed at another cluster for some runs, and back. That happens on a copy of the records, so the year
+ * goes on as it was.
+ */
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';

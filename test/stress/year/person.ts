@@ -24,7 +24,8 @@ export function followAdvice(state: State): boolean {
     createRecord(state, snapshotOf(BY_HAND + state.makeId()));
     state.tell('the person takes a snapshot');
   }
-  // The snapshots of a renamed policy only cost room, so HEALTH is silent about them. The person lists them each Monday.
+  // The snapshots of a renamed policy only cost room, so HEALTH is silent about them. The person lists them each
+  // Monday.
   if (isNamed('snapshots') || state.date.getUTCDay() === 1)
     for (const { commands } of adviseOnSnapshots(state.snapshots, [state.policy]))
       for (const command of commands) run(state, command);

@@ -1,4 +1,7 @@
-/** A team has rehearsed with production's files, without the overlay. It writes into a copy of the store, as if it cleaned up afterwards. */
+/**
+ * A team has rehearsed with production's files, without the overlay. It writes into a copy of the store, as if it
+ * cleaned up afterwards.
+ */
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';

@@ -1,6 +1,6 @@
 /**
- * A store's key is renewed every hour for half a day. The year has no Jobs for changes, so this runs beside it, in steps of seconds. The real
- * plan decides which Jobs exist. A pod reads the key only when it starts.
+ * A store's key is renewed every hour for half a day. The year has no Jobs for changes, so this runs beside it, in
+ * steps of seconds. The real plan decides which Jobs exist. A pod reads the key only when it starts.
  */
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { HOUR_MS } from '../../../src/base/time-units.ts';

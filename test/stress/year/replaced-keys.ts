@@ -78,7 +78,10 @@ export function acceptLostKeys(state: State): boolean {
   return true;
 }
 
-/** Once a store was looked at, HEALTH tells of each archive without its key, unless a person has accepted that. The newest backup must open in any case. */
+/**
+ * Once a store was looked at, HEALTH tells of each archive without its key, unless a person has accepted that. The
+ * newest backup must open in any case.
+ */
 export function checkKeysTold(state: State): void {
   if (!state.replacesKeys || state.stores.some(({ unseen }) => unseen.archives) || show(state).state !== 'Healthy')
     return;

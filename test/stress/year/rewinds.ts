@@ -1,4 +1,7 @@
-/** Kubernetes' etcd is rolled back by hours, and users keep archives. The stores and the cluster's data stay as they are. */
+/**
+ * Kubernetes' etcd is rolled back by hours, and users keep archives. The stores and the cluster's data stay as they
+ * are.
+ */
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/base/time-units.ts';
 import { isSound } from '../../../src/operator/resources/backups/restorable.ts';
@@ -49,7 +52,10 @@ export class Rewinds {
     if (chance.below(2) === 0) deleteRecord(state, name);
   }
 
-  /** The user deletes kept archives after some days, or they would fill the store. But not while changes build on one: retention would not learn of it. */
+  /**
+   * The user deletes kept archives after some days, or they would fill the store. But not while changes build on one:
+   * retention would not learn of it.
+   */
   deleteKept(): void {
     const { home, kept, now, snapshots } = this.#state;
     const isDone = ({ key, lockedUntil }: Archive) =>
@@ -84,7 +90,9 @@ export class Rewinds {
   }
 }
 
-/** Documented limits: only a newer archive proves a rollback, and only if the store lists it and gives out its facts. */
+/**
+ * Documented limits: only a newer archive proves a rollback, and only if the store lists it and gives out its facts.
+ */
 function isBeyondLimits({ name, archives, objects, listLimit }: ModelStore, { snapshots, now }: Moment): boolean {
   // A third limit: a copy that still waited then fails if its original has expired since.
   if (snapshots.some(({ spec, status }) => spec.copyOf && !status?.completionTime)) return true;

@@ -26,7 +26,10 @@ export class Year {
   readonly counts = { days: 0, calmDays: 0, accidents: 0 };
   /** With the times of their ends. */
   readonly #lasting = new Map<Accident, number>();
-  /** Rehearsals, renewals, replaced keys, changed clusters and deleted RaftSnapshots have their own draws, so that they change no other event of a seed. */
+  /**
+   * Rehearsals, renewals, replaced keys, changed clusters and deleted RaftSnapshots have their own draws, so that they
+   * change no other event of a seed.
+   */
   readonly #rehearsals: Chance;
   readonly #renewals: Chance;
   readonly #keys: Chance;
@@ -57,7 +60,9 @@ export class Year {
     }
   }
 
-  /** Accidents begin before noon, and the person comes at noon. The checks follow after the longest pause of a policy. */
+  /**
+   * Accidents begin before noon, and the person comes at noon. The checks follow after the longest pause of a policy.
+   */
   async #runDay(midnight: number): Promise<void> {
     const { state } = this;
     const { chance } = state;

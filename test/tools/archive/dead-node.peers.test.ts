@@ -1,4 +1,6 @@
-/** What the program tells a person on a node whose Kubernetes is down: there is no manual, no kubectl and no operator. */
+/**
+ * What the program tells a person on a node whose Kubernetes is down: there is no manual, no kubectl and no operator.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** `raftsman archive` as a bundled process, since the libraries read its environment and the bundle leaves parts of them out. */
+/**
+ * `raftsman archive` as a bundled process, since the libraries read its environment and the bundle leaves parts of them
+ * out.
+ */
 import { dirname } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { startMockCloud } from './mock-cloud.ts';

@@ -11,7 +11,9 @@ import { issueLeaf, newAuthority } from '../../../src/operator/tls/x509.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { compiled, mainFile } from '../../setup/program.ts';
 
-/** Ends the process before it connects to anything but the mocks, whatever addresses a later version of a library knows. */
+/**
+ * Ends the process before it connects to anything but the mocks, whatever addresses a later version of a library knows.
+ */
 const onlyMocks = (ports: readonly number[]) => `
 const { Socket } = require('node:net');
 const { connect } = Socket.prototype;

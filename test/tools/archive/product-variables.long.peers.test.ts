@@ -1,4 +1,7 @@
-/** One table of variables and addresses. The product's own command and `raftsman archive save` run each row against the same real server. */
+/**
+ * One table of variables and addresses. The product's own command and `raftsman archive save` run each row against the
+ * same real server.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -99,9 +102,9 @@ async function startProxy() {
 type Ways = Record<'plain' | 'secure' | 'named' | 'verifying' | 'prefixed' | 'socket' | 'proxy' | 'token', string>;
 
 /**
- * `saves`: both commands do, with equal requests. `fails`: both do, and ours has these words. `refused`: only ours fails, and names the
- * variable. `lenient`: only theirs fails. In `env`, ADDR and TOKEN stand for the product's variables, and a name that begins with _ gets
- * its prefix.
+ * `saves`: both commands do, with equal requests. `fails`: both do, and ours has these words. `refused`: only ours
+ * fails, and names the variable. `lenient`: only theirs fails. In `env`, ADDR and TOKEN stand for the product's
+ * variables, and a name that begins with _ gets its prefix.
  */
 type Outcome = 'saves' | 'lenient' | { readonly fails: string } | { readonly refused: string };
 type Row = readonly [title: string, env: (ways: Ways) => Env, outcome: Outcome];

@@ -1,9 +1,12 @@
-/** The operator and `raftsman archive` share the code that reads stores. No cure for Kubernetes may reach a person at a terminal. */
+/**
+ * The operator and `raftsman archive` share the code that reads stores. No cure for Kubernetes may reach a person at a
+ * terminal.
+ */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { cureWords, wordCuresForTerminal } from '../../../src/base/cure-words.ts';
 import { reword } from '../../../src/tools/archive/terminal-words.ts';
-import { modulesBelow } from '../../architecture/modules.ts';
+import { filesBelow } from '../../architecture/imports.ts';
 
 const needsKubernetes =
   /docs\/|\bmanual\b|kubectl raftsman|\bspec\.\w|(a|no|that) NetworkPolic|DNS of this Kubernetes|cluster's DNS/;
@@ -14,11 +17,7 @@ function listTexts(source: string): string[] {
   return code.match(/'[^'\n]*'|"[^"\n]*"|`[^`]*`/g)?.map((quoted) => quoted.slice(1, -1)) ?? [];
 }
 
-const { texts } = modulesBelow(join(import.meta.dirname, '../../../src'), [
-  'archives',
-  'base',
-  'tools/archive/kubeadm',
-]);
+const { texts } = filesBelow(join(import.meta.dirname, '../../../src'), ['archives', 'base', 'tools/archive/kubeadm']);
 // Only a command that writes can fill a volume, and its cure is in Kubernetes.
 texts.delete('archives/stores/volume/volume-errors.ts');
 texts.delete('base/cure-words.ts');

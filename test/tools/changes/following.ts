@@ -220,7 +220,10 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
       const reporting = { report, output: () => said };
       return { ...reporting, ...waitFor(reporting), end };
     },
-    /** The changes after `after`, applied to the member's keys at that revision, give its present keys with all their fields. */
+    /**
+     * The changes after `after`, applied to the member's keys at that revision, give its present keys with all their
+     * fields.
+     */
     async expectWhole(client: EtcdClient, { after = 1, folder = prefix, keys, store: from = store }: Comparison = {}) {
       const hex = (key: Uint8Array) => Buffer.from(key).toString('hex');
       const stateAt = async (revision: number) => {

@@ -1,5 +1,6 @@
 /**
- * A real Kubernetes deletes a namespace and a CRD. It deletes their own keys last, so the moment before the deletion is long before that.
+ * A real Kubernetes deletes a namespace and a CRD. It deletes their own keys last, so the moment before the deletion is
+ * long before that.
  *
  * @needs root conda go
  */

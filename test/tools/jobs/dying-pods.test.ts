@@ -10,7 +10,10 @@ import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { Bucket, Pod } from './dying-pods.ts';
 
-/** If the pod of a Job dies, at any point, the Job creates another one. After that, the store looks as if no pod had died. */
+/**
+ * If the pod of a Job dies, at any point, the Job creates another one. After that, the store looks as if no pod had
+ * died.
+ */
 
 const key = 'ns/demo/a-0badcafe.snap';
 const beside = key.replace('snap', 'json');
@@ -55,8 +58,8 @@ async function write(): Promise<void> {
 }
 
 /**
- * Lets the pod die after each of its requests in turn, the last one included, and another pod repeat the work. `check` then looks at the
- * stores. Resolves to the requests.
+ * Lets the pod die after each of its requests in turn, the last one included, and another pod repeat the work. `check`
+ * then looks at the stores. Resolves to the requests.
  */
 async function dieEverywhere(
   argv: readonly string[],
@@ -89,8 +92,8 @@ const empty = async (): Promise<Buckets> => ({ near: new Bucket(), away: new Buc
 const save = () => ['save', `--endpoints=${member.url}`, `--key=${key}`, '--once', '--refuse-others=ns/demo/a-', lock];
 
 /**
- * Expects one archive under this key, locked and with its facts beside it. If a whole archive was there before, it must still be the same
- * one.
+ * Expects one archive under this key, locked and with its facts beside it. If a whole archive was there before, it must
+ * still be the same one.
  */
 function expectOne(bucket: Bucket, before: Bucket, name: string, result: JobOutcome | undefined): void {
   const facts = name.replace('snap', 'json');

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A proxy to a member whose machine dies: after this many bytes, nothing more arrives, and the connection stays open. */
+/**
+ * A proxy to a member whose machine dies: after this many bytes, nothing more arrives, and the connection stays open.
+ */
 export async function startDyingWay(
   url: string,
   bytes: number,

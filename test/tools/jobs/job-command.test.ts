@@ -63,8 +63,8 @@ async function saved(): Promise<ArchiveResult> {
 }
 
 /**
- * An archive as a machine with bad memory may write it: the data are damaged before they are compressed, so the checksum of the archive is
- * right.
+ * An archive as a machine with bad memory may write it: the data are damaged before they are compressed, so the
+ * checksum of the archive is right.
  */
 async function damagedInside(archive: Uint8Array): Promise<Buffer> {
   const files = await unpack(archive);

@@ -444,7 +444,8 @@ describe('beside each other', () => {
     const [self] = (await copy.ask('GET', 'sys/storage/raft/configuration')).data.config.servers;
     await job(['send', `--key=${key}`, '--force', ...at(copy)]);
     await until('the seal', async () => (await copy.ask('GET', 'sys/seal-status')).sealed);
-    // Until its own cluster has a leader, a server turns to the one that the archive names. A missing voter makes that time last.
+    // Until its own cluster has a leader, a server turns to the one that the archive names. A missing voter makes that
+    // time last.
     const voters = [
       { id: self.node_id, address: self.address },
       { id: 'missing', address: '127.0.0.1:1' },

@@ -14,7 +14,10 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([small?.close(), large?.close()]));
 
-/** Without keys, ids and numbers. The status tells a missing object from an existing one, and a last part from the others. */
+/**
+ * Without keys, ids and numbers. The status tells a missing object from an existing one, and a last part from the
+ * others.
+ */
 function kindOf({ method, url = '', headers }: IncomingMessage, status: number): string {
   const query = [...new URL(url, 'http://store').searchParams].map(([name, value]) =>
     ['alt', 'comp', 'uploadType', 'x-id'].includes(name) ? `${name}=${value}` : name,

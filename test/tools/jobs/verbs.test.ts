@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { build, type Metafile } from 'esbuild';
 import { jobVerbs } from '../../../src/archives/contract/job-verbs.ts';
-import { neededBy } from '../../architecture/modules.ts';
+import { neededBy } from '../../architecture/imports.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 const jobs = 'src/tools/jobs';

@@ -1,4 +1,7 @@
-/** The commands that create or change objects, against a real API server. The tests write each status in the operator's place. */
+/**
+ * The commands that create or change objects, against a real API server. The tests write each status in the operator's
+ * place.
+ */
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';

@@ -1,4 +1,7 @@
-/** The questions of the one-file plugin in a real terminal of 60 columns, in a zone with half hours. The tests write each status. */
+/**
+ * The questions of the one-file plugin in a real terminal of 60 columns, in a zone with half hours. The tests write
+ * each status.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

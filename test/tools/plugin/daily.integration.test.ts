@@ -1,4 +1,7 @@
-/** `connect` as a user, with the Secrets of a real operator and the real etcdctl. `suspend`, `resume`, and the choice of a leader. */
+/**
+ * `connect` as a user, with the Secrets of a real operator and the real etcdctl. `suspend`, `resume`, and the choice of
+ * a leader.
+ */
 
 import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** `status` takes the number of keys from a metric. On a real etcd, it must equal the count of a range over all keys. */
+/**
+ * `status` takes the number of keys from a metric. On a real etcd, it must equal the count of a range over all keys.
+ */
 import { expect, test } from '@jest/globals';
 import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { readKeyCount } from '../../../src/tools/plugin/member-metrics.ts';

@@ -18,8 +18,8 @@ export function launchWith(kubeconfig: string, args: readonly string[], more: No
 }
 
 /**
- * Without a kubelet, kubectl cannot forward a port. The one in this new folder names the port of a real member, and notes its arguments in the
- * file `asked`.
+ * Without a kubelet, kubectl cannot forward a port. The one in this new folder names the port of a real member, and
+ * notes its arguments in the file `asked`.
  */
 export function forwardingTo(url: string): string {
   const folder = newFolder();

@@ -1,4 +1,7 @@
-/** A server that notes who asks it, proxies that lead to it, and a way to let kubectl and the plugin ask it under the same conditions. */
+/**
+ * A server that notes who asks it, proxies that lead to it, and a way to let kubectl and the plugin ask it under the
+ * same conditions.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';

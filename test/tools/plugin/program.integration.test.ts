@@ -1,4 +1,6 @@
-/** The plugin as the one file that people install: exit statuses, messages, and `connect`, which runs other programs. */
+/**
+ * The plugin as the one file that people install: exit statuses, messages, and `connect`, which runs other programs.
+ */
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

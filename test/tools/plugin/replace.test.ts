@@ -14,7 +14,10 @@ const parseNodes = (words: string) =>
     },
   }));
 
-/** Runs `replace c c-0` against a cluster on the nodes a, b and c. For each of `waitsMs`, the scheduler refuses the new pod that long. */
+/**
+ * Runs `replace c c-0` against a cluster on the nodes a, b and c. For each of `waitsMs`, the scheduler refuses the new
+ * pod that long.
+ */
 async function run({
   replicas = 3,
   nodes = 'a1! b1 c1 d1 e1',

@@ -1,4 +1,7 @@
-/** Runs a command of the plugin in the test's process, against a real API server. A process for each would take ten times as long. */
+/**
+ * Runs a command of the plugin in the test's process, against a real API server. A process for each would take ten
+ * times as long.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type PluginCommand, parsePluginCommand } from '../../../src/tools/plugin/flags/plugin-flags.ts';

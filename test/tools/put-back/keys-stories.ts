@@ -145,7 +145,10 @@ export const putBackWithJobs = (members: Members) =>
     expect(await read('/large/')).toEqual({ '/large/small': 'secret' });
   });
 
-/** Each attempt dies after its first transaction that writes, without its answer. A client writes meanwhile. Two undo at once, and the last time the leader is killed. */
+/**
+ * Each attempt dies after its first transaction that writes, without its answer. A client writes meanwhile. Two undo at
+ * once, and the last time the leader is killed.
+ */
 export const putBackRandomHistories = (members: Members, seeds: readonly number[]) =>
   withCluster(members, async ({ endpoints, live, put, remove, read }) => {
     const { engine } = members;

@@ -50,7 +50,8 @@ export function makeBuckets(bolt: Buckets): void {
 
 /** `revision` is that of the state, `last` that of the newest change in it. */
 export function writeBeside(bolt: Buckets, beside: Beside, revision: number, last: number): void {
-  // If no record of the newest revision is left, etcd would start at an older one. An empty deletion keeps the revision.
+  // If no record of the newest revision is left, etcd would start at an older one. An empty deletion keeps the
+  // revision.
   if (revision > last) bolt.bucket('key').add(revisionKey(revision, 0, true), nothing);
   const { index, term, compactRevision, members, leases, users, alarms = [], storageVersion } = beside;
   writeLeases(bolt, leases.map(leaseEntry));
@@ -65,7 +66,7 @@ export function writeBeside(bolt: Buckets, beside: Beside, revision: number, las
   const meta = bolt.bucket('meta');
   const add = (name: string, value: Buffer) => meta.add(Buffer.from(name), value);
   const ids = (isLearner: boolean) =>
-    members.filter((one) => one.isLearner === isLearner).map(({ id }) => numberOf(id));
+    members.filter((member) => member.isLearner === isLearner).map(({ id }) => numberOf(id));
   add('confState', Buffer.from(`{"voters":[${ids(false)}],"learners":[${ids(true)}],"auto_leave":false}`));
   add('consistent_index', encodeUint64(index));
   if (compactRevision > 0) {

@@ -1,6 +1,6 @@
 /**
- * Builds the pages of a bbolt file from beginning to end. Entries must come in the order of their keys. Full pages can be taken away, and
- * only a few of their keys stay in memory, so the file may have any size.
+ * Builds the pages of a bbolt file from beginning to end. Entries must come in the order of their keys. Full pages can
+ * be taken away, and only a few of their keys stay in memory, so the file may have any size.
  */
 import {
   type Bolt,
@@ -19,7 +19,10 @@ import { type NewPage, TreeWriter } from './tree-writer.ts';
 const newPageSize = 4096;
 /** Each describes the file after one transaction. Here both describe the same state. */
 const metaPages = 2;
-/** Stands for the page that lists free pages. The program that opens the file finds them itself, as with every file of etcd. */
+/**
+ * Stands for the page that lists free pages. The program that opens the file finds them itself, as with every file of
+ * etcd.
+ */
 const noFreeList = 0xffff_ffff_ffff_ffffn;
 /** Bytes of pages that share one buffer. */
 const blockBytes = 64 * 1024;
@@ -40,7 +43,10 @@ export class BoltPages {
   #full: Buffer[] = [];
   #block: Buffer = Buffer.alloc(0);
   #used = 0;
-  /** Buffers of blocks that were taken, for reuse. New memory makes V8 collect garbage, which takes long in a member with a large state. */
+  /**
+   * Buffers of blocks that were taken, for reuse. New memory makes V8 collect garbage, which takes long in a member
+   * with a large state.
+   */
   #spare: Buffer[] = [];
   #pages: number;
 
@@ -79,8 +85,8 @@ export class BoltPages {
   }
 
   /**
-   * Ends all buckets, and returns the pages that the file begins with. After that, the last blocks can be taken. `kept`: buckets that the
-   * file already has.
+   * Ends all buckets, and returns the pages that the file begins with. After that, the last blocks can be taken.
+   * `kept`: buckets that the file already has.
    */
   finish(kept: Iterable<Pick<BoltEntry, 'key' | 'value'>> = []): Buffer {
     const buckets = new Map<string, Uint8Array>();

@@ -1,6 +1,6 @@
 /**
- * Writes a bbolt file, each page as soon as it is full. An existing file is changed in the same way: new pages are appended, and in the end
- * its meta pages refer to them. The pages that they replace are free from then on.
+ * Writes a bbolt file, each page as soon as it is full. An existing file is changed in the same way: new pages are
+ * appended, and in the end its meta pages refer to them. The pages that they replace are free from then on.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { writeAll } from '../../../base/durable-files.ts';
@@ -15,7 +15,8 @@ export class BoltWriter {
   #written: number;
 
   /**
-   * `before`: what the file contains; absent: it is empty. Without a file nothing is written, and `sizeBytes` tells how large it would be.
+   * `before`: what the file contains; absent: it is empty. Without a file nothing is written, and `sizeBytes` tells how
+   * large it would be.
    */
   constructor(file: FileHandle | undefined, before?: Bolt) {
     this.#file = file;
@@ -34,8 +35,8 @@ export class BoltWriter {
   }
 
   /**
-   * Continues a bucket of the existing file after its last entry, or after the last one whose key is below `end`. The entries before that
-   * stay in place, and only the branches above the last leaf are written again.
+   * Continues a bucket of the existing file after its last entry, or after the last one whose key is below `end`. The
+   * entries before that stay in place, and only the branches above the last leaf are written again.
    */
   async extend(name: string, end?: Buffer): Promise<TreeWriter> {
     const file = this.#before;
@@ -51,7 +52,8 @@ export class BoltWriter {
       if (levels.length === deepest) throw new CorruptBoltError('its tree is too deep');
       const children = (await file.childrenOn(page)).filter(({ key }, at) => at === 0 || isKept(key));
       last = children.pop()!;
-      // bbolt refuses a branch with a single child below another branch. So a short one takes the children of its neighbour.
+      // bbolt refuses a branch with a single child below another branch. So a short one takes the children of its
+      // neighbour.
       const neighbour = children.length < 2 ? levels[0]?.pop() : undefined;
       if (neighbour) children.unshift(...(await file.childrenOn(await file.page(neighbour))));
       levels.unshift(children);

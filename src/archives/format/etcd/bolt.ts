@@ -1,6 +1,6 @@
 /**
- * Reads a bbolt file, etcd's backend: a B+tree of pages. Reads only the parts that a lookup needs, so the file may have any size. Throws
- * `ARCHIVE_SOURCE_INVALID` for anything that does not fit.
+ * Reads a bbolt file, etcd's backend: a B+tree of pages. Reads only the parts that a lookup needs, so the file may have
+ * any size. Throws `ARCHIVE_SOURCE_INVALID` for anything that does not fit.
  */
 import { ArchiveError } from '../types.ts';
 
@@ -64,8 +64,9 @@ export class CorruptBoltError extends ArchiveError {
 }
 
 /**
- * Recognizes a bbolt file by its first meta page or, if that is damaged, by the second. The second has the number 1, and its position is
- * the page size. The number matters: in a tar with such a file inside, the first meta page is found at such a position.
+ * Recognizes a bbolt file by its first meta page or, if that is damaged, by the second. The second has the number 1,
+ * and its position is the page size. The number matters: in a tar with such a file inside, the first meta page is found
+ * at such a position.
  */
 export function looksLikeBolt(head: Uint8Array): boolean {
   const view = viewOf(head);

@@ -2,7 +2,9 @@ import { readWhole } from '../read-whole.ts';
 
 const WINDOW_BYTES = 256 << 10;
 
-/** Reads a file in large pieces where its pages are wanted in their order, and page by page where they are scattered. */
+/**
+ * Reads a file in large pieces where its pages are wanted in their order, and page by page where they are scattered.
+ */
 export class ReadAhead {
   readonly #fd: number;
   readonly #sizeBytes: number;

@@ -1,8 +1,8 @@
 import { CorruptBoltError } from './bolt.ts';
 
 /**
- * Reads an `mvccpb.KeyValue` in place. One object serves all records: creating millions of messages takes longer than all that is done with
- * them.
+ * Reads an `mvccpb.KeyValue` in place. One object serves all records: creating millions of messages takes longer than
+ * all that is done with them.
  */
 export class RecordView {
   keyAt = 0;

@@ -1,6 +1,6 @@
 /**
- * Reads every record of the bucket `key` of etcd's backend file, in the order of revisions. Pages are read synchronously: a large file has
- * millions of records, and awaiting each page would take far longer.
+ * Reads every record of the bucket `key` of etcd's backend file, in the order of revisions. Pages are read
+ * synchronously: a large file has millions of records, and awaiting each page would take far longer.
  */
 
 import {

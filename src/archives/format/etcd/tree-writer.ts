@@ -2,8 +2,8 @@ import { ArchiveError } from '../types.ts';
 import { branchPage, type Child, elementBytes, leafPage, pageHeader } from './bolt.ts';
 
 /**
- * Adds a page. `bytes`: size of its elements, keys and values; a page can be longer than the usual size. `content` is absent if there is no
- * file.
+ * Adds a page. `bytes`: size of its elements, keys and values; a page can be longer than the usual size. `content` is
+ * absent if there is no file.
  */
 export type NewPage = (
   kind: number,
@@ -25,7 +25,10 @@ export interface Buckets {
 export class TreeWriter {
   readonly #pageSize: number;
   readonly #newPage: NewPage;
-  /** The leaf that is being filled: its keys and values in a row. `#entries` has the flags and both lengths of each entry. */
+  /**
+   * The leaf that is being filled: its keys and values in a row. `#entries` has the flags and both lengths of each
+   * entry.
+   */
   #bytes = Buffer.allocUnsafeSlow(8192);
   #used = 0;
   #entries: number[] = [];
@@ -37,7 +40,10 @@ export class TreeWriter {
     this.#newPage = newPage;
   }
 
-  /** Begins with pages that the file already has: children without a parent, leaves first. Call it before the first entry. */
+  /**
+   * Begins with pages that the file already has: children without a parent, leaves first. Call it before the first
+   * entry.
+   */
   adopt(levels: readonly (readonly Child[])[]): void {
     for (const [level, children] of levels.entries()) this.#levels[level] = [...children];
   }
@@ -60,7 +66,8 @@ export class TreeWriter {
   }
 
   /**
-   * Reserves the next entry, for a caller that writes it in place. Returns the position of its key in `bytes`. The value follows the key.
+   * Reserves the next entry, for a caller that writes it in place. Returns the position of its key in `bytes`. The
+   * value follows the key.
    */
   room(keyLength: number, valueLength: number, flags = 0): number {
     const size = keyLength + valueLength;
@@ -114,7 +121,9 @@ export class TreeWriter {
     this.#entries = [];
   }
 
-  /** bbolt refuses a branch with a single child below another branch. So two children are kept back for the last branch. */
+  /**
+   * bbolt refuses a branch with a single child below another branch. So two children are kept back for the last branch.
+   */
   #addChild(level: number, child: Child): void {
     this.#levels[level] ??= [];
     const children = this.#levels[level];

@@ -46,9 +46,9 @@ function add<T extends { readonly name: string }>(
   bolt: Buckets,
   bucket: string,
   all: readonly T[],
-  encode: (one: T) => BinaryWriter,
+  encode: (entry: T) => BinaryWriter,
 ): void {
-  const entries = all.map((one) => ({ key: Buffer.from(one.name), value: encode(one).finish() }));
+  const entries = all.map((entry) => ({ key: Buffer.from(entry.name), value: encode(entry).finish() }));
   entries.sort((a, b) => a.key.compare(b.key));
   for (const { key, value } of entries) bolt.bucket(bucket).add(key, value);
 }

@@ -3,14 +3,18 @@ import type { Product } from '../types.ts';
 /** Bytes that `applicationOf` looks at. */
 export const applicationBytes = 32;
 
-/** The length of a record, the tag and the length of its key, and the folder of Vault's storage that the key begins with. */
+/**
+ * The length of a record, the tag and the length of its key, and the folder of Vault's storage that the key begins
+ * with.
+ */
 const vault = /^[\x80-\xff]{0,4}[^\x80-\xff]\n[\x80-\xff]?[^\x80-\xff](audit|auth|autopilot|core)\//;
 
 /**
- * Recognizes the states of Vault, Consul and Nomad by their first bytes. Vault's is a list of keys and values in the order of the keys, and
- * every Vault has keys in `core/`. The other two begin with a header in MessagePack. Consul's is a map with LastIndex alone. Nomad's is an
- * empty map, and a record follows. Before 1.9.2 that is its time table: type 5, a list of maps with two fields, the first of them Index.
- * Since then it is the index of a table: type 2, a map with two fields, the first of them Key. Anything else can come from any program.
+ * Recognizes the states of Vault, Consul and Nomad by their first bytes. Vault's is a list of keys and values in the
+ * order of the keys, and every Vault has keys in `core/`. The other two begin with a header in MessagePack. Consul's is
+ * a map with LastIndex alone. Nomad's is an empty map, and a record follows. Before 1.9.2 that is its time table: type
+ * 5, a list of maps with two fields, the first of them Index. Since then it is the index of a table: type 2, a map with
+ * two fields, the first of them Key. Anything else can come from any program.
  */
 export function applicationOf(head: Uint8Array): Product | 'HashicorpRaft' {
   const text = Buffer.from(head).toString('latin1');

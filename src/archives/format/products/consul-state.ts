@@ -1,4 +1,7 @@
-/** The types of records in the state of Consul, and what users have stored in each. The numbers between them are only in Raft's log. */
+/**
+ * The types of records in the state of Consul, and what users have stored in each. The numbers between them are only in
+ * Raft's log.
+ */
 import type { Stored } from '../types.ts';
 import { PackedValue } from './message-pack.ts';
 import {
@@ -51,7 +54,10 @@ export const consulForm = formOf({
   42: { kind: 'Resource', stored: takeWhole },
 });
 
-/** Agents register their own nodes and services again, and peers theirs. Only the catalog has those of nodes without an agent. */
+/**
+ * Agents register their own nodes and services again, and peers theirs. Only the catalog has those of nodes without an
+ * agent.
+ */
 function takeExternalService(record: PackedValue): Stored | undefined {
   const hasAgent = !record.field('ID').isEmpty && record.field('NodeMeta').field('external-node').text !== 'true';
   const service = record.field('Service');

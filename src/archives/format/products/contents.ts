@@ -25,7 +25,10 @@ export class ContentsReader {
   /** Bytes that no entry has taken yet are at its beginning. */
   #buffer = Buffer.alloc(0);
   #filledBytes = 0;
-  /** An entry that is not whole is tried again when its bytes have doubled. So a long one is not walked once for each chunk. */
+  /**
+   * An entry that is not whole is tried again when its bytes have doubled. So a long one is not walked once for each
+   * chunk.
+   */
   #wanted = applicationBytes;
 
   constructor(onEntry?: (entry: ProductEntry) => void) {
@@ -92,7 +95,7 @@ export class ContentsReader {
   #counts(): readonly KindCount[] {
     const all = [...this.#kinds].map(([kind, sum]) => ({ kind, ...sum })).sort((a, b) => b.bytes - a.bytes);
     const shown = all.filter(({ kind }) => kind !== 'other').slice(0, MAX_KINDS - 1);
-    const rest = all.filter((one) => !shown.includes(one));
+    const rest = all.filter((kind) => !shown.includes(kind));
     if (rest.length === 0) return shown;
     return [
       ...shown,

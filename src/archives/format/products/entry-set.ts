@@ -1,4 +1,7 @@
-/** The lasting entries of a state, to compare them with those of another one. It keeps eight bytes of each, and no secret. */
+/**
+ * The lasting entries of a state, to compare them with those of another one. It keeps eight bytes of each, and no
+ * secret.
+ */
 import { createHash } from 'node:crypto';
 import type { ProductEntry } from '../types.ts';
 

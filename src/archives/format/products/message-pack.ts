@@ -1,6 +1,6 @@
 /**
- * As much of MessagePack as it takes to walk the states of Nomad and Consul: where a value ends, and single fields of a map. Libraries
- * build every value, and do not tell where it ends.
+ * As much of MessagePack as it takes to walk the states of Nomad and Consul: where a value ends, and single fields of a
+ * map. Libraries build every value, and do not tell where it ends.
  */
 import { hash } from 'node:crypto';
 
@@ -113,8 +113,8 @@ export class PackedValue {
   }
 
   /**
-   * Bytes that are equal for equal values, however a server has written them. Go writes maps in any order, and each version adds fields,
-   * which are empty in older data. Empty for an empty value.
+   * Bytes that are equal for equal values, however a server has written them. Go writes maps in any order, and each
+   * version adds fields, which are empty in older data. Empty for an empty value.
    */
   normalize(depth = 0): Buffer {
     const { kind, from, to } = this.#head;

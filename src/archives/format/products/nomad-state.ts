@@ -67,7 +67,9 @@ function noteRootKey(key: PackedValue, known: StateFacts): StateFacts {
   const providers = key.field('WrappedKeys').items.map((wrapped) => wrapped.field('ProviderID').text);
   const isNeeded = providers.length === 0 ? state === 'active' : state !== 'deprecated';
   if (!isNeeded || !/^[\w-]{1,64}$/.test(keyId) || keyIds.length === MAX_KEYS) return known;
-  const external = providers.some((one) => BUILT_IN.test(one)) ? [] : providers.map((one) => one.slice(0, 64));
+  const external = providers.some((provider) => BUILT_IN.test(provider))
+    ? []
+    : providers.map((provider) => provider.slice(0, 64));
   return {
     ...known,
     keyring: {

@@ -1,4 +1,7 @@
-/** Whether servers have applied an archive, judged by their entries. Clients go on writing meanwhile, so some entries differ. Pure. */
+/**
+ * Whether servers have applied an archive, judged by their entries. Clients go on writing meanwhile, so some entries
+ * differ.
+ */
 import type { EntrySet } from './entry-set.ts';
 
 export interface Evidence {

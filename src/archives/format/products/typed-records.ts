@@ -13,7 +13,10 @@ export interface RecordType {
   facts?(record: PackedValue, known: StateFacts): StateFacts;
 }
 
-/** `types`: by their numbers, which never change. A type of a newer version or of Enterprise is shown by number, and compared whole. */
+/**
+ * `types`: by their numbers, which never change. A type of a newer version or of Enterprise is shown by number, and
+ * compared whole.
+ */
 export function formOf(types: Readonly<Record<number, RecordType>>): EntryForm {
   return {
     firstEntry: (bytes) => endOfValue(bytes, 0),
@@ -40,7 +43,10 @@ export const ofServers = (kind: string): RecordType => ({ kind, stored: () => un
 
 const identifying = ['Namespace', 'ID', 'AccessorID', 'Name', 'Key', 'Path', 'Value', 'Data', 'Rules'];
 
-/** For a record whose index changes only when users change it. The index stands for the fields that each version has in another form. */
+/**
+ * For a record whose index changes only when users change it. The index stands for the fields that each version has in
+ * another form.
+ */
 export function takeStamped(record: PackedValue, indexField = 'ModifyIndex'): Stored | undefined {
   const isBuiltIn = record.field(indexField).count <= 1;
   const ends = ['Session', 'Lock', 'ExpirationTime'].some((name) => !record.field(name).isEmpty);
@@ -70,7 +76,10 @@ export function takeWhole(record: PackedValue): Stored {
   return { parts: message.length > 0 ? message.sort(Buffer.compare) : [record.normalize()], isStamped: false };
 }
 
-/** Consul's newer types are messages of protobuf in a string, with the entries of maps in any order. Empty for other bytes. */
+/**
+ * Consul's newer types are messages of protobuf in a string, with the entries of maps in any order. Empty for other
+ * bytes.
+ */
 export function splitMessage(message: Buffer): { readonly number: number; readonly bytes: Buffer }[] {
   const reader = new BinaryReader(message);
   const fields = [];

@@ -1,6 +1,6 @@
 /**
- * The state of Vault and OpenBao: records of protobuf with a key and a value, each after its length. Nearly all values are encrypted, and
- * stay so.
+ * The state of Vault and OpenBao: records of protobuf with a key and a value, each after its length. Nearly all values
+ * are encrypted, and stay so.
  */
 import { hash } from 'node:crypto';
 import type { EntryForm, ProductEntry, StateFacts } from '../types.ts';
@@ -74,7 +74,7 @@ function sealIn(value: Uint8Array): Omit<NonNullable<StateFacts['seal']>, 'rootK
   try {
     const { type, secret_shares: shares, secret_threshold: threshold } = JSON.parse(Buffer.from(value).toString());
     if (typeof type !== 'string' || !/^[\w-]{1,32}$/.test(type)) return {};
-    const isShared = type === 'shamir' && [shares, threshold].every((one) => Number.isInteger(one) && one > 0);
+    const isShared = type === 'shamir' && [shares, threshold].every((count) => Number.isInteger(count) && count > 0);
     return isShared ? { type, shares, threshold } : { type };
   } catch {
     return {};

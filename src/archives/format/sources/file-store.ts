@@ -12,8 +12,8 @@ import { compareNewestFirst, type ForeignSource, inSource, type SourceOptions } 
 const unfinished = '.tmp';
 
 /**
- * One snapshot of hashicorp/raft's FileSnapshotStore: a folder with `meta.json` and `state.bin` (HR-33). The state is hashed again, and
- * checked against the CRC-64 and the size in the metadata (HR-34).
+ * One snapshot of hashicorp/raft's FileSnapshotStore: a folder with `meta.json` and `state.bin` (HR-33). The state is
+ * hashed again, and checked against the CRC-64 and the size in the metadata (HR-34).
  */
 export async function openStoredSnapshot(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   return inSource(folder, async () => {
@@ -24,7 +24,10 @@ export async function openStoredSnapshot(folder: string, options: SourceOptions 
   });
 }
 
-/** Opens the newest good snapshot. HashiCorp's own store skips the same ones, and also goes on to the next (HR-33, HR-35). */
+/**
+ * Opens the newest good snapshot. HashiCorp's own store skips the same ones, and also goes on to the next (HR-33,
+ * HR-35).
+ */
 export async function openFileStore(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   const notes: string[] = [];
   const found: { name: string; meta: ArchiveMeta; crc: string }[] = [];
@@ -42,7 +45,7 @@ export async function openFileStore(folder: string, options: SourceOptions = {})
     const path = join(folder, name);
     const source = await inSource(path, () => hashed(path, meta, crc, options)).catch(skip);
     if (source === undefined) continue;
-    const rest = found.slice(at + 1).map((one) => one.name);
+    const rest = found.slice(at + 1).map((older) => older.name);
     const taken = `took ${name}, the newest${notes.length === 0 ? '' : ' good one'}`;
     if (rest.length > 0) notes.push(`${taken}; also there: ${rest.join(', ')}`);
     else if (notes.length > 0) notes.push(taken);

@@ -9,8 +9,8 @@ const quote = 0x22;
 const backslash = 0x5c;
 
 /**
- * Splits goraft's single JSON object while it is read (GR-27): `state` is decoded, the rest is kept, with an empty state in it. That rest
- * is valid JSON if the whole is, so JSON.parse checks it.
+ * Splits goraft's single JSON object while it is read (GR-27): `state` is decoded, the rest is kept, with an empty
+ * state in it. That rest is valid JSON if the whole is, so JSON.parse checks it.
  */
 export class GoraftJson {
   readonly #rest: Uint8Array[] = [];
@@ -41,7 +41,10 @@ export class GoraftJson {
     return this.#trailing;
   }
 
-  /** What is wrong with the content. Not thrown at once, so that a file with a wrong checksum is reported as damaged first. */
+  /**
+   * What is wrong with the content. Not thrown at once, so that a file with a wrong checksum is reported as damaged
+   * first.
+   */
   get failure(): Error | undefined {
     return this.#failure;
   }
@@ -152,7 +155,8 @@ export class GoraftJson {
     this.#carry = text.slice(whole.length);
     if (whole !== '') {
       const bytes = Buffer.from(whole, 'base64');
-      // Node's decoder skips invalid characters. The text is strict base64 (RFC 4648) only if encoding the bytes gives it back.
+      // Node's decoder skips invalid characters. The text is strict base64 (RFC 4648) only if encoding the bytes gives
+      // it back.
       if (this.#padded || bytes.toString('base64') !== whole) {
         this.#failure = unreadableError(
           `its state is not base64, somewhere before byte ${this.#offset + to} of the JSON`,

@@ -54,7 +54,9 @@ export interface GoraftName {
   readonly index: bigint;
 }
 
-/** The names that have goraft's form, newest first. They are compared as numbers, while goraft sorts them as text (D4). */
+/**
+ * The names that have goraft's form, newest first. They are compared as numbers, while goraft sorts them as text (D4).
+ */
 export function goraftNames(names: readonly string[]): GoraftName[] {
   return names
     .flatMap((name) => {
@@ -65,8 +67,8 @@ export function goraftNames(names: readonly string[]): GoraftName[] {
 }
 
 /**
- * Opens the newest snapshot of a folder. If it is damaged, that is an error, as in goraft: an older one has older data, and the user must
- * decide whether to take it.
+ * Opens the newest snapshot of a folder. If it is damaged, that is an error, as in goraft: an older one has older data,
+ * and the user must decide whether to take it.
  */
 export async function openGoraftFolder(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   const [newest, ...older] = goraftNames(await readdir(folder));

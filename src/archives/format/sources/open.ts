@@ -14,8 +14,8 @@ interface Candidate {
 }
 
 /**
- * Recognizes the snapshot at `path` by its content, and reads it whole. From a folder it takes the newest. System errors (`ENOENT` and the
- * like) pass unchanged.
+ * Recognizes the snapshot at `path` by its content, and reads it whole. From a folder it takes the newest. System
+ * errors (`ENOENT` and the like) pass unchanged.
  */
 export async function openSource(
   path: string,

@@ -7,7 +7,10 @@ import { readArchive } from '../verify.ts';
 import { withConfiguration } from './file-store.ts';
 import { type ForeignSource, inSource, type SourceOptions } from './source.ts';
 
-/** Opens what `snapshot save` of Vault, Consul and Nomad writes. It is an archive already (NS-01), but does not say whose state it holds. */
+/**
+ * Opens what `snapshot save` of Vault, Consul and Nomad writes. It is an archive already (NS-01), but does not say
+ * whose state it holds.
+ */
 export async function openSnap(path: string, options: SourceOptions = {}): Promise<ForeignSource> {
   return inSource(path, async () => {
     const hash = createHash('sha256');

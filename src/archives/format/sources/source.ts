@@ -19,7 +19,9 @@ export interface ForeignSource {
   readonly facts?: TakenFacts;
   /** For an archive of ours that is only packed again: its facts, which stay as they are. */
   readonly kept?: ArchiveFacts;
-  /** For an archive whose bytes must stay as they are, because Vault has sealed it: it is only encrypted or decrypted. */
+  /**
+   * For an archive whose bytes must stay as they are, because Vault has sealed it: it is only encrypted or decrypted.
+   */
   readonly sealed?: { read(): AsyncIterable<Uint8Array>; readonly keys: Keys | undefined };
   /** SHA-256 of the state, lower-case hexadecimal. */
   readonly stateHash: string;
@@ -34,7 +36,10 @@ export interface ForeignSource {
 export interface SourceOptions {
   /** For archives that are encrypted. */
   readonly keys?: Keys;
-  /** The new archive is encrypted, or compressed by other means than gzip. Then the source may be an archive of ours, too. */
+  /**
+   * The new archive is encrypted, or compressed by other means than gzip. Then the source may be an archive of ours,
+   * too.
+   */
   readonly repacks?: boolean;
   readonly signal?: AbortSignal;
 }

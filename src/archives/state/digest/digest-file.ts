@@ -26,8 +26,8 @@ export interface DigestedRecord extends KeyRecord {
 }
 
 /**
- * Reads every record of the file in the order of revisions. `add` gets the place of the key in the buffer, and the place of the record in
- * the file; the length is 0 for a record that deletes its key. Yields now and then.
+ * Reads every record of the file in the order of revisions. `add` gets the place of the key in the buffer, and the
+ * place of the record in the file; the length is 0 for a record that deletes its key. Yields now and then.
  */
 export type ReadRecords = (
   add: (buffer: Buffer, keyAt: number, keyEnd: number, position: number, length: number) => void,

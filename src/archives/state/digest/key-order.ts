@@ -1,6 +1,6 @@
 /**
- * Sorts millions of keys in bounded memory. What does not fit is sorted in pieces, written to a file, and merged from there. Of a key that
- * comes several times only the last one counts.
+ * Sorts millions of keys in bounded memory. What does not fit is sorted in pieces, written to a file, and merged from
+ * there. Of a key that comes several times only the last one counts.
  */
 import { readSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
@@ -47,7 +47,8 @@ export class KeyOrder {
       return;
     }
     this.#spill();
-    // The next key of each run, in descending order: the last one is taken first. Of equal keys, that of the latest run is taken first.
+    // The next key of each run, in descending order: the last one is taken first. Of equal keys, that of the latest run
+    // is taken first.
     const waiting: Run[] = [];
     const put = (run: Run) => {
       if (!run.next()) return;

@@ -1,6 +1,6 @@
 /**
- * Sorts keys in memory, by their bytes. Keys in etcd share long beginnings, which a sort by comparisons reads again and again. This is
- * Bentley and Sedgewick's quicksort for strings, six bytes at a time, which reads each beginning once.
+ * Sorts keys in memory, by their bytes. Keys in etcd share long beginnings, which a sort by comparisons reads again and
+ * again. This is Bentley and Sedgewick's quicksort for strings, six bytes at a time, which reads each beginning once.
  */
 
 /** Where the record of a key is. Valid until the next one. */
@@ -159,7 +159,10 @@ export class KeySort {
     }
   }
 
-  /** The next bytes of a key as a number, which also tells how many bytes there are: a key sorts before longer keys that begin with it. */
+  /**
+   * The next bytes of a key as a number, which also tells how many bytes there are: a key sorts before longer keys that
+   * begin with it.
+   */
   #word(number: number, depth: number): number {
     const at = this.#starts[number]! + depth;
     const left = this.#starts[number + 1]! - at;

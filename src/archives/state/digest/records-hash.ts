@@ -1,6 +1,9 @@
 import { crc32c } from '../../../base/crc/crc32c.ts';
 
-/** The checksum that etcd's `HashKV` gives for these records. They are collected, since a long checksum is several times faster. */
+/**
+ * The checksum that etcd's `HashKV` gives for these records. They are collected, since a long checksum is several times
+ * faster.
+ */
 export class RecordsChecksum {
   readonly #waiting = Buffer.allocUnsafeSlow(256 << 10);
   #used = this.#waiting.write('key');

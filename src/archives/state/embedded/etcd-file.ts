@@ -1,9 +1,9 @@
 /**
- * Converts a state of the embedded engine, while it is read, to a database file like those of `etcdctl snapshot save`, which every tool and
- * release of etcd takes. It has the format of etcd 3.5, which later releases convert to their own.
+ * Converts a state of the embedded engine, while it is read, to a database file like those of `etcdctl snapshot save`,
+ * which every tool and release of etcd takes. It has the format of etcd 3.5, which later releases convert to their own.
  *
- * Alarms are left out: they belong to the old members, and each restore ends them. So are the checkpoints of leases: each lease gets its
- * whole time again, so that its holder can find the new cluster.
+ * Alarms are left out: they belong to the old members, and each restore ends them. So are the checkpoints of leases:
+ * each lease gets its whole time again, so that its holder can find the new cluster.
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
@@ -42,8 +42,8 @@ export class EtcdFile {
   #failure: Error | undefined;
 
   /**
-   * `meta`: of the archive. `file`: an empty file. Without one nothing is written, and `end` tells how large it would be.
-   * Changes after the revision `until` are left out.
+   * `meta`: of the archive. `file`: an empty file. Without one nothing is written, and `end` tells how large it would
+   * be. Changes after the revision `until` are left out.
    */
   constructor(meta: ArchiveMeta, file?: FileHandle, until = Number.POSITIVE_INFINITY) {
     this.#until = until;
@@ -65,8 +65,8 @@ export class EtcdFile {
   }
 
   /**
-   * Finishes the file and returns its size. To be called after the archive was verified: where the archive is damaged, its own error says
-   * more than one from this conversion.
+   * Finishes the file and returns its size. To be called after the archive was verified: where the archive is damaged,
+   * its own error says more than one from this conversion.
    */
   async end(): Promise<number> {
     if (this.#failure instanceof ArchiveError) throw this.#failure;

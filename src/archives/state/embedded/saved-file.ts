@@ -1,6 +1,6 @@
 /**
- * Reads a file of `etcdctl snapshot save` that has the state in the engine's own form, and no database of etcd. The state has a
- * checksum of its own, whether etcdctl's follows or not.
+ * Reads a file of `etcdctl snapshot save` that has the state in the engine's own form, and no database of etcd. The
+ * state has a checksum of its own, whether etcdctl's follows or not.
  */
 
 import { crc32c } from '../../../base/crc/crc32c.ts';

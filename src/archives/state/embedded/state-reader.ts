@@ -1,6 +1,7 @@
 /**
- * Reads a state of the embedded engine in pieces of any size. `member/mvcc/snapshot.ts` describes the format. The checksum is not checked here,
- * since the archive around the state has its own. No more than the longest record is kept.
+ * Reads a state of the embedded engine in pieces of any size. `member/mvcc/snapshot.ts` describes the format. The
+ * checksum is not checked here, since the archive around the state has its own. No more than the longest record is
+ * kept.
  */
 import { ArchiveError } from '../../format/types.ts';
 
@@ -18,7 +19,10 @@ export interface StateHeader {
   } | null;
 }
 
-/** One change in its stored form. Numbers are varints, as in protobuf. Keys and values come with their lengths before them. */
+/**
+ * One change in its stored form. Numbers are varints, as in protobuf. Keys and values come with their lengths before
+ * them.
+ */
 export interface EncodedChange {
   readonly revision: number;
   /** Its place among the changes of one revision. */

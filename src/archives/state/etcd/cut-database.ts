@@ -9,8 +9,8 @@ import type { StateHistory } from '../state-history.ts';
 import { openEtcdHistory } from './etcd-history.ts';
 
 /**
- * Takes etcd's database file back to an earlier revision, in place: removes the changes after `until`. Users, members and alarms stay as they
- * are. Throws `ARCHIVE_MOMENT_MISSING` if the history does not contain that revision.
+ * Takes etcd's database file back to an earlier revision, in place: removes the changes after `until`. Users, members
+ * and alarms stay as they are. Throws `ARCHIVE_MOMENT_MISSING` if the history does not contain that revision.
  */
 export async function cutDatabase(file: FileHandle, until: number): Promise<void> {
   const history = await openEtcdHistory(file);

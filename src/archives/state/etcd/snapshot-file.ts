@@ -1,6 +1,6 @@
 /**
- * Reads etcd snapshots that Raftsman has not made: the backend's file, to which `etcdctl snapshot save` appends its SHA-256, the seal. A
- * file from a data folder has no seal.
+ * Reads etcd snapshots that Raftsman has not made: the backend's file, to which `etcdctl snapshot save` appends its
+ * SHA-256, the seal. A file from a data folder has no seal.
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
@@ -116,7 +116,10 @@ interface ForeignState {
   readonly sizeBytes: number;
 }
 
-/** The metadata for an archive of a state that other tools have saved. Such a state tells neither its cluster nor when it was saved. */
+/**
+ * The metadata for an archive of a state that other tools have saved. Such a state tells neither its cluster nor when
+ * it was saved.
+ */
 export function makeForeignMeta(
   { index, term, servers, sizeBytes }: ForeignState,
   { engine, engineVersion, revision, keys, hash, ...held }: Omit<TakenFacts, 'clusterId' | 'cluster' | 'createdAt'>,
@@ -133,7 +136,9 @@ export function makeForeignMeta(
   };
 }
 
-/** Computes the hash over all keys in such a file, as they were at the revision `until`. `sizeBytes`: without the seal. */
+/**
+ * Computes the hash over all keys in such a file, as they were at the revision `until`. `sizeBytes`: without the seal.
+ */
 export async function digestBackend(
   read: ReadAt,
   place: Omit<Pages, 'pageSize'>,

@@ -1,6 +1,6 @@
 /**
- * Reads what etcd's backend file holds beside the keys. Users and alarms are part of a snapshot, and apply in the cluster that is made from
- * it.
+ * Reads what etcd's backend file holds beside the keys. Users and alarms are part of a snapshot, and apply in the
+ * cluster that is made from it.
  */
 
 import { EngineError } from '../../../base/engine-error.ts';
@@ -11,7 +11,10 @@ import type { EtcdStateFacts, StateAlarm, StateUsers } from '../../format/etcd-s
 import { withEngineErrors } from './backend-file.ts';
 
 const root = 'root';
-/** How many bytes the names of all users may have together: they go into the termination message of a Job, which holds 4096. */
+/**
+ * How many bytes the names of all users may have together: they go into the termination message of a Job, which holds
+ * 4096.
+ */
 const MAX_NAME_BYTES = 1_000;
 /** There can be no more than two for each member of a cluster. */
 const MAX_ALARMS = 16;

@@ -21,8 +21,8 @@ export interface ForeignFile extends ForeignSnapshot {
 const databases = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'server/db/etcd/member/snap/db'];
 
 /**
- * Undefined when `named` is neither a snapshot nor a folder with a database of etcd. An uncompressed file is read in place. System errors
- * (`ENOENT` and the like) pass unchanged.
+ * Undefined when `named` is neither a snapshot nor a folder with a database of etcd. An uncompressed file is read in
+ * place. System errors (`ENOENT` and the like) pass unchanged.
  */
 export async function openForeignFile(
   named: string,

@@ -77,7 +77,10 @@ const packings: readonly Packing[] = [
   },
 ];
 
-/** Undefined for an archive and for an unknown form. `ARCHIVE_SOURCE_UNKNOWN` for files that people mistake for a snapshot. */
+/**
+ * Undefined for an archive and for an unknown form. `ARCHIVE_SOURCE_UNKNOWN` for files that people mistake for a
+ * snapshot.
+ */
 export function formOf(head: Buffer): Form | undefined {
   const whole = plainFormOf(head);
   if (whole !== undefined) return whole;

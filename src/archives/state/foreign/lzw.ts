@@ -1,6 +1,6 @@
 /**
- * Unpacks LZW as Go's compress/lzw writes it: least significant bits first, and literals of eight bits. etcd-druid does so for `.Z`. Unix's
- * own compress has the same file ending, but another form.
+ * Unpacks LZW as Go's compress/lzw writes it: least significant bits first, and literals of eight bits. etcd-druid does
+ * so for `.Z`. Unix's own compress has the same file ending, but another form.
  */
 import { ArchiveError } from '../../format/types.ts';
 
@@ -63,7 +63,10 @@ export class Lzw {
     if (used > 0) yield output.subarray(0, used);
   }
 
-  /** Adds a new code for the last code's string with the first byte of this one's. Returns the length of this one's string. */
+  /**
+   * Adds a new code for the last code's string with the first byte of this one's. Returns the length of this one's
+   * string.
+   */
   #learn(code: number): number {
     const last = this.#last;
     const isNew = code === this.#next && last >= 0;

@@ -2,7 +2,10 @@ import type { Transform } from 'node:stream';
 import { constants } from 'node:zlib';
 import { ArchiveError } from '../../format/types.ts';
 
-/** Unpacks the source, and reads it to its end even where the compressed data end earlier: the checksum covers all of it. */
+/**
+ * Unpacks the source, and reads it to its end even where the compressed data end earlier: the checksum covers all of
+ * it.
+ */
 export async function* unpackBy(
   source: AsyncIterable<Uint8Array>,
   unpack: Transform,

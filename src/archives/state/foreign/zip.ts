@@ -6,7 +6,10 @@ import { unpackBy } from './unpack-stream.ts';
 
 const headerBytes = 30;
 const deflate = 8;
-/** How many bytes of the end are kept. They have to hold the list of files and the record after it; with one file, both are short. */
+/**
+ * How many bytes of the end are kept. They have to hold the list of files and the record after it; with one file, both
+ * are short.
+ */
 const tailBytes = 4096;
 const endRecord = 0x06054b50;
 const endBytes = 22;

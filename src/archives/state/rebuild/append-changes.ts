@@ -1,6 +1,7 @@
 /**
- * Makes the state of a later revision out of the state of a snapshot and the changes behind it. The events of a watch are the very records that a
- * member stores, so they are appended to the file, and no member has to run. Users and roles are not among them: they stay as the snapshot has them.
+ * Makes the state of a later revision out of the state of a snapshot and the changes behind it. The events of a watch
+ * are the very records that a member stores, so they are appended to the file, and no member has to run. Users and
+ * roles are not among them: they stay as the snapshot has them.
  */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../../api/engine.ts';
@@ -50,11 +51,12 @@ export async function openForChanges(
  * Changes the file in place; after a failure it is useless. Changes of either engine fit both forms. The file
  * loses the SHA-256 that follows a snapshot, since that would take another pass over it: `sealDatabase` adds it.
  *
- * `changes`: whole revisions, beginning with the one after the state's, in pieces of any size. A piece is not used once the next was asked for.
- * Throws `ARCHIVE_MOMENT_MISSING` if a change is missing. `leases` is read after the last piece.
+ * `changes`: whole revisions, beginning with the one after the state's, in pieces of any size. A piece is not used once
+ * the next was asked for. Throws `ARCHIVE_MOMENT_MISSING` if a change is missing. `leases` is read after the last
+ * piece.
  *
- * A watch does not tell when a lease ends, only that its keys are deleted. A lease that came back without its keys would let a client believe
- * that it still holds a lock. So the new state has exactly the leases that have keys.
+ * A watch does not tell when a lease ends, only that its keys are deleted. A lease that came back without its keys
+ * would let a client believe that it still holds a lock. So the new state has exactly the leases that have keys.
  */
 export async function appendChanges(
   { end, leased }: OpenedForChanges,
@@ -93,7 +95,10 @@ export async function appendChanges(
   return { revision, count };
 }
 
-/** The same for a choice of changes, in their order. The state's leases and its number of keys stay as they were. Resolves to their count. */
+/**
+ * The same for a choice of changes, in their order. The state's leases and its number of keys stay as they were.
+ * Resolves to their count.
+ */
 export async function appendSome(
   { end }: OpenedForChanges,
   changes: AsyncIterable<Iterable<ChangeEntry>>,

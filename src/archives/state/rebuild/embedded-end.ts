@@ -1,6 +1,6 @@
 /**
- * Appends changes to a state of the embedded engine, whose format `member/mvcc/snapshot.ts` describes. Its records stay as they are. The header
- * before them, and the sections and the trailer behind them, are written again.
+ * Appends changes to a state of the embedded engine, whose format `member/mvcc/snapshot.ts` describes. Its records stay
+ * as they are. The header before them, and the sections and the trailer behind them, are written again.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { crc32c, followed, preceded } from '../../../base/crc/crc32c.ts';
@@ -121,7 +121,10 @@ function setLeases(sections: Map<string, Buffer>, granted: readonly GrantedLease
   else sections.set('leases', Buffer.from(JSON.stringify(granted.map(({ id, ttl }) => [id, ttl, 0]))));
 }
 
-/** Never shorter than the old head: spaces at the end change nothing in JSON. `bodyBytes`: what follows, without the checksum. */
+/**
+ * Never shorter than the old head: spaces at the end change nothing in JSON. `bodyBytes`: what follows, without the
+ * checksum.
+ */
 function encodeHead(old: Buffer, header: StateHeader, hasSections: boolean, bodyBytes: number): Buffer {
   let json = Buffer.from(JSON.stringify(header));
   // A longer head would move the whole file. The old members make room: each restore replaces them.

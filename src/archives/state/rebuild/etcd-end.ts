@@ -1,4 +1,6 @@
-/** Appends changes to etcd's database file. Unless it is compacted, its pages stay in place, and new ones follow them. */
+/**
+ * Appends changes to etcd's database file. Unless it is compacted, its pages stay in place, and new ones follow them.
+ */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
@@ -45,7 +47,7 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
       writer = new BoltWriter(file);
       records = writer.bucket('key');
       for await (const batch of kept.takeFrom(file, options)) {
-        for (const one of batch) records.add(one.subarray(0, revisionBytes), one.subarray(revisionBytes));
+        for (const bytes of batch) records.add(bytes.subarray(0, revisionBytes), bytes.subarray(revisionBytes));
         await writer.flush();
       }
     },

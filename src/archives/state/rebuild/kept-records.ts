@@ -14,8 +14,8 @@ import type { OnChange } from '../state-history.ts';
 
 export type Keeping =
   /**
-   * The state ends at the moment, and is compacted there. Members can start with it. If its file stays below `compactAbove`
-   * bytes, it keeps a short history: members compact that anyway.
+   * The state ends at the moment, and is compacted there. Members can start with it. If its file stays below
+   * `compactAbove` bytes, it keeps a short history: members compact that anyway.
    */
   | { readonly what: 'keys'; readonly compactAbove?: number | undefined }
   /**

@@ -1,6 +1,9 @@
 import type { DigestedRecord } from '../digest/digest-file.ts';
 
-/** Follows which leases have keys, through changes in the order of their revisions. Only keys with a lease are kept in memory. */
+/**
+ * Follows which leases have keys, through changes in the order of their revisions. Only keys with a lease are kept in
+ * memory.
+ */
 export class LeasedKeys {
   readonly #byKey = new Map<string, DigestedRecord['lease']>();
 

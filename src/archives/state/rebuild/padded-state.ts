@@ -1,6 +1,6 @@
 /**
- * Writes a state of the embedded engine with spaces after the JSON of its header. A new member then has room for its own
- * header, and takes the file as its first snapshot without a copy.
+ * Writes a state of the embedded engine with spaces after the JSON of its header. A new member then has room for its
+ * own header, and takes the file as its first snapshot without a copy.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { crc32c, followed } from '../../../base/crc/crc32c.ts';

@@ -1,4 +1,7 @@
-/** Lets an etcd begin at a higher revision than its data have, as `etcdutl snapshot restore --bump-revision --mark-compacted` does. */
+/**
+ * Lets an etcd begin at a higher revision than its data have, as
+ * `etcdutl snapshot restore --bump-revision --mark-compacted` does.
+ */
 
 import type { FileHandle } from 'node:fs/promises';
 import { revisionKey } from '../../format/etcd/backend-writer.ts';
@@ -27,7 +30,10 @@ export async function writeRaised(
   for (const name of [...entries.keys()].sort()) writer.bucket('meta').add(Buffer.from(name), entries.get(name)!);
 }
 
-/** In place. No client could read the earlier revisions any more, so they are removed: etcd would count them against its quota. */
+/**
+ * In place. No client could read the earlier revisions any more, so they are removed: etcd would count them against its
+ * quota.
+ */
 export async function raiseDatabase(file: FileHandle, revision: number, options: DigestOptions): Promise<void> {
   await dropHistory(file, options);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));

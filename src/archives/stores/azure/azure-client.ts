@@ -1,4 +1,6 @@
-/** Azure's library for blobs. Import this file lazily: the library takes memory that other stores should not pay for. */
+/**
+ * Azure's library for blobs. Import this file lazily: the library takes memory that other stores should not pay for.
+ */
 import {
   ContainerClient,
   newPipeline,

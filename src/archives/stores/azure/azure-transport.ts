@@ -16,7 +16,8 @@ export function azureTransport(send: Send) {
   return {
     // The exchange tries again. Each library has its own name for this.
     retryOptions: { maxRetries: 0, maxTries: 1 },
-    // Never used. Without it, the libraries parse the variables for proxies, and fail on forms that the exchange ignores.
+    // Never used. Without it, the libraries parse the variables for proxies, and fail on forms that the exchange
+    // ignores.
     proxyOptions: { host: 'http://unused.invalid', port: 80 },
     httpClient: {
       async sendRequest<Request extends LibraryRequest>(request: Request) {

@@ -22,12 +22,18 @@ import { type Part, sendInParts } from '../upload-parts.ts';
 import { type AzureAccess, azureAccess } from './azure-credentials.ts';
 import { azureCode, translateAzure } from './azure-errors.ts';
 
-/** Bytes of one block, and how many are sent at once. With the block that is being filled, this is the memory that an upload takes. */
+/**
+ * Bytes of one block, and how many are sent at once. With the block that is being filled, this is the memory that an
+ * upload takes.
+ */
 const blockSize = 8 * 1024 * 1024;
 const blocksUnderWay = 2;
 /** Azure's own limit of blocks, with some room for a size estimate that was too low. */
 const blockLimit = 45_000;
-/** Known to every server since 2019, Azure Stack Hub and emulators included. These refuse the library's own, which is the newest. */
+/**
+ * Known to every server since 2019, Azure Stack Hub and emulators included. These refuse the library's own, which is
+ * the newest.
+ */
 const version = { 'x-ms-version': '2019-07-07' };
 /** The first version that can lock single blobs. */
 const lockingVersion = { 'x-ms-version': '2020-06-12' };
@@ -61,8 +67,9 @@ interface Connection {
 }
 
 /**
- * A store in a container of Azure Blob Storage. A small upload is one request. A larger one consists of blocks, which are
- * invisible until the list of them is committed. The server deletes the blocks of an unfinished upload after a week.
+ * A store in a container of Azure Blob Storage. A small upload is one request. A larger one consists of blocks, which
+ * are invisible until the list of them is committed. The server deletes the blocks of an unfinished upload after a
+ * week.
  */
 export class AzureStore extends RemoteStore {
   protected readonly rights = {

@@ -1,4 +1,7 @@
-/** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
+/**
+ * Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives
+ * the pod.
+ */
 
 import { createPrivateKey } from 'node:crypto';
 import { cureWords } from '../../../base/cure-words.ts';
@@ -12,14 +15,15 @@ import type { AccountKey } from './google-tokens.ts';
 const advice = 'give the whole JSON key file of a service account';
 
 /**
- * `GOOGLE_CREDENTIALS` has the text of a key file, `GOOGLE_APPLICATION_CREDENTIALS` the path of a file with credentials. Without either,
- * the token comes from the machine's metadata server.
+ * `GOOGLE_CREDENTIALS` has the text of a key file, `GOOGLE_APPLICATION_CREDENTIALS` the path of a file with
+ * credentials. Without either, the token comes from the machine's metadata server.
  */
 export function googleTokens(env: Environment): TokenSource {
   if (env['GOOGLE_CREDENTIALS'] !== undefined)
     return async (options) => {
       const file = parse(credentialsIn(env, ['GOOGLE_CREDENTIALS']).GOOGLE_CREDENTIALS ?? '');
-      // These credentials name files to read and servers to ask. The operator must not do either because a Secret says so.
+      // These credentials name files to read and servers to ask. The operator must not do either because a Secret says
+      // so.
       if (file['type'] === 'external_account')
         throw deniedError(
           `the credentials are of type external_account, which only the pods can use that have its token: leave out spec.gcs.credentialsSecret, and name the file in GOOGLE_APPLICATION_CREDENTIALS${cureWords().inPodEnv}`,
@@ -59,8 +63,8 @@ function serviceAccount(file: Readonly<Record<string, unknown>>): TokenSource {
 }
 
 /**
- * The metadata server of GKE, Compute Engine or a replacement. That of GKE may not answer in the first seconds of a pod.
- * Google's library cannot send this request through our exchange.
+ * The metadata server of GKE, Compute Engine or a replacement. That of GKE may not answer in the first seconds of a
+ * pod. Google's library cannot send this request through our exchange.
  */
 export function metadataServer(host: string): TokenSource {
   return async (options) => {

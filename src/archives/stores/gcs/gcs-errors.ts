@@ -23,8 +23,8 @@ function parseErrorAnswer(answer: HttpAnswer, { verb }: Attempt<GcsSpec>): GcsEr
     return { status, message, reason: errors?.[0]?.reason ?? '' };
   }
   const message = body.toString('utf8').trim();
-  // Google refuses a download with a line of text, which it labels as HTML. It never answers a list like that, and the "not found" of
-  // another web server must not count as a bucket that has lost its archives.
+  // Google refuses a download with a line of text, which it labels as HTML. It never answers a list like that, and the
+  // "not found" of another web server must not count as a bucket that has lost its archives.
   const refusesObject = status >= 400 && verb !== 'reach' && verb !== 'list' && isBareText(message);
   if (!refusesObject && !headers['content-type']?.startsWith('text/plain')) return undefined;
   return { status, message, reason: '' };

@@ -1,6 +1,7 @@
 /**
- * Google's workload identity federation: exchanges a token that the pod has from elsewhere, such as its Kubernetes cluster, for one of
- * Google's. A file that gcloud makes ("external_account") says where that token is and which server exchanges it. The file holds no secret.
+ * Google's workload identity federation: exchanges a token that the pod has from elsewhere, such as its Kubernetes
+ * cluster, for one of Google's. A file that gcloud makes ("external_account") says where that token is and which server
+ * exchanges it. The file holds no secret.
  */
 
 import { cureWords } from '../../../base/cure-words.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends one part of an upload to Google Cloud Storage. After an interruption, it continues where the server's data ends.
- * ADR 13 says why Google's library does not do this.
+ * Sends one part of an upload to Google Cloud Storage. After an interruption, it continues where the server's data
+ * ends. ADR 13 says why Google's library does not do this.
  */
 import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import { StoreError } from '../store.ts';
@@ -12,8 +12,8 @@ export type UploadSession = (range: string, body: readonly Uint8Array[], tries?:
 const tries = 3;
 
 /**
- * Returns the answer that ends the upload: its object, or an error. Undefined while the server waits for more. `asksFirst`: the server may
- * have some of the part already.
+ * Returns the answer that ends the upload: its object, or an error. Undefined while the server waits for more.
+ * `asksFirst`: the server may have some of the part already.
  */
 export async function sendToSession(
   session: UploadSession,

@@ -17,7 +17,10 @@ import { googleTokens } from './gcs-credentials.ts';
 import { translateGcs } from './gcs-errors.ts';
 import { sendToSession } from './gcs-upload.ts';
 
-/** Bytes of one part, a multiple of 256 KiB. The next part is collected while one is sent, so an upload takes the memory of two. */
+/**
+ * Bytes of one part, a multiple of 256 KiB. The next part is collected while one is sent, so an upload takes the memory
+ * of two.
+ */
 const partSize = 8 * 1024 * 1024;
 const listedFields = 'kind,nextPageToken,items(name,size,etag,updated)';
 const kind = 'Google Cloud Storage';
@@ -47,8 +50,8 @@ function isWithoutLock(error: unknown): boolean {
 }
 
 /**
- * A store in a bucket of Google Cloud Storage, through its JSON API. An upload is a session, and its object exists once the last part has
- * arrived. The server deletes an abandoned session after a week.
+ * A store in a bucket of Google Cloud Storage, through its JSON API. An upload is a session, and its object exists once
+ * the last part has arrived. The server deletes an abandoned session after a week.
  */
 export class GcsStore extends RemoteStore {
   readonly #exchange: Exchange;

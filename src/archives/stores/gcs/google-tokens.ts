@@ -1,6 +1,6 @@
 /**
- * Tokens from Google's library for logins. Import this file lazily. The library gets single fields, never a whole file, which
- * could make it run a program or read other files.
+ * Tokens from Google's library for logins. Import this file lazily. The library gets single fields, never a whole file,
+ * which could make it run a program or read other files.
  */
 import { IdentityPoolClient, type IdentityPoolClientOptions, JWT } from 'google-auth-library';
 import type { Send } from '../library-call.ts';

@@ -1,4 +1,7 @@
-/** Passes the listings and stored bytes of one cluster through a pipe. It has no request that writes, and no key that decrypts. */
+/**
+ * Passes the listings and stored bytes of one cluster through a pipe. It has no request that writes, and no key that
+ * decrypts.
+ */
 import { once } from 'node:events';
 import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';

@@ -1,14 +1,14 @@
 /**
- * The error codes of S3 and of servers that speak its protocol, as far as a store can get them. First those of S3's own list, then those of
- * other servers. Data alone.
+ * The error codes of S3 and of servers that speak its protocol, as far as a store can get them. First those of S3's own
+ * list, then those of other servers. Data alone.
  */
 import type { StoreErrorCode } from '../store.ts';
 
 export interface Meaning {
   readonly code: StoreErrorCode;
   /**
-   * What the user should do. `{server}`, `{bucket}`, `{region}`, `{right}` and `{lock}` stand for those of the request. Other names in
-   * braces are in `cure-words.ts`.
+   * What the user should do. `{server}`, `{bucket}`, `{region}`, `{right}` and `{lock}` stand for those of the request.
+   * Other names in braces are in `cure-words.ts`.
    */
   readonly advice: string;
   /** Waiting does not help. */

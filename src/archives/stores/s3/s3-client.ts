@@ -16,7 +16,10 @@ export type Sdk = typeof import('./s3-sdk.ts');
 
 export interface S3ClientOptions {
   readonly credentials?: S3Credentials;
-  /** Reads the certificates that `spec.ca` names. Undefined if they do not exist. Without this option, only public CAs are trusted. */
+  /**
+   * Reads the certificates that `spec.ca` names. Undefined if they do not exist. Without this option, only public CAs
+   * are trusted.
+   */
   readonly authorities?: () => Promise<Uint8Array | undefined>;
   readonly patience: SilenceLimits;
 }
@@ -62,8 +65,8 @@ export async function openClient(
 }
 
 /**
- * Sets agents only if they are needed. Without them, the SDK waits for the server's consent before it sends a large part, and so learns why
- * the server refuses it.
+ * Sets agents only if they are needed. Without them, the SDK waits for the server's consent before it sends a large
+ * part, and so learns why the server refuses it.
  */
 function agentsFor(proxyEnv: ProxyEnv | undefined, authorities: readonly string[] | undefined) {
   if (proxyEnv === undefined && authorities === undefined) return {};
@@ -73,8 +76,8 @@ function agentsFor(proxyEnv: ProxyEnv | undefined, authorities: readonly string[
 }
 
 /**
- * A bucket with object lock accepts nothing without a checksum. MD5 is the one that every server has always known. It makes an upload a
- * fifth slower, so it is sent only after a lock was requested, or an upload refused.
+ * A bucket with object lock accepts nothing without a checksum. MD5 is the one that every server has always known. It
+ * makes an upload a fifth slower, so it is sent only after a lock was requested, or an upload refused.
  */
 function addDigests(client: S3Client): void {
   let isWanted = false;

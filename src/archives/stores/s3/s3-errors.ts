@@ -71,8 +71,8 @@ export function isLocked(cause: unknown, attempt: Attempt<S3Spec>): boolean {
 }
 
 /**
- * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost. And an answer to HEAD
- * has no body, so an expired token is a bare 400 at AWS, and a bare 401 at R2.
+ * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost.
+ * And an answer to HEAD has no body, so an expired token is a bare 400 at AWS, and a bare 401 at R2.
  */
 export function mayHideRefusal(cause: unknown, attempt: Attempt<S3Spec>): boolean {
   if (attempt.verb === 'write') return isBroken(cause, attempt);

@@ -39,9 +39,9 @@ interface Answer {
 }
 
 /**
- * Checks each try of every request between the SDK and the network. It ends a try in which no bytes move. It reads no more of an answer
- * than S3 would send, because the SDK takes any answer into memory and parses it for seconds a megabyte. It refuses answers that S3 would
- * never give. `server` is the server's name for messages.
+ * Checks each try of every request between the SDK and the network. It ends a try in which no bytes move. It reads no
+ * more of an answer than S3 would send, because the SDK takes any answer into memory and parses it for seconds a
+ * megabyte. It refuses answers that S3 would never give. `server` is the server's name for messages.
  */
 export function guardExchanges(client: S3Client, server: string, { idleMs, completionMs }: SilenceLimits): void {
   client.middlewareStack.add(
@@ -60,8 +60,8 @@ export function guardExchanges(client: S3Client, server: string, { idleMs, compl
             : // Who tidies up after a server that fell silent need not wait for it as long once more.
               idleMs * (tidying.has(commandName) ? 1 : 2 ** (attempt - 1));
         const reads = commandName === 'GetObjectCommand';
-        // The handler takes its settings when it is called, below. The reader of an archive may pause, so only the wait for the first byte
-        // is limited here. `readArchive` watches the rest.
+        // The handler takes its settings when it is called, below. The reader of an archive may pause, so only the wait
+        // for the first byte is limited here. `readArchive` watches the rest.
         const handler = client.config.requestHandler as unknown as Handler;
         handler.updateHttpClientConfig('socketTimeout', reads ? 0 : silenceMs);
         handler.updateHttpClientConfig('requestTimeout', reads ? silenceMs : 0);

@@ -1,6 +1,6 @@
 /**
- * Finds the pod's identity for S3 if its store names no Secret. The SDK does the work. If that fails, the messages here say why, and what
- * to do.
+ * Finds the pod's identity for S3 if its store names no Secret. The SDK does the work. If that fails, the messages here
+ * say why, and what to do.
  */
 
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
@@ -48,7 +48,8 @@ function sourceIn(env: Environment): Source | undefined {
 }
 
 /**
- * Follows the SDK's order: variables, files, the token of a ServiceAccount, then the services that give credentials to pods and machines.
+ * Follows the SDK's order: variables, files, the token of a ServiceAccount, then the services that give credentials to
+ * pods and machines.
  */
 export function podIdentity(): Provider {
   // No tries here: `attempt` in remote-store.ts tries again, and for longer.

@@ -18,8 +18,8 @@ interface Options {
 }
 
 /**
- * Headers of an upload that protect the object from deletion and replacement until then. Under the other mode, GOVERNANCE, clients with the
- * right to bypass the lock could still do both.
+ * Headers of an upload that protect the object from deletion and replacement until then. Under the other mode,
+ * GOVERNANCE, clients with the right to bypass the lock could still do both.
  */
 export function lockFor(until: Date | undefined) {
   return until === undefined ? {} : ({ ObjectLockMode: 'COMPLIANCE', ObjectLockRetainUntilDate: until } as const);
@@ -29,7 +29,10 @@ export function lockFor(until: Date | undefined) {
 const withoutLock =
   /missing object ?lock ?config|object ?lock ?configuration ?(does not exist|not ?found)|object lock is not enabled/i;
 
-/** Whether an upload was refused because its bucket locks nothing. If the refusal does not tell, the bucket's settings are read. */
+/**
+ * Whether an upload was refused because its bucket locks nothing. If the refusal does not tell, the bucket's settings
+ * are read.
+ */
 export async function isWithoutLock(
   { sdk, client }: Connection,
   { Bucket }: Pick<LockedObject, 'Bucket'>,
@@ -92,7 +95,10 @@ async function lacksRetention({ sdk, client }: Connection, object: LockedObject,
   }
 }
 
-/** Until when the bucket locks an archive, in words that follow "protects the archive". Empty if the credentials may not know it. */
+/**
+ * Until when the bucket locks an archive, in words that follow "protects the archive". Empty if the credentials may not
+ * know it.
+ */
 export async function endOfLock({ sdk, client }: Connection, object: LockedObject, options: Options): Promise<string> {
   const head = await client.send(new sdk.HeadObjectCommand(object), options).catch(() => undefined);
   if (head?.ObjectLockLegalHoldStatus === 'ON') return ', a legal hold';

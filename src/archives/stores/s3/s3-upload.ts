@@ -1,7 +1,7 @@
 /**
- * Uploads to a bucket of S3. What fits into one part is sent in one request. Everything else is sent in parts, which the server joins at
- * the end. Parts of an unfinished upload cost money and are not listed with the archives. So writing or deleting an archive also ends
- * unfinished uploads under its key.
+ * Uploads to a bucket of S3. What fits into one part is sent in one request. Everything else is sent in parts, which
+ * the server joins at the end. Parts of an unfinished upload cost money and are not listed with the archives. So
+ * writing or deleting an archive also ends unfinished uploads under its key.
  */
 import type { PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
 import { StoreError } from '../store.ts';
@@ -33,7 +33,10 @@ interface Settings {
   readonly id: string;
   /** There must be no object under the key. */
   readonly isNew?: boolean | undefined;
-  /** The requests whose condition this server has refused. The store keeps them, so that later objects are sent only once. */
+  /**
+   * The requests whose condition this server has refused. The store keeps them, so that later objects are sent only
+   * once.
+   */
   readonly unconditional: Set<Creation>;
   /** Headers of the object, for each request that begins one. */
   readonly headers: Omit<PutObjectCommandInput, 'Bucket' | 'Key' | 'Body' | 'Metadata'>;
@@ -44,7 +47,10 @@ interface Settings {
   readonly server: string;
 }
 
-/** Marks an object with the id of its upload. It identifies the object if the answer to the last request was lost, or does not tell. */
+/**
+ * Marks an object with the id of its upload. It identifies the object if the answer to the last request was lost, or
+ * does not tell.
+ */
 export const mark = 'raftsman-upload';
 
 /** The object under the key, if the upload with this id wrote it. */
@@ -102,8 +108,8 @@ export async function uploadParts(
 }
 
 /**
- * The server accepts an upload and refuses its parts. The likely reason is a policy that demands encryption: requests for parts have no
- * header for that.
+ * The server accepts an upload and refuses its parts. The likely reason is a policy that demands encryption: requests
+ * for parts have no header for that.
  */
 function explainPartFailure(error: unknown, server: string): unknown {
   if (!(error instanceof StoreError) || !error.lacksRight) return error;
@@ -123,8 +129,8 @@ export async function beginAndEnd(ask: Ask, object: S3Object): Promise<void> {
 }
 
 /**
- * Sends the request that creates an object, on the condition that there is none. If the server does not know this condition, sends it
- * without.
+ * Sends the request that creates an object, on the condition that there is none. If the server does not know this
+ * condition, sends it without.
  */
 async function createIfAbsent<T>(
   creation: Creation,
@@ -168,7 +174,8 @@ async function complete(
     );
     return ETag;
   } catch (error) {
-    // The answer to the first try may have been lost. A second try then finds no such upload any more, though the object exists.
+    // The answer to the first try may have been lost. A second try then finds no such upload any more, though the
+    // object exists.
     const found = await findUploaded(ask, object, id, signal);
     if (found) return found.ETag;
     throw error;
@@ -176,8 +183,8 @@ async function complete(
 }
 
 /**
- * Ends unfinished uploads of earlier tries, whose id was lost with an answer or a process. No other program writes under the key of an
- * archive. Without the right to list uploads, they stay until a rule of the bucket removes them.
+ * Ends unfinished uploads of earlier tries, whose id was lost with an answer or a process. No other program writes
+ * under the key of an archive. Without the right to list uploads, they stay until a rule of the bucket removes them.
  */
 export async function endUploads(ask: Ask, object: S3Object): Promise<void> {
   const request = { Bucket: object.Bucket, Prefix: listable(object.Bucket, object.Key) };

@@ -42,8 +42,8 @@ export interface S3Options {
 }
 
 /**
- * A store in a bucket of S3 or of a server that speaks its protocol. The client is made at the first call. Each part's SHA-256
- * is in its signature, so that the server refuses a part that was changed on its way.
+ * A store in a bucket of S3 or of a server that speaks its protocol. The client is made at the first call. Each part's
+ * SHA-256 is in its signature, so that the server refuses a part that was changed on its way.
  */
 export class S3Store extends RemoteStore {
   keepsVersions = false;
@@ -238,7 +238,8 @@ export class S3Store extends RemoteStore {
         throw translateS3(error, attempt, await endOfLock({ sdk, client }, object, options));
       }
     });
-    // A list costs as much as a write. An object of changes is only deleted once it is whole, and then has no parts left.
+    // A list costs as much as a write. An object of changes is only deleted once it is whole, and then has no parts
+    // left.
     if (isKeyOfChanges(operation.key)) return;
     await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
   }
@@ -261,7 +262,9 @@ export class S3Store extends RemoteStore {
     return client.send(new sdk.ListObjectsV2Command(requestOptions), { abortSignal });
   }
 
-  /** Sends a part for an upload that does not exist. S3 first checks the right to write, and then looks for the upload. */
+  /**
+   * Sends a part for an upload that does not exist. S3 first checks the right to write, and then looks for the upload.
+   */
   protected async beginNothing(operation: StoreOperation): Promise<void> {
     const object = this.#object(operation);
     const part = { ...object, UploadId: 'none', PartNumber: 1, Body: Buffer.alloc(0) };

@@ -17,7 +17,10 @@ import {
 import { notLockableError, type StoreOperation, stoppedError } from '../store-operation.ts';
 import { translateVolume } from './volume-errors.ts';
 
-/** Prefix of files that are being written. No key has a name that begins with a dot, so they are never taken for objects. */
+/**
+ * Prefix of files that are being written. No key has a name that begins with a dot, so they are never taken for
+ * objects.
+ */
 const partialPrefix = '.partial-';
 /** A put that was killed leaves its file. No Job goes on for so long after its last write. Milliseconds. */
 const partialLifetimeMs = 60 * 60 * 1000;
@@ -279,7 +282,10 @@ function throwIfAborted(signal: AbortSignal | undefined, key: string): void {
   if (signal?.aborted === true) throw stoppedError(key, signal.reason);
 }
 
-/** Gives the file its name, unless another file has it. On a volume without links, it only checks for another file before it renames. */
+/**
+ * Gives the file its name, unless another file has it. On a volume without links, it only checks for another file
+ * before it renames.
+ */
 async function nameNew(aside: string, target: string): Promise<void> {
   try {
     await link(aside, target);
@@ -297,7 +303,7 @@ async function nameNew(aside: string, target: string): Promise<void> {
 /** Deletes the files of puts that were killed. */
 async function sweep(folder: string): Promise<void> {
   const names = await readdir(folder).catch(() => []);
-  for (const name of names.filter((one) => one.startsWith(partialPrefix))) {
+  for (const name of names.filter((entry) => entry.startsWith(partialPrefix))) {
     const path = join(folder, name);
     const found = await stat(path).catch(() => undefined);
     if (found !== undefined && Date.now() - found.mtimeMs > partialLifetimeMs) await rm(path, { force: true });

@@ -34,7 +34,9 @@ function listRecords(result: Exclude<Result, { kind: 'txn' }>): readonly KeyReco
   return result.kind === 'range' ? result.records : result.previous;
 }
 
-/** Whether the answer can be made at once: it is small, and takes at most one short read from a disk that is not slow. */
+/**
+ * Whether the answer can be made at once: it is small, and takes at most one short read from a disk that is not slow.
+ */
 export function isQuick(result: Result, spent = { records: 0, bytes: 0, reads: 0 }): boolean {
   if (result.kind === 'txn') return result.results.every((inner) => isQuick(inner, spent));
   for (const record of listRecords(result)) {

@@ -7,7 +7,10 @@ import type { KvOperation } from '../../mvcc/types.ts';
 import { reading } from '../../state/kv-errors.ts';
 import { expectWaiting } from './answer-memory.ts';
 
-/** etcd never says "compacted" to a read of the newest revision, so clients do not expect that. Such a read begins again this often. */
+/**
+ * etcd never says "compacted" to a read of the newest revision, so clients do not expect that. Such a read begins again
+ * this often.
+ */
 const MAX_RESTARTS = 2;
 
 export interface LocalRead<T> {
@@ -15,7 +18,10 @@ export interface LocalRead<T> {
   readonly caller: Caller;
   /** Steps that read at the revision which is the newest now. */
   begin(): ReadSteps<T>;
-  /** Throws if the caller may not read. It is called again after each wait, so that a long read ends with the caller's rights. */
+  /**
+   * Throws if the caller may not read. It is called again after each wait, so that a long read ends with the caller's
+   * rights.
+   */
   expectRights(): void;
 }
 

@@ -1,4 +1,7 @@
-/** Sends a range in pieces, which clients of etcd 3.7 can ask for. Neither member nor client has to hold the whole range in memory. */
+/**
+ * Sends a range in pieces, which clients of etcd 3.7 can ask for. Neither member nor client has to hold the whole range
+ * in memory.
+ */
 import { turn } from '../../../base/turn.ts';
 import { asBuffer } from '../../../etcd/as-buffer.ts';
 import { EtcdError } from '../../../etcd/errors.ts';
@@ -98,7 +101,9 @@ function cutIntoPieces(bytes: Buffer): Buffer[][] {
   return [...pieces, [bytes.subarray(from)]];
 }
 
-/** Reads all pieces at the revision of the first one, which alone counts the range. Header and count come with the last. */
+/**
+ * Reads all pieces at the revision of the first one, which alone counts the range. Header and count come with the last.
+ */
 export function rangeStreamRoute(parts: RangeStreamParts): Route {
   const { access, memory, header, range } = parts;
   return serverStreaming(method, async (request, send, { caller }) => {

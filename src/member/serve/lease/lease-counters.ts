@@ -6,7 +6,9 @@ export class LeaseCounters {
   /** Counted by the member that leads. */
   renewed = 0;
   expired = 0;
-  /** How many of the granted leases live for at most 1, 2, 4 … seconds. The last number is of those that live longer. */
+  /**
+   * How many of the granted leases live for at most 1, 2, 4 … seconds. The last number is of those that live longer.
+   */
   readonly ttls: number[] = Array.from({ length: 25 }, () => 0);
   ttlSum = 0;
 

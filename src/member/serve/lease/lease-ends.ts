@@ -1,6 +1,6 @@
 /**
- * When each lease ends, by one clock. Leases are kept alive far more often than they end. So a later end only replaces a number, and the
- * lease is moved in the queue only when its earlier end comes.
+ * When each lease ends, by one clock. Leases are kept alive far more often than they end. So a later end only replaces
+ * a number, and the lease is moved in the queue only when its earlier end comes.
  */
 import sortedBtree from 'sorted-btree';
 import type { LeaseId } from '../../mvcc/types.ts';

@@ -1,6 +1,6 @@
 /**
- * Questions about leases between two members. They have a connection of their own, so that they do not wait behind entries. One frame holds
- * many questions, and each is answered as soon as it can be.
+ * Questions about leases between two members. They have a connection of their own, so that they do not wait behind
+ * entries. One frame holds many questions, and each is answered as soon as it can be.
  *
  *     {"first": 7, "renew": ["81", "82"], "left": ["83"]}      they have the numbers 7, 8 and 9
  *     {"answers": [[7, 60], [9, -1], [8, null]]}               null: the member that was asked does not lead
@@ -110,4 +110,4 @@ export function answerOn(channel: Channel, take: (questions: readonly LeaseQuest
 }
 
 const areIds = (value: unknown): value is LeaseId[] =>
-  Array.isArray(value) && value.every((one) => typeof one === 'string' && /^-?\d{1,19}$/.test(one));
+  Array.isArray(value) && value.every((item) => typeof item === 'string' && /^-?\d{1,19}$/.test(item));

@@ -48,7 +48,10 @@ export interface LeaseServiceOptions {
   readonly heartbeatMs: number;
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
-  /** Write the remaining time of long leases to the log now and then, so that a new leader does not give them their whole time again. */
+  /**
+   * Write the remaining time of long leases to the log now and then, so that a new leader does not give them their
+   * whole time again.
+   */
   readonly checkpoints: boolean;
   /** Default: the machine's clock. */
   readonly clock?: Clock | undefined;

@@ -1,9 +1,11 @@
 /**
- * The leader's clock. The leader alone knows how long a lease still lives. It keeps leases alive, and ends them through the log.
+ * The leader's clock. The leader alone knows how long a lease still lives. It keeps leases alive, and ends them through
+ * the log.
  *
- * No lease ends early. A leader begins only when it has applied an entry of its own term, so that it knows all leases. It gives each its
- * whole time again (or what its last checkpoint left), and an election timeout more: that is as much as the leader before it can have
- * promised without a quorum. What a deposed leader still decides does not count (`leaseExpire` in kv.ts).
+ * No lease ends early. A leader begins only when it has applied an entry of its own term, so that it knows all leases.
+ * It gives each its whole time again (or what its last checkpoint left), and an election timeout more: that is as much
+ * as the leader before it can have promised without a quorum. What a deposed leader still decides does not count
+ * (`leaseExpire` in kv.ts).
  *
  * While the alarm `CORRUPT` is active, no lease ends. Afterwards each has its whole time again.
  */
@@ -157,9 +159,9 @@ export class Lessor {
   }
 
   /**
-   * The next leader is elected only after a quorum last confirmed this one, and gives leases an election timeout more. So this leader can
-   * keep what it promises within an election timeout of that confirmation. Only a lease that is unknown here may have been granted under
-   * another leader already.
+   * The next leader is elected only after a quorum last confirmed this one, and gives leases an election timeout more.
+   * So this leader can keep what it promises within an election timeout of that confirmation. Only a lease that is
+   * unknown here may have been granted under another leader already.
    */
   #isSureOf(questions: readonly LeaseQuestion[]): boolean {
     const { keyValues, driver } = this.#options;

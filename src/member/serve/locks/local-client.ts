@@ -1,4 +1,7 @@
-/** Calls the services of this very member, as a client would do over the network, with the rights of the client that caused the call. */
+/**
+ * Calls the services of this very member, as a client would do over the network, with the rights of the client that
+ * caused the call.
+ */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../../etcd/gen/rpc.ts';
 import { methods } from '../../../etcd/methods.ts';

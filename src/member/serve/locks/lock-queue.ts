@@ -1,6 +1,6 @@
 /**
- * Locks and elections are the same queue, as etcd's clients form it. Each client puts a key of its own below one name, and attaches it to
- * its lease. The client with the oldest key has the lock.
+ * Locks and elections are the same queue, as etcd's clients form it. Each client puts a key of its own below one name,
+ * and attaches it to its lease. The client with the oldest key has the lock.
  */
 import { EtcdError } from '../../../etcd/errors.ts';
 import { Event_EventType, type KeyValue } from '../../../etcd/gen/kv.ts';
@@ -40,8 +40,8 @@ export function goneSignal(caller: Caller): AbortSignal {
 }
 
 /**
- * Gives errors the status UNKNOWN, as in etcd: there, the service is a client of its own server, and loses the status on the way. A learner
- * refuses before that.
+ * Gives errors the status UNKNOWN, as in etcd: there, the service is a client of its own server, and loses the status
+ * on the way. A learner refuses before that.
  */
 export async function asUnknown<T>(answer: Promise<T>): Promise<T> {
   try {
@@ -121,7 +121,9 @@ export class Queue {
     return this.#client.call(methods.deleteRange, withDefaults(DeleteRangeRequest, { key }), this.#caller);
   }
 
-  /** Waits until there is no older key. Watches only the newest of them, so that each deleted key wakes only one caller. */
+  /**
+   * Waits until there is no older key. Watches only the newest of them, so that each deleted key wakes only one caller.
+   */
   async wait(since: number, gone: AbortSignal): Promise<void> {
     const older = {
       ...this.firstOf,

@@ -23,7 +23,10 @@ export interface AuthServiceParts {
   readonly driver: MemberDriver;
   readonly access: Access;
   readonly passwords: Passwords;
-  /** Issues a token to a user who gave the right password, as of this revision of the users; rejects with `ETCD_AUTH_OLD_REVISION`. */
+  /**
+   * Issues a token to a user who gave the right password, as of this revision of the users; rejects with
+   * `ETCD_AUTH_OLD_REVISION`.
+   */
   readonly issue: (user: string, revision: number) => Promise<string>;
 }
 

@@ -1,4 +1,6 @@
-/** A thread of its own for bcrypt, which takes a processor for a tenth of a second each time. `passwords.ts` starts it. */
+/**
+ * A thread of its own for bcrypt, which takes a processor for a tenth of a second each time. `passwords.ts` starts it.
+ */
 import { setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
@@ -12,8 +14,8 @@ export interface Done {
   readonly result: string | boolean;
 }
 
-// On Linux, this is the priority of this thread alone: members first of all write, and send heartbeats. It is only a little lower.
-// Otherwise users could not sign in on a busy machine before their clients give up.
+// On Linux, this is the priority of this thread alone: members first of all write, and send heartbeats. It is only a
+// little lower. Otherwise users could not sign in on a busy machine before their clients give up.
 setPriority(0, 3);
 
 parentPort!.on('message', (task: Task) => {

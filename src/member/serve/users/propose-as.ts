@@ -1,13 +1,16 @@
 /**
- * Lets a write survive a change of other users. All members refuse an entry whose user was identified before the last change of users, so
- * the member that received the write identifies its caller again, and makes a new entry.
+ * Lets a write survive a change of other users. All members refuse an entry whose user was identified before the last
+ * change of users, so the member that received the write identifies its caller again, and makes a new entry.
  */
 import { EtcdError } from '../../../etcd/errors.ts';
 import type { Caller } from '../../../etcd/routes.ts';
 import type { UserIdentity } from '../../state/users/user-identity.ts';
 import type { Access } from '../user-access.ts';
 
-/** Only a further change of users causes a further proposal. A new RaftClient makes four changes, and several may come in a row. */
+/**
+ * Only a further change of users causes a further proposal. A new RaftClient makes four changes, and several may come
+ * in a row.
+ */
 const MAX_PROPOSALS = 50;
 
 /** Proposes again only after that refusal: after any other error, such as a timeout, the entry may still be applied. */

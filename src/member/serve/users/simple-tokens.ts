@@ -1,9 +1,9 @@
 /**
- * Tokens of users who signed in with a password. A token lives as long as it is used on any member. Members learn of tokens and of their
- * use from the log, and keep them in their own snapshots.
+ * Tokens of users who signed in with a password. A token lives as long as it is used on any member. Members learn of
+ * tokens and of their use from the log, and keep them in their own snapshots.
  *
- * A running member counts time by its steady clock. It needs the time of day only for what it learns late: from a snapshot, or while it
- * catches up after its start.
+ * A running member counts time by its steady clock. It needs the time of day only for what it learns late: from a
+ * snapshot, or while it catches up after its start.
  */
 import { hash } from 'node:crypto';
 import type { SignInWatcher } from '../../state/kv.ts';
@@ -28,7 +28,10 @@ export interface SimpleTokensOptions {
   readonly onUnshared: () => void;
 }
 
-/** A token in constant use is shared this often in its lifetime. So it may end a tenth earlier on members that did not see its last use. */
+/**
+ * A token in constant use is shared this often in its lifetime. So it may end a tenth earlier on members that did not
+ * see its last use.
+ */
 const SHARES_PER_TTL = 10;
 const MAX_USES_PER_ENTRY = 1000;
 
@@ -96,7 +99,10 @@ export class SimpleTokens implements SignInWatcher {
     return held.user;
   }
 
-  /** Uses to tell the other members of, with tokens that are valid now. If their entry is lost, the next use is returned again. */
+  /**
+   * Uses to tell the other members of, with tokens that are valid now. If their entry is lost, the next use is returned
+   * again.
+   */
   takeUses(): TokenUse[] {
     const uses: TokenUse[] = [];
     for (const digest of this.#unshared) {
@@ -128,7 +134,10 @@ export class SimpleTokens implements SignInWatcher {
 /** A token has 128 random bits, so it cannot be found from its digest. */
 const digestOf = (token: string): string => hash('sha256', token, 'base64url');
 
-/** The index of the entry that made the token: a member that has not applied it cannot know the token yet. Undefined for any other text. */
+/**
+ * The index of the entry that made the token: a member that has not applied it cannot know the token yet. Undefined for
+ * any other text.
+ */
 export function madeAt(token: string): number | undefined {
   const [, index] = /^[^.]+\.(\d{1,15})$/.exec(token) ?? [];
   return index === undefined ? undefined : Number(index);

@@ -28,7 +28,9 @@ export interface AuthOptions {
 
 /** Issues tokens of one kind, and tells whose they are. */
 interface Issuer extends Tokens {
-  /** For a user who gave the right password, as of this revision of the users; rejects with `ETCD_AUTH_OLD_REVISION`. */
+  /**
+   * For a user who gave the right password, as of this revision of the users; rejects with `ETCD_AUTH_OLD_REVISION`.
+   */
   issue(user: string, revision: number): Promise<string>;
   /** Whether the token was issued after a change that this member has not applied yet. */
   isAhead(token: string): boolean;

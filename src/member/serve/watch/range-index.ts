@@ -1,6 +1,7 @@
 /**
- * Finds items by the range of keys that they are for. Single keys are in a map. All other ranges are in a tree, in the order in which they
- * begin. Each of its nodes knows how far the ranges below it reach. (It is a treap: random priorities keep it shallow.)
+ * Finds items by the range of keys that they are for. Single keys are in a map. All other ranges are in a tree, in the
+ * order in which they begin. Each of its nodes knows how far the ranges below it reach. (It is a treap: random
+ * priorities keep it shallow.)
  */
 import type { Key, KeyRange } from '../../mvcc/types.ts';
 

@@ -1,4 +1,6 @@
-/** Encodes changes as the protocol's events, straight from the history, and once for all watchers that want the same. */
+/**
+ * Encodes changes as the protocol's events, straight from the history, and once for all watchers that want the same.
+ */
 
 import { eventTag } from '../../../etcd/watch-response.ts';
 import { recordBefore } from '../../mvcc/events.ts';
@@ -45,9 +47,9 @@ export function encodeEvents(changes: readonly Change[], wanted: WantedEvents, c
   let total = 0;
   for (const change of changes) {
     if (!(change.version === 0 ? wanted.deletes : wanted.puts)) continue;
-    const one = plan(change, wanted, compactRevision);
-    planned.push(one);
-    total += sized(one.eventSize);
+    const other = plan(change, wanted, compactRevision);
+    planned.push(other);
+    total += sized(other.eventSize);
   }
   const bytes = new Uint8Array(total);
   const values = new ValueCopier(bytes);
@@ -85,8 +87,8 @@ export class RangeNews {
 }
 
 /**
- * Splits events that are larger than a message may be, for clients that can put them together again. Each part is smaller than `limit`, or a
- * single event.
+ * Splits events that are larger than a message may be, for clients that can put them together again. Each part is
+ * smaller than `limit`, or a single event.
  */
 export function fragmentsOf(events: Events, limit: number): Events[] {
   const { bytes, count } = events;

@@ -1,9 +1,9 @@
 /**
  * Tells watchers what has changed, in slices of time between other work.
  *
- * Watchers that are up to date are found by the key that changed, and are told of new changes as they are applied. For all others, the
- * history is read from where they are, together with others that are near. Nothing is kept for a watcher but the revision from which to go
- * on.
+ * Watchers that are up to date are found by the key that changed, and are told of new changes as they are applied. For
+ * all others, the history is read from where they are, together with others that are near. Nothing is kept for a
+ * watcher but the revision from which to go on.
  */
 import type { Change } from '../../mvcc/history.ts';
 import type { MvccStore } from '../../mvcc/store.ts';
@@ -92,7 +92,8 @@ export class WatchHub {
     const store = this.#look();
     const { revision } = store;
     if (store === this.#store && revision === this.#revision) return;
-    // New changes are taken at once if none is missing before them. They may have been compacted in the same turn, but are still there now.
+    // New changes are taken at once if none is missing before them. They may have been compacted in the same turn, but
+    // are still there now.
     const isHeard = store === this.#store && this.#heard === this.#revision && this.#newsCount < this.#limits.maxNews;
     this.#store = store;
     this.#revision = revision;
@@ -276,7 +277,7 @@ export class WatchHub {
         const near = this.#takeNear(from, through);
         const found = this.#byRange(changes, near);
         for (const watchers of near.sets())
-          if (!found.has(watchers)) for (const one of watchers) this.#pass(one, through);
+          if (!found.has(watchers)) for (const watcher of watchers) this.#pass(watcher, through);
         let count = 0;
         for (const [watchers, news] of found) {
           for (const watcher of watchers) {

@@ -12,7 +12,10 @@ import { type Reader, Watcher } from './watcher.ts';
 
 /** The id in an answer that concerns no watch, or the whole stream. */
 const noWatch = '-1';
-/** How much may be on its way to a client before it is sent no more. When half of it has left, the history is read for its watches. */
+/**
+ * How much may be on its way to a client before it is sent no more. When half of it has left, the history is read for
+ * its watches.
+ */
 const usualWindowBytes = 131_072;
 /** About what an answer takes beside its events. */
 const answerBytes = 64;

@@ -29,8 +29,8 @@ export class Watcher {
   user: string | undefined;
   state: WatcherState = 'over';
   /**
-   * The first revision of which it has not been told. Not kept up to date while it is `current`: it then has all that the hub has told
-   * since.
+   * The first revision of which it has not been told. Not kept up to date while it is `current`: it then has all that
+   * the hub has told since.
    */
   next: number;
 
@@ -57,6 +57,9 @@ export interface Reader {
   hold(watcher: Watcher): void;
   /** Changes of which the watcher has not been told yet are compacted, so it is over. */
   tellCompacted(watcher: Watcher, compactRevision: number): void;
-  /** Watchers that are `current` have been told everything up to `revision`. Returns true if the stream does not wait for more. */
+  /**
+   * Watchers that are `current` have been told everything up to `revision`. Returns true if the stream does not wait
+   * for more.
+   */
   onUpToDate(revision: number): boolean;
 }

@@ -16,7 +16,10 @@ export function encodeWithTokens(users: UsersView, signedIn: KeptTokens | undefi
   return new TextEncoder().encode(JSON.stringify({ ...users.state, signedIn }));
 }
 
-/** `section`: one that `Users.decode` has accepted. Tokens that cannot be read are left out, and their clients sign in again. */
+/**
+ * `section`: one that `Users.decode` has accepted. Tokens that cannot be read are left out, and their clients sign in
+ * again.
+ */
 export function tokensIn(section: Uint8Array | undefined, clusterId: string): KeptToken[] {
   if (section === undefined) return [];
   const { signedIn } = JSON.parse(new TextDecoder().decode(section)) as { signedIn?: Partial<KeptTokens> | null };

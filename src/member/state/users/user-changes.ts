@@ -29,7 +29,10 @@ export interface SignIn {
   readonly secret: string;
   /** When the entry was proposed, in milliseconds since 1970. A stored entry may lack it. */
   readonly at?: number;
-  /** If present, the entry makes no token. It says that these tokens were used, and were valid at this revision of the users. */
+  /**
+   * If present, the entry makes no token. It says that these tokens were used, and were valid at this revision of the
+   * users.
+   */
   readonly used?: { readonly revision: number; readonly tokens: readonly TokenUse[] };
 }
 

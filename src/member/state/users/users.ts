@@ -87,7 +87,9 @@ export class Users {
     this.#rights.clear();
   }
 
-  /** For restored data, before a member runs on them. Unlike a client's change, it also gives root its first password. */
+  /**
+   * For restored data, before a member runs on them. Unlike a client's change, it also gives root its first password.
+   */
   resetRootPassword(hash: string): void {
     if (this.has(root)) this.#users.set(root, { ...this.userOf(root), password: hash });
   }
@@ -168,15 +170,18 @@ export class Users {
 
   #take(name: string, role: string): void {
     const { password, roles } = this.userOf(name);
-    if (roles.includes(role)) this.#users.set(name, { password, roles: roles.filter((one) => one !== role) });
+    if (roles.includes(role)) this.#users.set(name, { password, roles: roles.filter((other) => other !== role) });
   }
 
-  /** Replaces the permission for the same range. etcd looks only at the first one for the key, and may leave the old one in force. */
+  /**
+   * Replaces the permission for the same range. etcd looks only at the first one for the key, and may leave the old one
+   * in force.
+   */
   #grant(role: string, permission: Permission): void {
     const { key, end } = permission;
     if (key === '' || (end !== '' && end !== '\0' && key >= end)) throw etcdError('ETCD_AUTH_MANAGEMENT');
     const permissions = this.permissionsOf(role);
-    const known = permissions.findIndex((one) => isFor(one, permission));
+    const known = permissions.findIndex((other) => isFor(other, permission));
     if (known >= 0) this.#roles.set(role, permissions.with(known, permission));
     else
       this.#roles.set(
@@ -186,16 +191,16 @@ export class Users {
   }
 
   /**
-   * This and the following methods throw an `EtcdError` if the user has no permission. While authentication is disabled, every client may
-   * do everything.
+   * This and the following methods throw an `EtcdError` if the user has no permission. While authentication is
+   * disabled, every client may do everything.
    */
   expectUser(identity: UserIdentity | undefined): void {
     if (this.#isEnabled && identity === undefined) throw etcdError('ETCD_USER_EMPTY');
   }
 
   /**
-   * For requests about members, maintenance and users. As in etcd, only the name counts, not the revision: so root can send several of them
-   * in a row.
+   * For requests about members, maintenance and users. As in etcd, only the name counts, not the revision: so root can
+   * send several of them in a row.
    */
   expectRoot(identity: UserIdentity | undefined): void {
     if (!this.#isEnabled) return;
@@ -239,7 +244,7 @@ export class Users {
         break;
       case 'txn':
         for (const { range } of operation.compare) this.expectRead(identity, range);
-        for (const one of [...operation.success, ...operation.failure]) this.expectOperation(identity, one, leases);
+        for (const other of [...operation.success, ...operation.failure]) this.expectOperation(identity, other, leases);
         break;
     }
   }
@@ -332,8 +337,8 @@ const isNames = (value: unknown): value is string[] =>
 
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-const isFor = (one: Permission, { key, end }: Pick<Permission, 'key' | 'end'>): boolean =>
-  one.key === key && one.end === end;
+const isFor = (permission: Permission, { key, end }: Pick<Permission, 'key' | 'end'>): boolean =>
+  permission.key === key && permission.end === end;
 
 const keysOn = (leases: LeasesView, lease: LeaseId): Iterable<Key> =>
   lease === noLease ? [] : (leases.get(lease)?.keys ?? []);

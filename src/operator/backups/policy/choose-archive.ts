@@ -1,4 +1,4 @@
-/** Chooses which archive of a policy is verified next: one at a time, the newest that is due. Pure. */
+/** Chooses which archive of a policy is verified next: one at a time, the newest that is due. */
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -60,7 +60,10 @@ function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
   }
 }
 
-/** A busy cluster gets hundreds of interim snapshots a day, so these are verified only at the times of a schedule. A replacement may be the only backup. */
+/**
+ * A busy cluster gets hundreds of interim snapshots a day, so these are verified only at the times of a schedule. A
+ * replacement may be the only backup.
+ */
 export function isProvable({ spec }: RaftSnapshotPolicy, snapshot: Live<RaftSnapshot>): boolean {
   const { annotations = {} } = snapshot.metadata;
   const isLeftOut =
@@ -71,22 +74,22 @@ export function isProvable({ spec }: RaftSnapshotPolicy, snapshot: Live<RaftSnap
 function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapshot>[]): Live<RaftSnapshot> | undefined {
   const { spec } = policy;
   const here = all
-    .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
-    .filter((one) => isProvable(policy, one))
+    .filter((snapshot) => snapshot.spec.clusterName === spec.clusterName && snapshot.spec.storeName === spec.storeName)
+    .filter((snapshot) => isProvable(policy, snapshot))
     .sort(newestFirst);
   const verdict = ({ status }: Live<RaftSnapshot>) => findCondition(status?.conditions, VERIFIED)?.status;
-  if (here.some((one) => verdict(one) === 'Unknown')) return undefined;
+  if (here.some((snapshot) => verdict(snapshot) === 'Unknown')) return undefined;
   // Another proof of an archive that is known to be bad would tell nothing new.
-  if (spec.verification?.schedule !== undefined) return here.find((one) => verdict(one) !== 'False');
-  const since = here.findIndex((one) => verdict(one) !== undefined);
+  if (spec.verification?.schedule !== undefined) return here.find((snapshot) => verdict(snapshot) !== 'False');
+  const since = here.findIndex((snapshot) => verdict(snapshot) !== undefined);
   if (since < 0 || since >= (spec.verification?.every ?? 1)) return here[0];
-  const [last, newest] = [here[since], here[0]].map((one) => new Date(one?.status?.completionTime ?? 0));
+  const [last, newest] = [here[since], here[0]].map((snapshot) => new Date(snapshot?.status?.completionTime ?? 0));
   return since > 0 && dueByNumber(policy, last!, newest!) ? here[0] : undefined;
 }
 
 /**
- * When the next proof is due by the number of archives since `last` (`every`), if that was before `until`. Retention may have
- * deleted some of these archives, so the scheduled times are counted.
+ * When the next proof is due by the number of archives since `last` (`every`), if that was before `until`. Retention
+ * may have deleted some of these archives, so the scheduled times are counted.
  */
 export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Date): Date | undefined {
   try {
@@ -97,15 +100,18 @@ export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Dat
   }
 }
 
-/** When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is deleted. */
+/**
+ * When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is
+ * deleted.
+ */
 function findLastVerified(
   { spec, status }: Live<RaftSnapshotPolicy>,
   all: readonly Live<RaftSnapshot>[],
   now: Date,
 ): string | undefined {
   return all
-    .filter((one) => one.spec.clusterName === spec.clusterName)
-    .flatMap((one) => one.status?.verification?.time ?? [])
+    .filter((snapshot) => snapshot.spec.clusterName === spec.clusterName)
+    .flatMap((snapshot) => snapshot.status?.verification?.time ?? [])
     .concat(status?.verification?.lastTime ?? [])
     .filter((time) => !isAhead(new Date(time), now))
     .sort()

@@ -84,7 +84,10 @@ function compactNearQuota(
   return [{ actions: creation, trouble: describeRefusal(refused.run) }];
 }
 
-/** The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time before. */
+/**
+ * The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time
+ * before.
+ */
 function rememberRevisions(
   { spec, status }: Live<RaftCompactionPolicy>,
   runs: readonly Live<RaftCompaction>[],

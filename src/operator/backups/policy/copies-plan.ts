@@ -1,4 +1,4 @@
-/** Plans the next copy for a policy, and the deletion of expired copies. Pure. */
+/** Plans the next copy for a policy, and the deletion of expired copies. */
 
 import { createHash } from 'node:crypto';
 import { type Explanation, findCondition, setCondition } from '../../../api/conditions.ts';
@@ -82,7 +82,7 @@ function planStore(
   const gone =
     retentionOf(entry, policy.spec.retention).dryRun || policy.metadata.unknownFields !== undefined
       ? []
-      : goesOf(judge([...kept.keys()], inForce, now)).map((one) => kept.get(one)!);
+      : goesOf(judge([...kept.keys()], inForce, now)).map((snapshot) => kept.get(snapshot)!);
   const actions: PolicyAction[] = gone
     .filter((copy) => !remembered.has(copy))
     .map(({ metadata: { name, uid } }) => ({ kind: 'delete', name, uid, why: 'expired' }));
@@ -140,7 +140,8 @@ function dueOf(
   held: ReadonlySet<string>,
   now: Date,
 ): readonly Snapshot[] {
-  // Absent copies keep their places here. Otherwise a store that freezes its objects would get the same old copies again and again.
+  // Absent copies keep their places here. Otherwise a store that freezes its objects would get the same old copies
+  // again and again.
   const there = own.filter(good).map((copy): Kept => {
     const { absence, ...kept } = keptCopy(copy, held);
     return absence ? { ...kept, outcome: 'succeeded' } : kept;
@@ -153,7 +154,8 @@ function dueOf(
     })
     .map((first) => ({ first, kept: { ...asCopied(first), isHeld: held.has(first.metadata.name) } }));
   const judged = judge<Kept>([...there, ...wanted.map(({ kept }) => kept)], rules, now);
-  // Whether a history counts as lost depends on the next snapshot, which may never get a copy. This copy would then expire at once.
+  // Whether a history counts as lost depends on the next snapshot, which may never get a copy. This copy would then
+  // expire at once.
   const staysAlone = (kept: Kept) => judge([...there, kept], rules, now).get(kept)!.length > 0;
   return wanted
     .filter(({ kept }) => judged.get(kept)?.some((reason) => reason !== 'earlier' || staysAlone(kept)))
@@ -211,7 +213,7 @@ function statusOf(
   now: Date,
 ): Step['status'] {
   const troubles = plans.flatMap(({ trouble }) => trouble ?? []);
-  const missing = plans.reduce((sum, one) => sum + one.missing, 0);
+  const missing = plans.reduce((sum, plan) => sum + plan.missing, 0);
   const before = findCondition(status?.conditions, COPIED);
   // While a failed copy is tried again, the condition keeps its failure.
   if (troubles.length === 0 && missing > 0 && before?.reason === 'CopiesFail') return undefined;

@@ -1,4 +1,4 @@
-/** How long after a scheduled time the run of a policy begins. Pure. */
+/** How long after a scheduled time the run of a policy begins. */
 import type { KubeObject } from '../../../kube/objects.ts';
 import { delayWithin } from '../../schedule/index.ts';
 

@@ -26,8 +26,8 @@ export function fleetPolicyController(deps: Dependencies): ControllerDefinition<
   const { own } = selections(deps.namespace);
 
   /**
-   * What was compared when a part was found to be as its policy wants it. The key is the part's labels object, which no other
-   * part shares: caches keep the same object as long as nothing changes.
+   * What was compared when a part was found to be as its policy wants it. The key is the part's labels object, which no
+   * other part shares: caches keep the same object as long as nothing changes.
    */
   const compared = new WeakMap<object, ReturnType<typeof sidesOf>>();
   const sidesOf = ({ spec, metadata }: Live<RaftSnapshotPolicy>, policy: Live<FleetPolicy>) =>

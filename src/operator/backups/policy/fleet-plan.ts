@@ -1,4 +1,4 @@
-/** Plans a policy that selects clusters: one policy for each of them, and a status that sums these up. Pure. */
+/** Plans a policy that selects clusters: one policy for each of them, and a status that sums these up. */
 import { createHash } from 'node:crypto';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition } from '../../../api/conditions.ts';
@@ -68,8 +68,8 @@ export function planDeletions(parts: readonly Live<RaftSnapshotPolicy>[]): reado
 }
 
 /**
- * The name of the policy that is made for one cluster. It contains a hash of both names, since each may have hyphens, and
- * names that are too long are cut.
+ * The name of the policy that is made for one cluster. It contains a hash of both names, since each may have hyphens,
+ * and names that are too long are cut.
  */
 export function partName(policy: string, cluster: string): string {
   const hash = createHash('sha256').update(`${policy}/${cluster}`).digest('hex').slice(0, HASH_LENGTH);
@@ -129,8 +129,8 @@ function fleetStatus(
       lastTime: sortTimes(({ lastFailedTime }) => lastFailedTime).at(-1),
     },
     trouble: troubleOfAll(troubled.filter(({ reason }) => reason === 'RunsFail')),
-    // The time of the cluster whose last snapshot is the oldest. Clusters that hibernate are left out, since no snapshot is
-    // expected of them.
+    // The time of the cluster whose last snapshot is the oldest. Clusters that hibernate are left out, since no
+    // snapshot is expected of them.
     more: {
       clusters,
       retention: undefined,

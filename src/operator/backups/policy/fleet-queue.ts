@@ -1,7 +1,7 @@
 /**
- * Limits how many snapshots of a fleet run at once (`spec.maxConcurrent`). A fleet is the clusters that one policy selects.
- * The cluster that has been due for longest goes first, and a snapshot that ends wakes the next. Waiting policies ask again;
- * one that stops asking loses its place.
+ * Limits how many snapshots of a fleet run at once (`spec.maxConcurrent`). A fleet is the clusters that one policy
+ * selects. The cluster that has been due for longest goes first, and a snapshot that ends wakes the next. Waiting
+ * policies ask again; one that stops asking loses its place.
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -12,8 +12,8 @@ import { delayMsOf } from './delay.ts';
 import { hasEnded } from './policy-failures.ts';
 
 /**
- * How soon the first in the queue asks again, and how late the last. They have to ask, since no event reports a snapshot that
- * does not start.
+ * How soon the first in the queue asks again, and how late the last. They have to ask, since no event reports a
+ * snapshot that does not start.
  */
 const FIRST_MS = 5_000;
 const LAST_MS = 60_000;
@@ -45,8 +45,8 @@ export class FleetQueues {
   readonly #queues = new Map<Key, Map<Key, Place>>();
 
   /**
-   * Milliseconds until `policy` has to ask again for `snapshot`; undefined: it begins now. `due`: since when it is due, in
-   * milliseconds since 1970.
+   * Milliseconds until `policy` has to ask again for `snapshot`; undefined: it begins now. `due`: since when it is due,
+   * in milliseconds since 1970.
    */
   ask(fleet: Key, policy: Key, snapshot: Key, due: number, state: QueueState): number | undefined {
     const all = this.#queues.get(fleet) ?? new Map<Key, Place>();
@@ -54,7 +54,8 @@ export class FleetQueues {
     for (const [key, { askedAt }] of all) if (state.now - askedAt > FORGET_MS) all.delete(key);
     all.delete(policy);
     let before = 0;
-    for (const [key, one] of all) if (isWaiting(key, one, state) && isBefore([key, one.due], [policy, due])) before++;
+    for (const [key, place] of all)
+      if (isWaiting(key, place, state) && isBefore([key, place.due], [policy, due])) before++;
     const begins = before < free(all, state);
     all.set(policy, { due, askedAt: state.now, ...(begins ? { begins: snapshot } : {}) });
     return begins ? undefined : Math.min(LAST_MS, FIRST_MS * (1 + Math.floor(before / state.max)));
@@ -63,7 +64,9 @@ export class FleetQueues {
   /** The policies that may begin now. */
   next(fleet: Key, state: QueueState): readonly Key[] {
     const all = this.#queues.get(fleet) ?? new Map<Key, Place>();
-    const waiting = [...all].flatMap(([key, one]) => (isWaiting(key, one, state) ? [[key, one.due] as const] : []));
+    const waiting = [...all].flatMap(([key, place]) =>
+      isWaiting(key, place, state) ? [[key, place.due] as const] : [],
+    );
     return waiting
       .sort((a, b) => (isBefore(a, b) ? -1 : 1))
       .slice(0, Math.max(0, free(all, state)))
@@ -113,7 +116,9 @@ function queueOf(
   };
 }
 
-/** How long a policy of a fleet has to wait before its snapshot can begin, in milliseconds; undefined: it begins now. */
+/**
+ * How long a policy of a fleet has to wait before its snapshot can begin, in milliseconds; undefined: it begins now.
+ */
 export function waitOf(
   known: Known,
   queues: FleetQueues,

@@ -1,5 +1,6 @@
 /**
- * A policy whose `clusterName` has changed leaves the snapshots of its former cluster alone. They get a label that names no policy. Pure.
+ * A policy whose `clusterName` has changed leaves the snapshots of its former cluster alone. They get a label that
+ * names no policy.
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';

@@ -1,4 +1,4 @@
-/** Records on snapshots and copies that they are held after a drop in the number of keys, and reports that drop. Pure. */
+/** Records on snapshots and copies that they are held after a drop in the number of keys, and reports that drop. */
 
 import { type Condition, findCondition, setCondition } from '../../../api/conditions.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
@@ -31,18 +31,21 @@ type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
 /** The names of the held snapshots and copies, also of those whose hold is only about to be recorded. */
 export function listHeld(observed: Observed, now: Date): ReadonlySet<string> {
   const drops = listKeyDrops(observed, now);
-  const held = listWithCopies(observed).filter((one) => drops.some((drop) => isBeforeDrop(one, drop)));
+  const held = listWithCopies(observed).filter((snapshot) => drops.some((drop) => isBeforeDrop(snapshot, drop)));
   return new Set(held.map(({ metadata }) => metadata.name));
 }
 
-/** `expired`: names of the snapshots that are deleted now. `copying`: the step before, whose conditions this one continues. */
+/**
+ * `expired`: names of the snapshots that are deleted now. `copying`: the step before, whose conditions this one
+ * continues.
+ */
 export function planHolds(observed: Observed, expired: ReadonlySet<string>, copying: Step, now: Date): Step {
   const drops = listKeyDrops(observed, now);
   const all = listWithCopies(observed).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const dropOf = (snapshot: RaftSnapshot) => drops.find((drop) => isBeforeDrop(snapshot, drop));
   const isExpired = ({ metadata: { name } }: RaftSnapshot) =>
     expired.has(name) ||
-    copying.actions?.some((one) => one.kind === 'delete' && one.why === 'expired' && one.name === name);
+    copying.actions?.some((action) => action.kind === 'delete' && action.why === 'expired' && action.name === name);
   const keyDrops = drops.length === 0 ? undefined : [...drops];
   const { returned, missingKeys } = findReturn(observed, drops, now);
   const ofDrops = { keyDrops, returnedKeyDrops: returned.length === 0 ? undefined : [...returned], missingKeys };
@@ -51,11 +54,11 @@ export function planHolds(observed: Observed, expired: ReadonlySet<string>, copy
   const known = listReportedDrops(observed.policy).map(({ time }) => time);
   const isNews = listReportedDrops(policy).some(({ time }) => !known.includes(time));
   return {
-    first: all.flatMap((one) => planPatch(one, dropOf(one))),
+    first: all.flatMap((snapshot) => planPatch(snapshot, dropOf(snapshot))),
     actions: [
       ...(message && isNews ? [warn(KEYS_DROPPED, message)] : []),
       ...announceChange(observed.policy, policy, conditions),
-      ...all.filter((one) => dropOf(one) && isExpired(one)).map(warnOfLimit),
+      ...all.filter((snapshot) => dropOf(snapshot) && isExpired(snapshot)).map(warnOfLimit),
     ],
     status: { conditions, ...ofDrops, keysComparedTime: findComparedTime(observed, now) },
     again: drops.map(endOfHold).find((end) => end > now),

@@ -1,4 +1,4 @@
-/** Converts specs and runs for retention (operator/schedule/retention.ts). Pure. */
+/** Converts specs and runs for retention (operator/schedule/retention.ts). */
 
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -15,7 +15,10 @@ import { BASE, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
 import { isAhead, type Kept, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 
-/** `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time zone is unknown. */
+/**
+ * `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time
+ * zone is unknown.
+ */
 export function rulesOf(spec: FilledRetention, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
   const { timeZone, failedHistoryLimit: failed, changes } = policy.spec;
   const { clusterId, lastGaps } = policy.status?.changes ?? {};
@@ -84,8 +87,8 @@ export function keptOf(snapshot: Live<RaftSnapshot>, restores = usesWithKey(snap
 }
 
 /**
- * No snapshot is complete before it is due and created. If its status says otherwise, the clock that wrote it was behind, and
- * today's archive would pass for an old one.
+ * No snapshot is complete before it is due and created. If its status says otherwise, the clock that wrote it was
+ * behind, and today's archive would pass for an old one.
  */
 function correctCompletion(complete: Date, due: Date | undefined, created: Date): Date {
   if (due === undefined) return complete;

@@ -1,4 +1,6 @@
-/** Counts the keys of clusters that have a snapshot policy, so that a mass deletion is seen before the next snapshot. */
+/**
+ * Counts the keys of clusters that have a snapshot policy, so that a mass deletion is seen before the next snapshot.
+ */
 
 import { type AnyCluster, engineOf, isExternal, productOf } from '../../../api/cluster.ts';
 import { isProduct } from '../../../api/external.ts';
@@ -154,7 +156,10 @@ export class KeyCounter {
   }
 }
 
-/** The one that is furthest, and of those a follower. A member without a leader may be cut off from others that take writes. */
+/**
+ * The one that is furthest, and of those a follower. A member without a leader may be cut off from others that take
+ * writes.
+ */
 function chooseMember(members: ReadonlyMap<string, MemberStatus>, clusterId: string | undefined) {
   const leads = ({ memberId, leaderId }: MemberStatus) => Number(memberId === leaderId);
   return [...members]

@@ -1,4 +1,4 @@
-/** Finds the snapshots of a policy after which most keys were gone. Pure. */
+/** Finds the snapshots of a policy after which most keys were gone. */
 
 import { DEFAULT_HOLD_PERCENT, type KeyDrop, MAX_HOLDS, MIN_DROPPED_KEYS } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -32,7 +32,7 @@ export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] 
   if (policy.spec.holdBelowPercent === 0) return [];
   const all = listWithCopies(observed);
   const inStatus = (policy.status?.keyDrops ?? []).filter((drop) => !formerDrops.includes(drop));
-  const recorded = [...all.flatMap((one) => readHold(one) ?? []), ...inStatus];
+  const recorded = [...all.flatMap((snapshot) => readHold(snapshot) ?? []), ...inStatus];
   const found = [...findNewDrops(observed, recorded, now), ...recorded];
   const acceptedUntil = Date.parse(policy.metadata.annotations?.[ACCEPT_KEY_DROP] ?? '') || 0;
   // If the archives after it do not restore, one snapshot precedes two drops. The later drop counts.
@@ -41,10 +41,12 @@ export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] 
     .filter((drop) => Date.parse(drop.time) > acceptedUntil && (clockInDoubt || endOfHold(drop) > now))
     .sort((a, b) => a.time.localeCompare(b.time));
   // The newest drop is reported even if a limit has deleted its snapshot.
-  return thinDrops(open.filter((drop) => drop === open.at(-1) || all.some((one) => isBeforeDrop(one, drop))));
+  return thinDrops(open.filter((drop) => drop === open.at(-1) || all.some((snapshot) => isBeforeDrop(snapshot, drop))));
 }
 
-/** A queue empties every day. Between the oldest and the newest drop, the largest is the most likely to be an accident. */
+/**
+ * A queue empties every day. Between the oldest and the newest drop, the largest is the most likely to be an accident.
+ */
 function thinDrops(drops: readonly KeyDrop[]): readonly KeyDrop[] {
   const weigh = ({ keysBefore, keysAfter, byRestore }: KeyDrop) => (byRestore ? 0 : keysBefore - keysAfter);
   const spare = drops
@@ -58,7 +60,10 @@ function thinDrops(drops: readonly KeyDrop[]): readonly KeyDrop[] {
 export function listCounted({ policy, runs }: Observed, now: Date): readonly Snapshot[] {
   return runs
     .filter(({ spec, status }) => spec.clusterName === policy.spec.clusterName && status?.keys !== undefined)
-    .filter((one) => judgeArchive(one) !== undefined && !isOutvoted(one) && !isAhead(new Date(completedAt(one)), now))
+    .filter(
+      (snapshot) =>
+        judgeArchive(snapshot) !== undefined && !isOutvoted(snapshot) && !isAhead(new Date(completedAt(snapshot)), now),
+    )
     .sort(newestFirst);
 }
 
@@ -66,13 +71,16 @@ export function findComparedTime(observed: Observed, now: Date): string | undefi
   return listCounted(observed, now)[0]?.status?.completionTime;
 }
 
-/** Each snapshot is compared once, while it is new. Later, retention makes neighbours of snapshots that are months apart. */
+/**
+ * Each snapshot is compared once, while it is new. Later, retention makes neighbours of snapshots that are months
+ * apart.
+ */
 function findNewDrops(observed: Observed, recorded: readonly KeyDrop[], now: Date): readonly KeyDrop[] {
   const compared = observed.policy.status?.keysComparedTime;
   const isKnown = compared !== undefined && !isAhead(new Date(compared), now);
-  return listCounted(observed, now).flatMap((one, at, counted) => {
-    const isNew = isKnown ? completedAt(one) > compared : at === 0;
-    const drop = isNew ? findDrop(observed, one, counted.slice(at + 1)) : undefined;
+  return listCounted(observed, now).flatMap((snapshot, at, counted) => {
+    const isNew = isKnown ? completedAt(snapshot) > compared : at === 0;
+    const drop = isNew ? findDrop(observed, snapshot, counted.slice(at + 1)) : undefined;
     // A policy loses its status if it is created again. A recorded drop must not come back as a later one then.
     const isRepeat = !isKnown && recorded.some(({ snapshotName }) => snapshotName === drop?.snapshotName);
     return drop && !isRepeat ? drop : [];
@@ -88,7 +96,7 @@ function findDrop(observed: Observed, after: Snapshot, earlier: readonly Snapsho
   const restorable = findRestorable(listWithCopies(observed), usesWithKey);
   const readable = earlier
     .slice(earlier.indexOf(previous))
-    .find((one) => restorable.has(one) || usesWithKey(one).isBase);
+    .find((snapshot) => restorable.has(snapshot) || usesWithKey(snapshot).isBase);
   const held = readable && hadMore(readable) ? readable : previous;
   const began = dateDrop(observed, held, after, fall);
   return {
@@ -111,7 +119,10 @@ function findFallUntil(
   return findFall(counted.counts, newest?.status?.revision ?? 0, later.revision ?? 0);
 }
 
-/** A snapshot in the middle of a fall splits it into steps, of which none need be a drop. A later step also extends a drop. */
+/**
+ * A snapshot in the middle of a fall splits it into steps, of which none need be a drop. A later step also extends a
+ * drop.
+ */
 function listBeforeFall(fall: Fall | undefined, earlier: readonly Snapshot[]): readonly Snapshot[] {
   if (fall === undefined || fall.lowest.keys >= (earlier[0]?.status?.keys ?? 0)) return [];
   const isBefore = ({ status = {} }: Snapshot) =>
@@ -167,14 +178,15 @@ export function isDrop(
 /** Whether restores lie between two snapshots, and have left about as few keys as the later one has. */
 function isByRestore(observed: Observed, before: Snapshot, after: Snapshot): boolean {
   const { clusterId, startTime = '' } = before.status ?? {};
-  // The snapshot after a restore begins before that has ended. So times alone cannot tell on which side of it a snapshot is.
+  // The snapshot after a restore begins before that has ended. So times alone cannot tell on which side of it a
+  // snapshot is.
   const isSameHistory = clusterId !== undefined && clusterId === after.status?.clusterId;
   const between = (observed.restoreTimes ?? []).filter(({ time, beginsHistory }) =>
     beginsHistory
       ? !isSameHistory && (time === undefined || time >= startTime)
       : time !== undefined && time >= startTime && time <= completedAt(after),
   );
-  const deleted = between.reduce((sum, one) => sum + (one.deleted ?? 0), 0);
+  const deleted = between.reduce((sum, restore) => sum + (restore.deleted ?? 0), 0);
   const { keysBefore, keysAfter } = countKeys(before, after);
   const restored = between.flatMap(({ keys }) => keys ?? []);
   // A restore of all data counts the keys with a lease too.
@@ -183,10 +195,13 @@ function isByRestore(observed: Observed, before: Snapshot, after: Snapshot): boo
     : !isDrop(observed, { keysBefore: keysBefore - deleted, keysAfter });
 }
 
-/** Interim snapshots can split a deletion into small steps. So two regular ones are compared too, unless a step was noticed. */
+/**
+ * Interim snapshots can split a deletion into small steps. So two regular ones are compared too, unless a step was
+ * noticed.
+ */
 function listPrevious(after: Snapshot, earlier: readonly Snapshot[]): readonly Snapshot[] {
   const steps = earlier.slice(0, earlier.findIndex(isRegular) + 1);
-  const isNoticed = steps.some((one) => readHold(one) !== undefined || hasHoldEnded(one));
+  const isNoticed = steps.some((snapshot) => readHold(snapshot) !== undefined || hasHoldEnded(snapshot));
   return [...earlier.slice(0, 1), ...(isRegular(after) && !isNoticed ? steps.slice(-1) : [])];
 }
 

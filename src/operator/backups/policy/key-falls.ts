@@ -1,4 +1,7 @@
-/** Finds when the number of keys fell: roughly by the operator's counts, and exactly by the notes of the Job for changes. */
+/**
+ * Finds when the number of keys fell: roughly by the operator's counts, and exactly by the notes of the Job for
+ * changes.
+ */
 import { BACK_PERCENT, type KeyDrop } from '../../../api/key-drop.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { DeletionRun } from '../../../archives/contract/follow-report.ts';

@@ -1,4 +1,4 @@
-/** Decides when a policy makes up for a snapshot that has failed, or whose archive no longer restores. Pure. */
+/** Decides when a policy makes up for a snapshot that has failed, or whose archive no longer restores. */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { backoffMs } from '../../../base/backoff.ts';
@@ -32,14 +32,17 @@ const isInterim = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?
 /** The complete snapshots that were taken of the policy's cluster into its store, the newest first. */
 function listTaken({ policy: { spec }, runs, ofCluster = runs }: Observed): Live<RaftSnapshot>[] {
   return ofCluster
-    .filter((one) => one.spec.storeName === spec.storeName && one.spec.copyOf === undefined)
-    .filter((one) => judgeArchive(one) !== undefined)
+    .filter((snapshot) => snapshot.spec.storeName === spec.storeName && snapshot.spec.copyOf === undefined)
+    .filter((snapshot) => judgeArchive(snapshot) !== undefined)
     .sort(newestFirst);
 }
 
-/** Whether the newest regular snapshot lacks its key. An extra one is then interim: it must not push out an archive whose key may come back. */
+/**
+ * Whether the newest regular snapshot lacks its key. An extra one is then interim: it must not push out an archive
+ * whose key may come back.
+ */
 export function awaitsKey(observed: Observed): boolean {
-  const regular = listTaken(observed).find((one) => !isInterim(one));
+  const regular = listTaken(observed).find((snapshot) => !isInterim(snapshot));
   return regular !== undefined && lacksKey(regular);
 }
 
@@ -48,10 +51,10 @@ export function listStandIns(observed: Observed): Live<RaftSnapshot>[] {
   const { consecutiveFailures = 0, lastFailedTime = '' } = observed.policy.status ?? {};
   if (consecutiveFailures === 0) return [];
   return listTaken(observed).filter(
-    (one) =>
-      one.metadata.labels?.[POLICY] === undefined &&
-      isSound(one) &&
-      (one.status?.completionTime ?? '') > lastFailedTime,
+    (snapshot) =>
+      snapshot.metadata.labels?.[POLICY] === undefined &&
+      isSound(snapshot) &&
+      (snapshot.status?.completionTime ?? '') > lastFailedTime,
   );
 }
 
@@ -63,7 +66,8 @@ export function planMakeUp(observed: Observed, now: Date, failures: Failures<Raf
   const notBefore = pauseAfter(lastTime, inARow, now);
   if (replacement) return { ...replacement, notBefore };
   if (isPastDeadline(observed.policy, notBefore > now ? notBefore : now)) return undefined;
-  // The retry takes the place of the failed snapshot: it stands for the same day, and an interim one pushes no other out.
+  // The retry takes the place of the failed snapshot: it stands for the same day, and an interim one pushes no other
+  // out.
   const inherited = Object.entries(last?.metadata.annotations ?? {}).filter(([name]) =>
     [SCHEDULED_AT, BASE, INTERIM].includes(name),
   );
@@ -82,7 +86,7 @@ function planReplacement(observed: Observed, now: Date): ExtraRun | undefined {
   if (newest === undefined || !usesOf(newest).isReplaced) return undefined;
   // A bucket may lose, damage or freeze every new archive at once.
   const inARow = Number(newest.metadata.annotations?.[REPLACEMENT]) || 0;
-  const regular = taken.find((one) => !isInterim(one));
+  const regular = taken.find((snapshot) => !isInterim(snapshot));
   return {
     isDue: true,
     notBefore: inARow === 0 ? undefined : pauseAfter(newest.status?.completionTime, inARow, now),

@@ -57,7 +57,10 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     | 'counted'
     | 'deletionRuns'
   >;
-  /** Called before a run is deleted, so that what belongs to the run is deleted too. Resolves to the run if another controller deletes it. */
+  /**
+   * Called before a run is deleted, so that what belongs to the run is deleted too. Resolves to the run if another
+   * controller deletes it.
+   */
   hold?(run: Live<R>): Promise<Live<R> | undefined>;
   /** The queue in which runs wait for those of other policies. */
   readonly queue?: {
@@ -70,7 +73,10 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
   readonly watches: readonly Watch[];
 }
 
-/** Why no run of a policy can be created. `runs`: what they are called. `others`: existing objects, one of which may be meant. */
+/**
+ * Why no run of a policy can be created. `runs`: what they are called. `others`: existing objects, one of which may be
+ * meant.
+ */
 export function findPolicyObstacle(
   policy: ScheduledPolicy,
   cluster: Live<AnyCluster> | undefined,
@@ -178,7 +184,9 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
     return plan;
   }
 
-  /** Returns how soon to try again what Kubernetes has refused, in milliseconds. It holds up only what depends on it. */
+  /**
+   * Returns how soon to try again what Kubernetes has refused, in milliseconds. It holds up only what depends on it.
+   */
   async function carryOutPlan(
     key: Key,
     policy: Live<P>,
@@ -235,7 +243,8 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
             run: action.run.metadata.name,
           });
         } catch (error) {
-          // The name of a run says when it was due, and that of a copy what it copies: one that exists was created before.
+          // The name of a run says when it was due, and that of a copy what it copies: one that exists was created
+          // before.
           if (!isAlreadyExists(error)) throw error;
         }
         return undefined;

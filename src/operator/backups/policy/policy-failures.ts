@@ -1,4 +1,4 @@
-/** Counts the runs of a policy that have failed since the last good one, including those that are deleted by now. Pure. */
+/** Counts the runs of a policy that have failed since the last good one, including those that are deleted by now. */
 import { isTrue } from '../../../api/conditions.ts';
 import type { ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -55,8 +55,8 @@ export function failuresOf<R extends ScheduledRun>(
 }
 
 /**
- * When a run ended, as RFC 3339 in UTC with whole seconds, so that texts compare as times do. If that lies in the future, a
- * clock was ahead, and the creation time is taken: otherwise this run would count as the last one until then.
+ * When a run ended, as RFC 3339 in UTC with whole seconds, so that texts compare as times do. If that lies in the
+ * future, a clock was ahead, and the creation time is taken: otherwise this run would count as the last one until then.
  */
 function endOf({ metadata, status }: Live<ScheduledRun>, now: Date): string | undefined {
   return unlessAhead(status?.completionTime, now) ?? unlessAhead(metadata.creationTimestamp, now);

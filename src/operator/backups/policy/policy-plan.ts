@@ -1,4 +1,4 @@
-/** Plans what to do for a policy now, and when to look again. It works for any kind of run. Pure. */
+/** Plans what to do for a policy now, and when to look again. It works for any kind of run. */
 import { type Explanation, findCondition } from '../../../api/conditions.ts';
 import type { ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -96,8 +96,8 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
 }
 
 /**
- * An extra run counts as one that was scheduled for the present minute, so that it is named, copied and kept like all others. It waits for
- * runs that are due or running, since one of them may make it needless.
+ * An extra run counts as one that was scheduled for the present minute, so that it is named, copied and kept like all
+ * others. It waits for runs that are due or running, since one of them may make it needless.
  */
 function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
   view: PolicyView<P, R>,
@@ -124,7 +124,10 @@ function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
       ];
 }
 
-/** The last scheduled time. If it lies in the future, a clock was ahead when it was written, and it says nothing of what is due. */
+/**
+ * The last scheduled time. If it lies in the future, a clock was ahead when it was written, and it says nothing of what
+ * is due.
+ */
 function lastOf({ status }: ScheduledPolicy, now: Date): string | undefined {
   const last = status?.lastScheduleTime;
   return last !== undefined && isAhead(new Date(last), now) ? timestamp(now) : last;
@@ -244,7 +247,7 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
   const { policy, runs, refused } = observed;
   const later = steps.flatMap((step) => step.actions ?? []);
   const undeletable = later.some(({ kind: what }) => what === 'delete') ? refused?.deletion : undefined;
-  const running = runs.filter((one) => !hasEnded(one)).map(({ metadata }) => metadata.name);
+  const running = runs.filter((run) => !hasEnded(run)).map(({ metadata }) => metadata.name);
   const active = ran ? [...new Set([...running.filter((name) => !ran.replaces.includes(name)), ran.name])] : running;
   const failures = countFailures(kind, observed, now);
   const found: ScheduledPolicyStatus = Object.assign({}, policy.status, ...steps.map((step) => step.status));
@@ -292,7 +295,7 @@ function countFailures<P extends ScheduledPolicy, R extends ScheduledRun>(
   observed: PolicyObserved<P, R>,
   now: Date,
 ): Failures<R> {
-  const own = observed.runs.filter((one) => !kind.stays?.(one));
+  const own = observed.runs.filter((run) => !kind.stays?.(run));
   return failuresOf(observed.policy.status, [...own, ...(kind.standIns?.(observed) ?? [])], now);
 }
 

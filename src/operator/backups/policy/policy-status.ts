@@ -1,4 +1,4 @@
-/** What a policy's status says. Pure. */
+/** What a policy's status says. */
 import {
   type Condition,
   type ConditionStatus,
@@ -76,7 +76,9 @@ export function policyStatus(facts: PolicyFacts): ScheduledPolicyStatus {
   };
 }
 
-/** A schedule or a run that is refused stays so until a user changes it. Anything else that is missing may still come. */
+/**
+ * A schedule or a run that is refused stays so until a user changes it. Anything else that is missing may still come.
+ */
 function classifyUnfinished({ status, reason, message }: PolicyVerdict): Unfinished | undefined {
   if (status === 'True') return undefined;
   const isRefused = reason === 'InvalidSchedule' || reason === 'Refused';

@@ -91,9 +91,15 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly shared?: ReadonlySet<string>;
   /** Absent: this kind of run has no copies. */
   readonly copies?: ObservedCopies<R>;
-  /** The store has no room for the next run, and deleting makes some: the run that the next one would push out is deleted first. */
+  /**
+   * The store has no room for the next run, and deleting makes some: the run that the next one would push out is
+   * deleted first.
+   */
   readonly full?: boolean;
-  /** The ID that a restore or a recovery has given the cluster. Absent until the cluster serves, and while its lock is held. */
+  /**
+   * The ID that a restore or a recovery has given the cluster. Absent until the cluster serves, and while its lock is
+   * held.
+   */
   readonly restoredClusterId?: string | undefined;
   /** The restores that people asked for, which may have changed the number of keys. */
   readonly restoreTimes?: readonly RestoreTime[];

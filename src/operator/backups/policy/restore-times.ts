@@ -1,4 +1,4 @@
-/** What the restores that people asked for have done to the number of keys of a cluster, and when. Pure. */
+/** What the restores that people asked for have done to the number of keys of a cluster, and when. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -24,15 +24,16 @@ export function listRestoreTimes(
 ): RestoreTime[] {
   const { pastRestores = [], restoredFrom, autoRestore } = cluster?.status ?? {};
   const beginsHistory = cluster !== undefined && !isExternal(cluster);
-  const describe = (one: RaftRestore): RestoreTime[] => {
-    const { conditions, completionTime: time, replacement, restored, archive } = one.status ?? {};
+  const describe = (restore: RaftRestore): RestoreTime[] => {
+    const { conditions, completionTime: time, replacement, restored, archive } = restore.status ?? {};
     const isComplete = time !== undefined && isTrue(conditions, 'Complete');
-    if (one.spec.target.cluster === undefined) return isComplete ? countPutBack(one) : [];
+    if (restore.spec.target.cluster === undefined) return isComplete ? countPutBack(restore) : [];
     // Members serve the restored data before the restore ends, so a snapshot of these can be complete first.
     const isUnderway = time === undefined && replacement !== undefined;
     return isComplete || isUnderway ? [{ time, beginsHistory, keys: restored?.keys ?? archive?.keys ?? 0 }] : [];
   };
-  const isCounted = (uid: string) => restores.some((one) => one.metadata.uid === uid && describe(one).length > 0);
+  const isCounted = (uid: string) =>
+    restores.some((restore) => restore.metadata.uid === uid && describe(restore).length > 0);
   const uncounted = [
     ...pastRestores.filter(({ uid }) => !isCounted(uid)).map(({ time }) => time),
     ...(cluster && restoredFrom && !autoRestore?.from ? [cluster.metadata.creationTimestamp] : []),

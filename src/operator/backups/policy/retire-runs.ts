@@ -1,4 +1,4 @@
-/** Finds the expired runs of a policy, and what its status says about them. Pure. */
+/** Finds the expired runs of a policy, and what its status says about them. */
 
 import type { RetentionStatus } from '../../../api/retention.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
@@ -46,12 +46,12 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   const goes = full ? expiredForSpace(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
   const spared = isDryRun ? goes.filter(({ outcome }) => outcome !== 'ended') : [];
-  const deleted = goes.filter((one) => !spared.includes(one) && !shared?.has(one.name));
+  const deleted = goes.filter((snapshot) => !spared.includes(snapshot) && !shared?.has(snapshot.name));
   const deletions = deleted.map(({ run: { metadata } }): PolicyAction => {
     return { kind: 'delete', name: metadata.name, uid: metadata.uid, why: 'expired' };
   });
   if (!kind.shown) return { actions: deletions };
-  const stay = all.filter((one) => !one.deleting && !deleted.includes(one));
+  const stay = all.filter((snapshot) => !snapshot.deleting && !deleted.includes(snapshot));
   const good = stay.filter(({ outcome }) => outcome === 'succeeded');
   const coming = schedule && good.length > 0 ? runsAfter(schedule, now, delayMsOf(policy)) : [];
   const next = nextToGo(all, retention, now, coming);

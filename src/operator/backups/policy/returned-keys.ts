@@ -38,7 +38,8 @@ export function findReturn(observed: Observed, drops: readonly KeyDrop[], now: D
     const counted =
       known?.counted ||
       snapshots.some((later) => completedAt(later) > time && hasRegained(drop, countLasting(later), BACK_PERCENT));
-    // Keys that were put back may be deleted again, which the next snapshot would not show as a drop. So that one decides.
+    // Keys that were put back may be deleted again, which the next snapshot would not show as a drop. So that one
+    // decides.
     const isPutBack =
       (afterPutBacks !== undefined && isWhole(drop, Math.max(afterPutBacks, present ?? 0))) ||
       (known !== undefined && newest !== undefined && completedAt(newest) === keysComparedTime);

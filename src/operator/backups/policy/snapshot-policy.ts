@@ -1,4 +1,7 @@
-/** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
+/**
+ * What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives
+ * verified.
+ */
 
 import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
@@ -142,7 +145,8 @@ const RESTORED_ID = 'raftsman.dev/restored-cluster-id';
 function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>): ExtraRun | undefined {
   const { policy, runs, restoredClusterId } = observed;
   if (restoredClusterId === undefined || restoredClusterId === policy.status?.restoredClusterId) return undefined;
-  // Changes cannot build on a snapshot from before their pod began, so a second one would follow. A late pod gets another reason.
+  // Changes cannot build on a snapshot from before their pod began, so a second one would follow. A late pod gets
+  // another reason.
   if (findCondition(policy.status?.conditions, CHANGES_ARCHIVED)?.reason === 'Starting') return undefined;
   const isTaken = runs.some(({ metadata, status }) =>
     [metadata.annotations?.[RESTORED_ID], status?.clusterId].includes(restoredClusterId),
@@ -166,7 +170,9 @@ function snapshotForChanges(
   return { ...due, isDue: !due.isTaken, annotations };
 }
 
-/** One snapshot serves both needs, so the earlier one is taken. But an interim one does not make up for a scheduled one. */
+/**
+ * One snapshot serves both needs, so the earlier one is taken. But an interim one does not make up for a scheduled one.
+ */
 function chooseExtra(makeUp: ExtraRun | undefined, forChanges: ExtraRun | undefined): ExtraRun | undefined {
   if (!makeUp || !forChanges?.isDue) return makeUp ?? forChanges;
   const isEarlier = (forChanges.notBefore?.getTime() ?? 0) <= (makeUp.notBefore?.getTime() ?? 0);
@@ -180,8 +186,8 @@ function preferEarlier(other: ExtraRun | undefined, forFall: ExtraRun | undefine
 }
 
 /**
- * The snapshots on which the oldest moments of the cluster's other policies build. The follower cuts changes at any snapshot in its store,
- * also at one of a policy that knows nothing of them.
+ * The snapshots on which the oldest moments of the cluster's other policies build. The follower cuts changes at any
+ * snapshot in its store, also at one of a policy that knows nothing of them.
  */
 export function listBasesOfOthers(
   policy: RaftSnapshotPolicy,
@@ -193,8 +199,8 @@ export function listBasesOfOthers(
     if (changes === undefined || metadata.name === policy.metadata.name) return [];
     const start = timestamp(new Date(now - fillChangesDefaults(changes).keepDays * DAY_MS));
     return ofCluster
-      .filter((one) => one.spec.storeName === storeName && usesWithKey(one).isBase)
-      .filter((one) => (one.status?.completionTime ?? '') <= start)
+      .filter((snapshot) => snapshot.spec.storeName === storeName && usesWithKey(snapshot).isBase)
+      .filter((snapshot) => (snapshot.status?.completionTime ?? '') <= start)
       .sort(newestFirst)
       .slice(0, 1);
   });
@@ -213,7 +219,8 @@ export function lastSnapshotFoundStoreFull(made: readonly Live<RaftSnapshot>[]):
     // No scheduled snapshot makes room for an interim one.
     .filter(({ metadata }) => metadata.annotations?.[INTERIM] === undefined)
     .reduce<Live<RaftSnapshot> | undefined>(
-      (newest, one) => ((one.status?.completionTime ?? '') > (newest?.status?.completionTime ?? '') ? one : newest),
+      (newest, snapshot) =>
+        (snapshot.status?.completionTime ?? '') > (newest?.status?.completionTime ?? '') ? snapshot : newest,
       undefined,
     );
   return last !== undefined && failedWith(last, 'STORE_FULL');
@@ -261,8 +268,8 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
   const queues = new FleetQueues();
 
   /**
-   * Whether a snapshot or a copy must not be deleted: a restore or a copy still reads it, or a field that this operator does not
-   * know may protect it. A restore of a snapshot may also read its copies.
+   * Whether a snapshot or a copy must not be deleted: a restore or a copy still reads it, or a field that this operator
+   * does not know may protect it. A restore of a snapshot may also read its copies.
    */
   function isNeeded(snapshot: Live<RaftSnapshot>): boolean {
     const { copyOf } = snapshot.spec;
@@ -386,7 +393,9 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       const agreedTime = (cluster && findDifference(cluster) && cluster.status?.comparison?.agreedTime) ?? '';
       const full = needsSpaceInStore(policy, store, made, obstacle);
       const needed = [
-        ...made.filter((one) => usesWithKey(one).restores && (one.status?.completionTime ?? '') <= agreedTime),
+        ...made.filter(
+          (snapshot) => usesWithKey(snapshot).restores && (snapshot.status?.completionTime ?? '') <= agreedTime,
+        ),
         ...[...made, ...copies.made].filter(isNeeded),
         ...listBasesOfOthers(policy, views.policies.byIndex('cluster', clusterKey), ofCluster, deps.clock.now()),
       ];

@@ -1,6 +1,6 @@
 /**
- * Whether the clock can be trusted when it says that an archive is old. A clock that is set ahead, or is wrong after the
- * machine wakes, is usually corrected within minutes. Archives deleted by then would not come back.
+ * Whether the clock can be trusted when it says that an archive is old. A clock that is set ahead, or is wrong after
+ * the machine wakes, is usually corrected within minutes. Archives deleted by then would not come back.
  */
 
 import type { Clock } from '../../../base/clock.ts';

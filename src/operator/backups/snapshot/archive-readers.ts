@@ -1,4 +1,7 @@
-/** What reads the archive of a RaftSnapshot: restores, and copies that are being made. The archive is not deleted meanwhile. */
+/**
+ * What reads the archive of a RaftSnapshot: restores, and copies that are being made. The archive is not deleted
+ * meanwhile.
+ */
 import { isTrue } from '../../../api/conditions.ts';
 import { baseKeyOf, otherNamespaceOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -37,7 +40,9 @@ export function copiedBy({ snapshots }: Views, first: Key): readonly string[] {
     .map(({ metadata }) => metadata.name);
 }
 
-/** The complete copies of a snapshot, in the order in which a restore tries them. The snapshot itself may be deleted. */
+/**
+ * The complete copies of a snapshot, in the order in which a restore tries them. The snapshot itself may be deleted.
+ */
 export function goodCopies({ snapshots }: Views, first: Key): readonly Live<RaftSnapshot>[] {
   return snapshots
     .byIndex('copyOf', first)

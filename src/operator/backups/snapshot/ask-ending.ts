@@ -1,6 +1,6 @@
 /**
- * Asks whether a RaftSnapshot is deleted together with its namespace or its CRD. Then no user has meant its archive, which is the only way
- * back. The operator has no rights over either, but both refuse new objects while they end.
+ * Asks whether a RaftSnapshot is deleted together with its namespace or its CRD. Then no user has meant its archive,
+ * which is the only way back. The operator has no rights over either, but both refuse new objects while they end.
  */
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';

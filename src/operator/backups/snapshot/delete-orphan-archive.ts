@@ -1,6 +1,7 @@
 /**
- * Deletes the archives of single snapshots that a user has deleted, where they have no finalizer (see `isKeptByFinalizer`). If the operator is not running
- * then, the archive stays in the store. If the user keeps the archive, the store gets a note of that instead.
+ * Deletes the archives of single snapshots that a user has deleted, where they have no finalizer (see
+ * `isKeptByFinalizer`). If the operator is not running then, the archive stays in the store. If the user keeps the
+ * archive, the store gets a note of that instead.
  */
 
 import type { RaftSnapshot } from '../../../api/snapshot.ts';

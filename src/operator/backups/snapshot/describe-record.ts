@@ -1,4 +1,4 @@
-/** What a Job notes beside an archive, so that its RaftSnapshot can be built again. Pure. */
+/** What a Job notes beside an archive, so that its RaftSnapshot can be built again. */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { RecordNote } from '../../../archives/stores/record-note.ts';
 import type { Live } from '../../../kube/objects.ts';

@@ -1,7 +1,7 @@
 /**
- * Snapshots that may have been taken before their object was deleted and created again, and have no status to prove it. The
- * operator first looks for the archive in the store, since the store is what remains when everything else is lost. That needs
- * neither a cluster nor a member. Pure.
+ * Snapshots that may have been taken before their object was deleted and created again, and have no status to prove it.
+ * The operator first looks for the archive in the store, since the store is what remains when everything else is lost.
+ * That needs neither a cluster nor a member.
  */
 
 import { findCondition } from '../../../api/conditions.ts';
@@ -25,7 +25,9 @@ import { storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed } from './snapshot-outcome.ts';
 import type { SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
-/** What to do before the snapshot is taken; undefined if there is nothing, or if the store has no archive of its name. */
+/**
+ * What to do before the snapshot is taken; undefined if there is nothing, or if the store has no archive of its name.
+ */
 export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan | undefined {
   const { snapshot } = observed;
   const why = explainEarlierRun(observed, now);
@@ -43,11 +45,15 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
         : `; the Job cannot be created, and the operator tries again: ${withCure(observed.refused, snapshot.spec.storeName)}`;
     return reportSearch(refused, { actions: [{ kind: 'createJob', job: findJob(observed, found.store) }] });
   }
-  /** If the snapshot is named after a minute that has passed, it fails: today's data must not get that name. Otherwise it is taken now. */
+  /**
+   * If the snapshot is named after a minute that has passed, it fails: today's data must not get that name. Otherwise
+   * it is taken now.
+   */
   const without = () => {
     const due = isAsMade(snapshot) === false ? minuteOf(snapshot) : undefined;
     if (due === undefined) return undefined;
-    // Its name says of which minute its data are. It is recorded as ended at that minute, since the policy counts it so.
+    // Its name says of which minute its data are. It is recorded as ended at that minute, since the policy counts it
+    // so.
     const why = `it was due at ${timestamp(due)}, but RaftSnapshotStore "${snapshot.spec.storeName}" has no archive of it. Its policy takes new ones`;
     return fail(observed, why, now, { completedAt: due });
   };
@@ -97,7 +103,9 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
   }
 }
 
-/** For this long after the start of a snapshot its Job may still appear: another operator creates it, or a watch lags. */
+/**
+ * For this long after the start of a snapshot its Job may still appear: another operator creates it, or a watch lags.
+ */
 const JOB_ON_ITS_WAY_MS = 60_000;
 
 function explainEarlierRun({ snapshot, refused }: SnapshotObserved, now: Date): string | undefined {
@@ -114,8 +122,8 @@ function explainEarlierRun({ snapshot, refused }: SnapshotObserved, now: Date): 
 }
 
 /**
- * The scheduled minute in the name that a policy has given to a snapshot. No other snapshot has that name. Undefined for
- * names that users chose.
+ * The scheduled minute in the name that a policy has given to a snapshot. No other snapshot has that name. Undefined
+ * for names that users chose.
  */
 function minuteOf({ metadata: { labels, annotations, name } }: Live<RaftSnapshot>): Date | undefined {
   const policy = labels?.[POLICY];

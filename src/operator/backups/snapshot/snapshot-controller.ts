@@ -45,8 +45,8 @@ export interface SnapshotController {
 }
 
 /**
- * `recheckStores` makes the operator check the stores of a snapshot again that has failed. `revisions`: which revision each cluster has
- * reached at what time.
+ * `recheckStores` makes the operator check the stores of a snapshot again that has failed. `revisions`: which revision
+ * each cluster has reached at what time.
  */
 export function snapshotController(
   deps: Dependencies,

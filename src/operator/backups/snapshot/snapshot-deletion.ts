@@ -1,6 +1,6 @@
 /**
- * Plans the deletion of a RaftSnapshot whose archive is deleted with it. If something keeps the archive from being deleted, a
- * condition of the object says so, with the way out. The operator does not wait for what will not come back. Pure.
+ * Plans the deletion of a RaftSnapshot whose archive is deleted with it. If something keeps the archive from being
+ * deleted, a condition of the object says so, with the way out. The operator does not wait for what will not come back.
  */
 
 import { findCondition, setCondition } from '../../../api/conditions.ts';
@@ -27,7 +27,9 @@ import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-
 
 /** A missing store may be about to be created again, as when its manifest was changed. */
 const STORE_GRACE_MS = 60_000;
-/** Watches wake the controller. If a watch has missed something, this makes sure that the object is not held for ever. */
+/**
+ * Watches wake the controller. If a watch has missed something, this makes sure that the object is not held for ever.
+ */
 const LOOK_AGAIN_MS = 600_000;
 const ASK_AGAIN_MS = 15_000;
 
@@ -74,7 +76,8 @@ function planIfProtected(observed: SnapshotObserved, key: string, now: Date): Sn
     return stuck(observed, 'BeingCopied', message, now);
   }
   if (store?.spec.readOnly) return leave(observed, `spec.readOnly of its store protects archive "${key}"`);
-  // An archive that another object wrote stays: that object may still exist, as when this one was created from a copy of it.
+  // An archive that another object wrote stays: that object may still exist, as when this one was created from a copy
+  // of it.
   if (!ownsArchive(snapshot, store)) return leave(observed, `archive "${key}" was written by another object`);
   const lockedMs = Date.parse(snapshot.status?.lockedUntil ?? '') - now.getTime();
   if (lockedMs > 0) {

@@ -35,7 +35,9 @@ function prefixOfArchives({ metadata, spec }: Live<RaftSnapshot>): string {
   return archiveKey({ namespace, cluster: spec.clusterName, name, uid: '' }).slice(0, -'.snap'.length);
 }
 
-/** Until when the archive that the snapshot writes now is locked, as far as the operator knows; undefined if it is not. */
+/**
+ * Until when the archive that the snapshot writes now is locked, as far as the operator knows; undefined if it is not.
+ */
 export function lockOf({ spec, status }: Live<RaftSnapshot>, now: Date): Date | undefined {
   if (spec.lockDays === undefined) return undefined;
   return new Date(status?.lockedUntil ?? now.getTime() + spec.lockDays * DAY_MS);
@@ -76,7 +78,8 @@ export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     ...descentArguments(observed),
     ...lockArguments(snapshot),
     recordFlag(observed, store),
-    // A snapshot that its policy has just made is certainly new, even if two Kubernetes clusters share a store and have the same schedules.
+    // A snapshot that its policy has just made is certainly new, even if two Kubernetes clusters share a store and have
+    // the same schedules.
     ...(isAsMade(snapshot) ? [] : [`--refuse-others=${prefixOfArchives(snapshot)}`]),
   ]);
 }
@@ -101,8 +104,8 @@ export function copyJob(
 }
 
 /**
- * Reads the archive that `saved` wrote, because the Job's result was lost. The Job succeeded, so the archive exists. To save
- * again would overwrite it with today's data, and those may be damaged by now.
+ * Reads the archive that `saved` wrote, because the Job's result was lost. The Job succeeded, so the archive exists. To
+ * save again would overwrite it with today's data, and those may be damaged by now.
  */
 export function readAgainJob(
   observed: SnapshotObserved,
@@ -116,8 +119,8 @@ export function readAgainJob(
 }
 
 /**
- * Looks for the snapshot's archive, and verifies it whole. A snapshot that has begun knows its key: other archives of its
- * name may come from another Kubernetes cluster that shares the store.
+ * Looks for the snapshot's archive, and verifies it whole. A snapshot that has begun knows its key: other archives of
+ * its name may come from another Kubernetes cluster that shares the store.
  */
 export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { snapshot } = observed;
@@ -129,11 +132,17 @@ export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
 }
 
-/** Whether the store should note that a user keeps the archive. With `Retain`, the annotation means nothing, and an earlier note stays. */
+/**
+ * Whether the store should note that a user keeps the archive. With `Retain`, the annotation means nothing, and an
+ * earlier note stays.
+ */
 export const wantsKeptNote = (snapshot: RaftSnapshot): true | undefined =>
   (snapshot.spec.deletionPolicy === 'Delete' ? isArchiveKept(snapshot) : snapshot.status?.kept) || undefined;
 
-/** Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted, damaged, held or kept. */
+/**
+ * Writes beside the archive which restore has given it up, or that none does any more, and whether it is outvoted,
+ * damaged, held or kept.
+ */
 export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
   const heldFor = readHold(observed.snapshot);

@@ -1,4 +1,4 @@
-/** What keeps a snapshot from being taken, and what would help. Pure. */
+/** What keeps a snapshot from being taken, and what would help. */
 
 import { type AnyCluster, type ExternalCluster, isExternal } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -25,7 +25,7 @@ export interface CopySource {
   readonly source: Live<RaftSnapshotStore>;
 }
 
-/** The snapshot to copy and its store; or what the copy waits for; or why there can never be a copy. Pure. */
+/** The snapshot to copy and its store; or what the copy waits for; or why there can never be a copy. */
 export function copySource(
   { snapshot, first, firstStore, others }: SnapshotObserved,
   now: Date,
@@ -114,7 +114,9 @@ function externalObstacle({ metadata, status }: ExternalCluster): Missing | unde
   };
 }
 
-/** The stream of a snapshot would hold up the defragmentation of its member, and all requests to that member with it. */
+/**
+ * The stream of a snapshot would hold up the defragmentation of its member, and all requests to that member with it.
+ */
 function findCompactionObstacle({ status }: AnyCluster): Missing | undefined {
   if (status?.operation?.type !== 'Compaction') return undefined;
   const message = `${status.operation.holder} is in progress: the snapshot is taken after that`;

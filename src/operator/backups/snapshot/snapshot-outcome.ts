@@ -1,4 +1,4 @@
-/** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
+/** The conditions of a snapshot that waits or runs, and the ways in which it can end. */
 
 import { findCondition } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -31,7 +31,9 @@ const goesOn = new Set(['Running', 'JobStarting', 'LookingForArchive']);
 function isOrdinaryWait({ cluster, store, firstStore }: SnapshotObserved, reason: string): boolean {
   if (reason === 'ClusterNotReady') return !cluster?.status?.formed;
   if (reason !== 'StoreNotReady') return reason.startsWith('Waiting');
-  return [store, firstStore].every((one) => findCondition(one?.status?.conditions, 'Ready')?.status !== 'False');
+  return [store, firstStore].every(
+    (checked) => findCondition(checked?.status?.conditions, 'Ready')?.status !== 'False',
+  );
 }
 
 /** Updates the condition of a snapshot that has not ended, if it says something new, and adds further actions. */
@@ -96,7 +98,10 @@ export function succeed(
   );
 }
 
-/** The Job has succeeded, so the archive is complete. Its contents are unknown, since the store lets the operator read nothing. */
+/**
+ * The Job has succeeded, so the archive is complete. Its contents are unknown, since the store lets the operator read
+ * nothing.
+ */
 export function succeedUnread(observed: SnapshotObserved, why: string, endedAt: Date, now: Date): SnapshotPlan {
   const { clusterName, storeName } = observed.snapshot.spec;
   const message = `RaftCluster "${clusterName}" is stored in RaftSnapshotStore "${storeName}" as ${keyOfArchive(observed.snapshot)}. Its revision and keys are unknown, since the result of the Job was lost and the archive cannot be read: ${why}`;
@@ -129,8 +134,8 @@ export function fail(
 }
 
 /**
- * The snapshot may have been taken before, and the operator cannot know which archive is its own: today's data must not get
- * the old name.
+ * The snapshot may have been taken before, and the operator cannot know which archive is its own: today's data must not
+ * get the old name.
  */
 export function reject(observed: SnapshotObserved, why: string, now: Date): SnapshotPlan {
   const { storeName } = observed.snapshot.spec;

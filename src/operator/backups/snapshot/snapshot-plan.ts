@@ -1,4 +1,4 @@
-/** Plans what to do for a RaftSnapshot, and in which order. Pure. */
+/** Plans what to do for a RaftSnapshot, and in which order. */
 
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
@@ -107,7 +107,10 @@ function endOfSaving({ snapshot, jobs }: SnapshotObserved, job: Live<Job>, now: 
   return timeOf(saved.status?.completionTime) ?? now;
 }
 
-/** The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and nothing is taken. */
+/**
+ * The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and nothing is
+ * taken.
+ */
 function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now: Date): SnapshotPlan {
   const { snapshot, settings } = observed;
   const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
@@ -119,7 +122,9 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
     const text = `the annotation ${EXPIRED} has no effect with this value. To delete the archive and this RaftSnapshot, set it to true`;
     actions.push({ kind: 'event', event: warning('MarkIgnored', 'DeleteArchive', text) });
   }
-  const isFound = [FOUND_BY, INHERITED_IN].some((one) => snapshot.metadata.annotations?.[one] !== undefined);
+  const isFound = [FOUND_BY, INHERITED_IN].some(
+    (annotation) => snapshot.metadata.annotations?.[annotation] !== undefined,
+  );
   if (past.kind === 'returned' && past.write.key !== keyOfArchive(snapshot) && !isFound) {
     const stays = isSingleToDelete(snapshot)
       ? ', and its archive, if it still exists, stays when this object is deleted'
@@ -132,8 +137,9 @@ function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now
 }
 
 /**
- * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted, damaged, held or kept. A Job writes that beside the
- * archive, since the store may be all that is left one day. The status follows, and so says what the store has.
+ * A restore has given up the state in the archive, an undo has made it good again, or it is outvoted, damaged, held or
+ * kept. A Job writes that beside the archive, since the store may be all that is left one day. The status follows, and
+ * so says what the store has.
  */
 function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, cluster } = observed;

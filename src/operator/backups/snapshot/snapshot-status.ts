@@ -1,4 +1,4 @@
-/** What a RaftSnapshot's status says. Pure. */
+/** What a RaftSnapshot's status says. */
 
 import { type ConditionStatus, findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';

@@ -23,7 +23,10 @@ export interface SnapshotObserved extends JobsObserved {
   /** The snapshot that this one is a copy of, and the store of that snapshot. */
   readonly first?: Live<RaftSnapshot>;
   readonly firstStore?: Live<RaftSnapshotStore>;
-  /** If the cluster, the store or the first snapshot is missing: those that exist, in any namespace. One of them may be meant. */
+  /**
+   * If the cluster, the store or the first snapshot is missing: those that exist, in any namespace. One of them may be
+   * meant.
+   */
   readonly others?: readonly Live<AnyCluster | RaftSnapshotStore | RaftSnapshot>[];
   /** For one that is being deleted: why it is unclear whether its namespace or its CRD is deleted too. */
   readonly mayBeEnding?: string | undefined;

@@ -1,4 +1,4 @@
-/** Records on each RaftSnapshot what its store has said of its archive. Pure. */
+/** Records on each RaftSnapshot what its store has said of its archive. */
 
 import { findCondition, type Observation, setCondition } from '../../../api/conditions.ts';
 import { type RaftSnapshot, type RaftSnapshotStatus, STORED } from '../../../api/snapshot.ts';
@@ -22,23 +22,32 @@ export interface Mark {
   readonly event?: EventInput | undefined;
 }
 
-/** Each costs a request at every look. For further missing or cold archives, the list is trusted once the store has confirmed it. */
+/**
+ * Each costs a request at every look. For further missing or cold archives, the list is trusted once the store has
+ * confirmed it.
+ */
 const MAX_RECHECKED = 100;
 
 /**
- * The archives that a store should have. The newest of each cluster come first, since a Job may have no room for all. Call it before the store
- * is listed: the list may lack an archive that is completed later.
+ * The archives that a store should have. The newest of each cluster come first, since a Job may have no room for all.
+ * Call it before the store is listed: the list may lack an archive that is completed later.
  */
 export function listExpected(snapshots: readonly RaftSnapshot[]): ExpectedArchive[] {
-  const complete = snapshots.filter((one) => judgeArchive(one) !== undefined && one.status?.key !== undefined);
+  const complete = snapshots.filter(
+    (snapshot) => judgeArchive(snapshot) !== undefined && snapshot.status?.key !== undefined,
+  );
   let absent = 0;
   return [...Map.groupBy(complete, ({ spec }) => spec.clusterName).values()]
     .flatMap((own) => [...own.sort(newestFirst).entries()])
     .sort(([a], [b]) => a - b)
-    .map(([, one]) => {
-      const state = judgeArchive(one);
+    .map(([, snapshot]) => {
+      const state = judgeArchive(snapshot);
       const isSettled = (state === 'Missing' || state === 'Cold') && ++absent > MAX_RECHECKED;
-      return { key: one.status!.key!, sizeBytes: one.status!.sizeBytes, settled: isSettled ? state : undefined };
+      return {
+        key: snapshot.status!.key!,
+        sizeBytes: snapshot.status!.sizeBytes,
+        settled: isSettled ? state : undefined,
+      };
     });
 }
 
@@ -60,7 +69,7 @@ export function planMarks(
     if (found === 'Stored') {
       if (old === undefined) return [];
       // A verification that has missed the archive says nothing about its contents.
-      const conditions = before.filter((one) => one !== old && one.reason !== 'ArchiveMissing');
+      const conditions = before.filter((condition) => condition !== old && condition.reason !== 'ArchiveMissing');
       const text = `${locationOf(store)} gives out archive "${key}" again`;
       const event = wasFaulty ? note('ArchiveBack', 'CheckStore', text) : undefined;
       return [{ snapshot, status: { ...snapshot.status, conditions }, event }];

@@ -1,4 +1,4 @@
-/** Decides when a store looks for the archives from before its creation. Pure. */
+/** Decides when a store looks for the archives from before its creation. */
 import {
   locationOf,
   MAX_EARLIER_CHANGES,
@@ -41,13 +41,15 @@ export function planSearch(store: RaftSnapshotStore): SearchStatus {
   return { earlierArchives: 'Awaited', earlierSearch: { ...wanted, moved }, earlierChanges: undefined };
 }
 
-/** The status after some archives have got their RaftSnapshots. `left`: how many older ones the next Job has to report. */
+/**
+ * The status after some archives have got their RaftSnapshots. `left`: how many older ones the next Job has to report.
+ */
 export function advanceSearch(
   { status }: RaftSnapshotStore,
   changes: NonNullable<SearchStatus['earlierChanges']>,
   left: number | undefined,
 ): SearchStatus {
-  const byName = new Map([...(status?.earlierChanges ?? []), ...changes].map((one) => [one.clusterName, one]));
+  const byName = new Map([...(status?.earlierChanges ?? []), ...changes].map((folder) => [folder.clusterName, folder]));
   const earlierSearch = { ...status!.earlierSearch!, left };
   return {
     earlierArchives: left ? 'Awaited' : 'Returned',

@@ -1,7 +1,7 @@
 /**
- * Creates RaftSnapshots for archives that were in a store before this Kubernetes cluster knew it. A user who has nothing left
- * but the store finds them with `kubectl get raftsnapshots`. They are like objects that come back from a backup
- * (`outcome.ts`): no snapshot is taken for them.
+ * Creates RaftSnapshots for archives that were in a store before this Kubernetes cluster knew it. A user who has
+ * nothing left but the store finds them with `kubectl get raftsnapshots`. They are like objects that come back from a
+ * backup (`outcome.ts`): no snapshot is taken for them.
  */
 
 import { setRun } from '../../../api/conditions.ts';
@@ -87,7 +87,8 @@ export async function createRecords(
           created.keys.push(key);
         } catch (error) {
           if (isAlreadyExists(error)) created.taken += 1;
-          // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's archives.
+          // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's
+          // archives.
           else if (isInvalid(error)) log.warn('cannot create a RaftSnapshot for an archive', { key, error });
           else throw error;
         }
@@ -104,7 +105,8 @@ export function buildSnapshotRecord(
 ): Live<RaftSnapshot> {
   const { cluster, snapshot: name } = known.held;
   const due = dueAt(name);
-  const policy = due && (policies.find((one) => runName(one, due) === name) ?? name.slice(0, name.lastIndexOf('-')));
+  const policy =
+    due && (policies.find((policy) => runName(policy, due) === name) ?? name.slice(0, name.lastIndexOf('-')));
   const scheduled = due && timestamp(due);
   const bare = {
     apiVersion,
@@ -135,8 +137,8 @@ export function withOutcomeOf(
   known: KnownArchive,
   circumstance: string,
 ): Live<RaftSnapshot> {
-  const annotate = (one: KnownArchive): Live<RaftSnapshot> => {
-    const outcome = outcomeOf(bare, statusOf(store, one, circumstance));
+  const annotate = (archive: KnownArchive): Live<RaftSnapshot> => {
+    const outcome = outcomeOf(bare, statusOf(store, archive, circumstance));
     return {
       ...bare,
       metadata: { ...bare.metadata, annotations: { ...bare.metadata.annotations, [OUTCOME]: outcome } },

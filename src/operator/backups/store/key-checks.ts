@@ -1,6 +1,6 @@
 /**
- * Has a store's encryption keys tried on its archives, whenever the Secret changes. The operator does that for buckets whose credentials it may
- * use, and the store's Job for the others.
+ * Has a store's encryption keys tried on its archives, whenever the Secret changes. The operator does that for buckets
+ * whose credentials it may use, and the store's Job for the others.
  */
 import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -45,8 +45,8 @@ interface Followed {
   isRepeated?: boolean;
 }
 
-const isReadable = (one: RaftSnapshot): boolean =>
-  judgeWithKey(one) !== undefined && !usesWithKey(one).isAbsent && one.status?.key !== undefined;
+const isReadable = (snapshot: RaftSnapshot): boolean =>
+  judgeWithKey(snapshot) !== undefined && !usesWithKey(snapshot).isAbsent && snapshot.status?.key !== undefined;
 
 export class KeyChecks {
   readonly #deps: Dependencies;
@@ -66,7 +66,9 @@ export class KeyChecks {
     });
   }
 
-  /** Returns whether a trial is due now. `secretVersion`: that of the Secret with the keys, empty if it does not exist. */
+  /**
+   * Returns whether a trial is due now. `secretVersion`: that of the Secret with the keys, empty if it does not exist.
+   */
   follow(key: Key, store: Live<RaftSnapshotStore>, secretVersion: string | undefined): boolean {
     const { metadata, spec, status } = store;
     const version = hashOf([metadata.uid, spec.encryption && [spec.encryption.secretName, secretVersion]]);
@@ -82,7 +84,9 @@ export class KeyChecks {
     return followed.needsTrial && (isChanged || hasNew);
   }
 
-  /** Refused reads are repeated when they may succeed. `references`: the versions of all objects that the store names. */
+  /**
+   * Refused reads are repeated when they may succeed. `references`: the versions of all objects that the store names.
+   */
   followAccess(key: Key, store: Live<RaftSnapshotStore>, references: string): void {
     const followed = this.#followed.get(key);
     const access = `${store.metadata.generation} ${references} ${isUsable(store)}`;

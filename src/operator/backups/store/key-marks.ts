@@ -1,4 +1,4 @@
-/** Records which archives no encryption key opens: on their RaftSnapshots, and with the cure on their store. Pure. */
+/** Records which archives no encryption key opens: on their RaftSnapshots, and with the cure on their store. */
 
 import { findCondition, setCondition } from '../../../api/conditions.ts';
 import { DECRYPTS, type RaftSnapshot } from '../../../api/snapshot.ts';
@@ -26,7 +26,7 @@ export function planKeyMarks(
   const resultOf = ({ status }: RaftSnapshot) => found.get(status?.key ?? '');
   // The mark on the newest starts another snapshot, and retention must know of all others when that is complete.
   const oldestFirst = snapshots.filter(judgeArchive).sort((a, b) => newestFirst(b, a));
-  const newest = new Map(oldestFirst.map((one) => [one.spec.clusterName, one]));
+  const newest = new Map(oldestFirst.map((snapshot) => [snapshot.spec.clusterName, snapshot]));
   const judge = (snapshot: RaftSnapshot, id: string) => {
     if (entries.includes(id)) return KEY_REASONS.replaced;
     // No operator had said that this entry must stay, so a user may have removed it on purpose.
@@ -77,7 +77,7 @@ export function planKeyStatus(
   } as const;
   const conditions = lack
     ? [...setCondition(rest.conditions, { ...condition, reason: lack.reason }, now)]
-    : rest.conditions?.filter((one) => one !== before);
+    : rest.conditions?.filter((condition) => condition !== before);
   const status: RaftSnapshotStoreStatus = { ...rest, triedKeys, conditions };
   if (same(status, store.status ?? {})) return [];
   const actions: StoreAction[] = [{ kind: 'status', status }];

@@ -1,4 +1,7 @@
-/** Decides which archives have lost their RaftSnapshots in a restore of Kubernetes or of a namespace. It needs proof of that. Pure. */
+/**
+ * Decides which archives have lost their RaftSnapshots in a restore of Kubernetes or of a namespace. It needs proof of
+ * that.
+ */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
 import type { KnownArchive } from '../../../archives/stores/survey-archives.ts';
@@ -23,14 +26,17 @@ export function listUnknown(
   const seen = new Set(ledger.seen?.map(({ id }) => id));
   const recorded = new Set(snapshots.map(keyInRecord));
   return recent.filter(
-    (one) =>
-      createdAt(one) >= Date.parse(ledger.since) && !seen.has(idOfArchive(one.held.key)) && !recorded.has(one.held.key),
+    (archive) =>
+      createdAt(archive) >= Date.parse(ledger.since) &&
+      !seen.has(idOfArchive(archive.held.key)) &&
+      !recorded.has(archive.held.key),
   );
 }
 
 /**
- * Those of the unknown archives that a rollback of etcd has cut off. A copy of the whole Kubernetes cluster has the same UIDs, but it writes
- * while this one runs. `watchedSince`: this operator has seen every RaftSnapshot that was created after this time.
+ * Those of the unknown archives that a rollback of etcd has cut off. A copy of the whole Kubernetes cluster has the
+ * same UIDs, but it writes while this one runs. `watchedSince`: this operator has seen every RaftSnapshot that was
+ * created after this time.
  */
 export function listRolledBack(
   unknown: readonly KnownArchive[],
@@ -38,8 +44,9 @@ export function listRolledBack(
   watchedSince: number,
 ): KnownArchive[] {
   const created = new Map(snapshots.map(({ metadata }) => [metadata.name, Date.parse(metadata.creationTimestamp)]));
-  const hasTwin = (one: KnownArchive) => Math.abs((created.get(one.held.snapshot) ?? 0) - createdAt(one)) < TWIN_MS;
-  return unknown.some(hasTwin) ? [] : unknown.filter((one) => createdAt(one) <= watchedSince);
+  const hasTwin = (archive: KnownArchive) =>
+    Math.abs((created.get(archive.held.snapshot) ?? 0) - createdAt(archive)) < TWIN_MS;
+  return unknown.some(hasTwin) ? [] : unknown.filter((archive) => createdAt(archive) <= watchedSince);
 }
 
 export interface Inheritance {
@@ -50,7 +57,8 @@ export interface Inheritance {
 }
 
 /**
- * For a store that Velero has restored. Only in the same Kubernetes cluster is the original namespace certainly gone: `account` tells that.
+ * For a store that Velero has restored. Only in the same Kubernetes cluster is the original namespace certainly gone:
+ * `account` tells that.
  * `earlier`: the archives that are older than the store. `snapshots`: those of the namespace.
  */
 export function findInheritance(
@@ -65,14 +73,17 @@ export function findInheritance(
   const own = earlier.filter(({ facts }) => facts?.record?.account === account);
   const records = Map.groupBy(snapshots, keyInRecord);
   const restored = snapshots.filter(
-    (one) => isBroughtBack(one) && one.spec.storeName === metadata.name && !one.metadata.annotations?.[FOUND_BY],
+    (snapshot) =>
+      isBroughtBack(snapshot) &&
+      snapshot.spec.storeName === metadata.name &&
+      !snapshot.metadata.annotations?.[FOUND_BY],
   );
-  const starts = restored.map((one) => Date.parse(provenOutcome(one)?.startTime ?? '') || 0);
+  const starts = restored.map((snapshot) => Date.parse(provenOutcome(snapshot)?.startTime ?? '') || 0);
   // Without a snapshot in the backup, nothing tells which archives had lost theirs before.
   const backedUpAt = Math.max(0, ...starts) || Number.POSITIVE_INFINITY;
   const alone = new Set(own.map(({ held }) => held.key).filter((key) => records.get(key)?.length === 1));
   return {
-    lost: own.filter((one) => createdAt(one) > backedUpAt && !records.has(one.held.key)),
-    heirs: restored.filter((one) => alone.has(keyInRecord(one))),
+    lost: own.filter((archive) => createdAt(archive) > backedUpAt && !records.has(archive.held.key)),
+    heirs: restored.filter((snapshot) => alone.has(keyInRecord(snapshot))),
   };
 }

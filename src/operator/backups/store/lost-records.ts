@@ -1,4 +1,4 @@
-/** Builds the RaftSnapshot of an archive again, from the note of the object that wrote it. Pure. */
+/** Builds the RaftSnapshot of an archive again, from the note of the object that wrote it. */
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -118,7 +118,7 @@ function findOriginal(key: string, policy: RaftSnapshotPolicy | undefined, { sna
   const held = parseStoredArchive({ key, sizeBytes: 0 });
   if (held === undefined) return undefined;
   const nameInKey = held.snapshot;
-  const record = snapshots.find((one) => keyInRecord(one) === key);
+  const record = snapshots.find((snapshot) => keyInRecord(snapshot) === key);
   if (record) return { name: record.metadata.name, nameInKey };
   const isStillDue = (dueAt(nameInKey)?.getTime() ?? 0) > (Date.parse(policy?.status?.lastScheduleTime ?? '') || 0);
   const isTaken = isStillDue || snapshots.some(({ metadata }) => metadata.name === nameInKey);

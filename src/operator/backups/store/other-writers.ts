@@ -1,4 +1,4 @@
-/** Notices a second cluster that backs up under the name of one here, and keeps retention away from its archives. Pure. */
+/** Notices a second cluster that backs up under the name of one here, and keeps retention away from its archives. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -65,8 +65,9 @@ function isOfOtherCluster(
 }
 
 /**
- * The found snapshots that retention must spare in spite of `earlierArchives: Owned`, which a rehearsal inherits with production's files.
- * Their cluster counts as gone once it has missed a scheduled snapshot by a day. Each store is counted several times within that day.
+ * The found snapshots that retention must spare in spite of `earlierArchives: Owned`, which a rehearsal inherits with
+ * production's files. Their cluster counts as gone once it has missed a scheduled snapshot by a day. Each store is
+ * counted several times within that day.
  */
 export function listOfOtherWriters(
   { spec }: RaftSnapshotPolicy,
@@ -83,5 +84,5 @@ export function listOfOtherWriters(
   const schedule = readSchedule(spec.schedule, spec.timeZone);
   const due = (!(schedule instanceof ScheduleError) && nextAfter(schedule, lastSeen)) || lastSeen;
   if (now >= due.getTime() + DAY_MS) return [];
-  return made.filter((one) => ownsArchive(one, store) && one.status?.key !== keyOfArchive(one));
+  return made.filter((snapshot) => ownsArchive(snapshot, store) && snapshot.status?.key !== keyOfArchive(snapshot));
 }

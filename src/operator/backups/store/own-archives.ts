@@ -1,6 +1,6 @@
 /**
- * What a store holds now: the result of the last count, corrected by the RaftSnapshots that were completed and deleted since.
- * So it is right at once, without a request to the store.
+ * What a store holds now: the result of the last count, corrected by the RaftSnapshots that were completed and deleted
+ * since. So it is right at once, without a request to the store.
  */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -69,7 +69,8 @@ function countStoredNow({ sums, own: before }: Counted, own: OwnArchives, going:
   const isGone = went.some(([, { takenAt }]) => takenAt >= (sums.newest?.getTime() ?? 0));
   const newest = Math.max(
     ...Object.values(own).map(({ takenAt }) => takenAt),
-    // If the newest archive was deleted, the newest RaftSnapshot counts. The next count finds out whether another archive is newer.
+    // If the newest archive was deleted, the newest RaftSnapshot counts. The next count finds out whether another
+    // archive is newer.
     isGone && Object.keys(own).length > 0 ? 0 : (sums.newest?.getTime() ?? 0),
   );
   return {

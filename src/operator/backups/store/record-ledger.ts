@@ -1,6 +1,7 @@
 /**
- * A store's status lists the RaftSnapshots that were created lately, also those that are deleted by now. A restore of Kubernetes takes
- * this list back together with them. So an archive that is not on it has lost its RaftSnapshot that way, and not by a deletion. Pure.
+ * A store's status lists the RaftSnapshots that were created lately, also those that are deleted by now. A restore of
+ * Kubernetes takes this list back together with them. So an archive that is not on it has lost its RaftSnapshot that
+ * way, and not by a deletion.
  */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { MAX_SEEN, MAX_UNCHECKED_ARCHIVES, type RaftSnapshotStore, type RecordLedger } from '../../../api/store.ts';
@@ -34,8 +35,8 @@ const entryOf = (snapshot: Snapshot): Entry => ({
 });
 
 /**
- * The ledger with all `snapshots` of the store. `comparedUntil`: the store has been compared with it up to this time, so older entries can
- * be left out. That alone is not worth a write.
+ * The ledger with all `snapshots` of the store. `comparedUntil`: the store has been compared with it up to this time,
+ * so older entries can be left out. That alone is not worth a write.
  */
 export function enterRecords(
   store: Live<RaftSnapshotStore>,
@@ -46,10 +47,10 @@ export function enterRecords(
   const ledger = store.status?.records ?? beginLedger(store, now);
   const seen = new Set(ledger.seen?.map(({ id }) => id));
   const added = snapshots.filter(
-    (one) =>
-      one.metadata.creationTimestamp >= ledger.since &&
-      one.metadata.annotations?.[FOUND_BY] === undefined &&
-      !seen.has(entryOf(one).id),
+    (snapshot) =>
+      snapshot.metadata.creationTimestamp >= ledger.since &&
+      snapshot.metadata.annotations?.[FOUND_BY] === undefined &&
+      !seen.has(entryOf(snapshot).id),
   );
   if (added.length === 0) return ledger;
   const doubted = [...(ledger.doubted ?? []), ...added.filter(isBroughtBack).map(idOfRecord)];
@@ -58,7 +59,7 @@ export function enterRecords(
 
 /** An entry is only ever left out by moving `since` beyond it. */
 export function withEntries(ledger: RecordLedger, entries: readonly Entry[], comparedUntil = ''): RecordLedger {
-  const byId = new Map([...entries, ...(ledger.seen ?? [])].map((one) => [one.id, one]));
+  const byId = new Map([...entries, ...(ledger.seen ?? [])].map((record) => [record.id, record]));
   const all = [...byId.values()].sort((a, b) => a.time.localeCompare(b.time) || a.id.localeCompare(b.id));
   const tooOld = all.at(-MAX_SEEN - 1);
   const forSpace = tooOld ? timestamp(new Date(Date.parse(tooOld.time) + 1000)) : '';

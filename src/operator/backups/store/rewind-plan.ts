@@ -1,4 +1,4 @@
-/** Plans what a look at a store means for RaftSnapshots that went back in time: the store is the truth. Pure. */
+/** Plans what a look at a store means for RaftSnapshots that went back in time: the store is the truth. */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
 import type { Presence } from '../../../archives/stores/archive-presence.ts';
@@ -29,7 +29,10 @@ export interface RewindObserved extends Namespace {
   readonly account: string | undefined;
 }
 
-/** In the order in which it must be carried out. The new records erase the proof of the rewind, so the doubts are written first. */
+/**
+ * In the order in which it must be carried out. The new records erase the proof of the rewind, so the doubts are
+ * written first.
+ */
 export interface RewindPlan {
   readonly withChecks: RecordLedger;
   readonly heirs: readonly Snapshot[];
@@ -43,17 +46,18 @@ export function planRewind(observed: RewindObserved): RewindPlan {
   const { store, ledger, snapshots, recent, earlier, sightings } = observed;
   const own = snapshots.filter(({ spec }) => spec.storeName === store.metadata.name);
   const seen = new Map(sightings?.keys.map((key, at) => [key, sightings.presence[at]]));
-  const presenceOf = (one: Snapshot) => seen.get(one.status?.key ?? '');
+  const presenceOf = (snapshot: Snapshot) => seen.get(snapshot.status?.key ?? '');
   const unknown = listUnknown(ledger, recent, snapshots);
   const rolledBack = listRolledBack(unknown, snapshots, observed.watchedSince);
   const { lost, heirs } = findInheritance(store, earlier, snapshots, observed.account);
   const unchecked = listNeedingCheck(ledger, own, presenceOf, rolledBack.length > 0);
   const good = [
-    ...own.filter((one) => isSound(one) && presenceOf(one) === 'Stored').map(describeRecord),
+    ...own.filter((snapshot) => isSound(snapshot) && presenceOf(snapshot) === 'Stored').map(describeRecord),
     ...[...rolledBack, ...earlier].filter(isGood).map(describeArchive),
   ];
   // A copy that was made again has the same time.
-  const isSuperseded = ({ cluster, time }: Dated) => good.some((one) => one.cluster === cluster && one.time >= time);
+  const isSuperseded = ({ cluster, time }: Dated) =>
+    good.some((snapshot) => snapshot.cluster === cluster && snapshot.time >= time);
   const withChecks = withArchiveChecks(ledger, unchecked.map(idOfRecord));
   const entries = unknown.map(({ held, facts }) => ({ id: idOfArchive(held.key), time: facts!.record!.time }));
   return {
@@ -61,10 +65,10 @@ export function planRewind(observed: RewindObserved): RewindPlan {
     heirs,
     returned: buildLostRecords(store, [...rolledBack, ...lost], observed),
     dropped: unchecked.filter(
-      (one) =>
-        one.metadata.deletionTimestamp === undefined &&
-        (presenceOf(one) === 'Missing' || isMarkedMissing(one)) &&
-        isSuperseded(describeRecord(one)),
+      (snapshot) =>
+        snapshot.metadata.deletionTimestamp === undefined &&
+        (presenceOf(snapshot) === 'Missing' || isMarkedMissing(snapshot)) &&
+        isSuperseded(describeRecord(snapshot)),
     ),
     ledger: withEntries(withChecks, entries),
   };
@@ -74,14 +78,14 @@ export function planRewind(observed: RewindObserved): RewindPlan {
 function listNeedingCheck(
   ledger: RecordLedger,
   own: readonly Snapshot[],
-  presenceOf: (one: Snapshot) => Presence | undefined,
+  presenceOf: (snapshot: Snapshot) => Presence | undefined,
   isRolledBack: boolean,
 ): Snapshot[] {
   const before = new Set(ledger.doubted);
-  return own.filter((one) => {
-    const presence = presenceOf(one);
+  return own.filter((snapshot) => {
+    const presence = presenceOf(snapshot);
     if (presence === 'Stored' || presence === 'Cold' || presence === 'WrongSize') return false;
-    return before.has(idOfRecord(one)) || (isRolledBack && presence === 'Missing');
+    return before.has(idOfRecord(snapshot)) || (isRolledBack && presence === 'Missing');
   });
 }
 
@@ -92,7 +96,7 @@ interface Dated {
 
 const isGood = ({ held, facts }: KnownArchive): boolean => !held.isCold && judgeUse({ facts }).whole === 'Yes';
 const describeArchive = ({ held }: KnownArchive): Dated => ({ cluster: held.cluster, time: held.takenAt.getTime() });
-const describeRecord = (one: Snapshot): Dated => ({
-  cluster: one.spec.clusterName,
-  time: Date.parse(one.metadata.annotations?.[TAKEN_AT] ?? one.status?.completionTime ?? ''),
+const describeRecord = (snapshot: Snapshot): Dated => ({
+  cluster: snapshot.spec.clusterName,
+  time: Date.parse(snapshot.metadata.annotations?.[TAKEN_AT] ?? snapshot.status?.completionTime ?? ''),
 });

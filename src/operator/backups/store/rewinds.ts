@@ -1,4 +1,6 @@
-/** Keeps the ledger of each store, and brings its RaftSnapshots in line with its archives after they went back in time. */
+/**
+ * Keeps the ledger of each store, and brings its RaftSnapshots in line with its archives after they went back in time.
+ */
 import { raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreStatus, RecordLedger } from '../../../api/store.ts';
@@ -72,8 +74,8 @@ export class Rewinds {
     const own = views.snapshots.byIndex('store', key);
     const written = await this.#write(store, enterRecords(store, own, new Date(clock.now()), watched.comparedUntil));
     const unchecked = own
-      .filter((one) => needsArchiveCheck(written, one) && judgeArchive(one))
-      .map((one) => one.metadata.uid);
+      .filter((snapshot) => needsArchiveCheck(written, snapshot) && judgeArchive(snapshot))
+      .map((snapshot) => snapshot.metadata.uid);
     if (unchecked.some((uid) => !watched.asked?.has(uid))) this.#lookAgain(key);
     watched.asked = new Set(unchecked);
     return written;
@@ -155,7 +157,8 @@ export class Rewinds {
     const doubting = await this.#write(store, plan.withChecks);
     for (const heir of plan.heirs) await this.#markHeir(store, heir);
     const made = await createRecords(this.#deps, plan.returned, log);
-    for (const one of plan.dropped) await deleteCascading(client, raftSnapshot, refOf(keyOf(one)), one.metadata.uid);
+    for (const snapshot of plan.dropped)
+      await deleteCascading(client, raftSnapshot, refOf(keyOf(snapshot)), snapshot.metadata.uid);
     // If a name was taken meanwhile, the archive must still be unknown at the next try.
     const isWhole = made.taken === 0;
     const written = isWhole ? await this.#write(doubting, plan.ledger) : doubting;

@@ -1,4 +1,7 @@
-/** Checks stores that only pods can check, by Jobs: one when the store or an object that it names changes, and then seldom. */
+/**
+ * Checks stores that only pods can check, by Jobs: one when the store or an object that it names changes, and then
+ * seldom.
+ */
 
 import { findCondition } from '../../../api/conditions.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
@@ -163,7 +166,9 @@ export class StoreCheckJobs {
     return (known?.dueAt ?? 0) - this.#deps.clock.monotonic();
   }
 
-  /** After a restart, the status tells what was found last, so that not all working stores are checked again at once. */
+  /**
+   * After a restart, the status tells what was found last, so that not all working stores are checked again at once.
+   */
   #remembered(store: Live<RaftSnapshotStore>, of: string): LookedByJob | undefined {
     const ready = findCondition(store.status?.conditions, 'Ready');
     if (ready?.status !== 'True' || ready.observedGeneration !== store.metadata.generation) return undefined;

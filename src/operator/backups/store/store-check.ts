@@ -1,6 +1,6 @@
 /**
- * Stores that a Job checks. A store without credentials is used with the identity of its Jobs' pods, which the operator does
- * not have and must not lend. Volumes are checked by a Job because the operator cannot mount them. Pure.
+ * Stores that a Job checks. A store without credentials is used with the identity of its Jobs' pods, which the operator
+ * does not have and must not lend. Volumes are checked by a Job because the operator cannot mount them.
  */
 import { createHash } from 'node:crypto';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -42,7 +42,10 @@ const TRIED_FLAG = '--tried=';
 /** Raise it when the trial makes new requests, so that the results of earlier releases do not count. */
 const TRIAL_EDITION = 2;
 
-/** Changes with the spec, with a request for a search, and with `versions`, which are those of the objects that the store names. */
+/**
+ * Changes with the spec, with a request for a search, and with `versions`, which are those of the objects that the
+ * store names.
+ */
 export function hashStore({ metadata, spec }: Live<RaftSnapshotStore>, versions: string): string {
   return createHash('sha256')
     .update(
@@ -189,4 +192,4 @@ function readTriedKeys(job: Live<Job>, packed = ''): TriedKeys | undefined {
 }
 
 const readFlag = (job: Live<Job>, flag: string): string =>
-  (argumentsOf(job).find((one) => one.startsWith(flag)) ?? '').slice(flag.length);
+  (argumentsOf(job).find((argument) => argument.startsWith(flag)) ?? '').slice(flag.length);

@@ -1,6 +1,6 @@
 /**
- * Counts the archives in buckets whose credentials the operator may use, and looks for those of RaftSnapshots. It runs beside the
- * checks. The more a bucket holds, the less often it is counted.
+ * Counts the archives in buckets whose credentials the operator may use, and looks for those of RaftSnapshots. It runs
+ * beside the checks. The more a bucket holds, the less often it is counted.
  */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
@@ -100,7 +100,7 @@ export class ContentsPolls {
         only,
         signal,
       });
-      const sightings = { keys: expected.map((one) => one.key), presence };
+      const sightings = { keys: expected.map((archive) => archive.key), presence };
       if (contents === undefined) return { sightings };
       const sums = await addEarlierChanges(opened, contents, { signal });
       const changesBytes = await this.#measureChanges(store, opened, signal);

@@ -101,7 +101,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const unsubscribe = views.snapshots.cache.subscribe((before, after) => {
     if (before && !after && leavesArchiveByHand(before)) countAgain(keyBeside(before, before.spec.storeName));
   });
-  /** The version of each store, and of the objects that it names, at the last check. After a change, earlier results do not count. */
+  /**
+   * The version of each store, and of the objects that it names, at the last check. After a change, earlier results do
+   * not count.
+   */
   const lookedAt = new Map<Key, string>();
   const countedByJob = new WeakMap<object, Counted>();
   /** Stores that a snapshot has had trouble with since their last check. */
@@ -257,7 +260,8 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   ): Promise<void> {
     let written = store;
     const actions = planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now));
-    // Before the status is written: a CRD that was not upgraded drops `reachedGeneration`, and the next reconcile would then mark no more.
+    // Before the status is written: a CRD that was not upgraded drops `reachedGeneration`, and the next reconcile would
+    // then mark no more.
     if (isPlaceGone(finding) && hasReachedPlace(store)) await markSnapshots(store, finding, new Date(now));
     for (const action of actions) {
       if (action.kind === 'status')

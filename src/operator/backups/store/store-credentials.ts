@@ -1,6 +1,6 @@
 /**
- * Which Secrets a store may take its credentials from. There have to be limits, since the author of a store decides where the
- * credentials are sent. Pure.
+ * Which Secrets a store may take its credentials from. There have to be limits, since the author of a store decides
+ * where the credentials are sent.
  */
 
 import type { Environment } from '../../../archives/stores/store.ts';
@@ -48,8 +48,8 @@ export function judgeSecret(wanted: StoreSecret, secret: Live<Secret>, allowed: 
   const labelled = metadata.labels?.[STORE_CREDENTIALS] === 'true';
   if (!labelled && foreignTypes.has(type)) return refuse(`its type is ${type}`, true);
   const named = Object.entries(variables).flatMap(([variable, key]) => (key === undefined ? [] : [{ variable, key }]));
-  // Some values are sent as they are, such as the ID of a key. Then only the usual names of the keys show that the Secret is
-  // meant for a store.
+  // Some values are sent as they are, such as the ID of a key. Then only the usual names of the keys show that the
+  // Secret is meant for a store.
   const usual = sealed || named.every(({ variable, key }) => key === variable);
   const unlabelled = !usual && !labelled;
   if (unlabelled && allowed === 'Labelled')

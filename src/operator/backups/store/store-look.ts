@@ -1,4 +1,7 @@
-/** Checks a store from the operator: the objects that it names in Kubernetes, and a bucket with the store's own credentials. */
+/**
+ * Checks a store from the operator: the objects that it names in Kubernetes, and a bucket with the store's own
+ * credentials.
+ */
 import { locationOf, placeOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { AuthoritiesSource } from '../../../archives/stores/authorities.ts';
 import type { Environment, Store } from '../../../archives/stores/store.ts';
@@ -27,7 +30,9 @@ export function notesOn({ spec }: RaftSnapshotStore): readonly string[] {
   return [`spec.${kind}.endpoint is plain http: anyone on the network path can read the archives, and change them`];
 }
 
-/** `last`: the previous result, if nothing has changed since. The checks that are only needed once are then left out. */
+/**
+ * `last`: the previous result, if nothing has changed since. The checks that are only needed once are then left out.
+ */
 export async function lookAt(
   deps: Dependencies,
   store: Live<RaftSnapshotStore>,
@@ -73,7 +78,8 @@ export async function addTrial(
   { finding, id }: { readonly finding: StoreFinding; readonly id: string },
 ): Promise<StoreFinding> {
   if (finding.kind !== 'ready' || store.spec.readOnly) return finding;
-  // A routine check brings the last trial along. It repeats only one that has failed before its large upload, which costs traffic.
+  // A routine check brings the last trial along. It repeats only one that has failed before its large upload, which
+  // costs traffic.
   if (finding.trial && finding.trial.fault !== 'Saves') return finding;
   const known = deps.views.stores.get(keyOf(store))?.status?.trial;
   if (isSettled(known, id)) return { ...finding, trial: known };

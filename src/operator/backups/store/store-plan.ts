@@ -1,4 +1,4 @@
-/** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. Pure. */
+/** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. */
 
 import {
   type ConditionStatus,
@@ -107,7 +107,10 @@ export type StoreAction =
   | { readonly kind: 'status'; readonly status: RaftSnapshotStoreStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 
-/** How often a store is checked, in milliseconds. A store that does not work is checked less and less often, down to `slowest`. */
+/**
+ * How often a store is checked, in milliseconds. A store that does not work is checked less and less often, down to
+ * `slowest`.
+ */
 export interface CheckPace {
   readonly working: number;
   readonly first: number;
@@ -259,7 +262,7 @@ function judgeReached(
   const fault = describeFault(trial);
   if (trial.fault === 'Saves') return no(TRIAL_FAILED, `${location}: ${fault}. Snapshots and restores try it anyway`);
   const hasRead = trial.ranges !== undefined;
-  const standing = notes.filter((one) => !(hasRead && isNoteAboutReading(one)));
+  const standing = notes.filter((note) => !(hasRead && isNoteAboutReading(note)));
   const sentences = [`${location} can be used`, fault, ...standing, describeVersions(trial)];
   return { status: 'True', reason: 'Reachable', message: sentences.filter(Boolean).join('. ') };
 }

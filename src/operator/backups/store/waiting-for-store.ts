@@ -1,4 +1,7 @@
-/** Finds out which objects still need a store: a store that does not work is checked again as soon as another object needs it. */
+/**
+ * Finds out which objects still need a store: a store that does not work is checked again as soon as another object
+ * needs it.
+ */
 import { type RaftRestore, storeNameIn } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
@@ -18,7 +21,7 @@ export class Awaited {
     const { snapshots, clusters, restores } = this.#views;
     const held = snapshots.cache.byIndex('store', key);
     const waiting = [
-      ...[...held, ...held.flatMap((one) => snapshots.cache.byIndex('copyOf', keyOf(one)))].filter(
+      ...[...held, ...held.flatMap((snapshot) => snapshots.cache.byIndex('copyOf', keyOf(snapshot)))].filter(
         ({ status }) => status?.completionTime === undefined,
       ),
       ...clusters.cache.byIndex('store', key).filter(({ status }) => status?.formed !== true),
@@ -27,8 +30,8 @@ export class Awaited {
         .filter((restore) => restore.status?.completionTime === undefined && this.storeOf(restore).includes(key)),
     ];
     return waiting.reduce((newest, { metadata }) => {
-      const one = `${metadata.creationTimestamp} ${metadata.uid}`;
-      return one > newest ? one : newest;
+      const rank = `${metadata.creationTimestamp} ${metadata.uid}`;
+      return rank > newest ? rank : newest;
     }, '');
   }
 

@@ -1,4 +1,7 @@
-/** Deletes the leftovers of restore tests (leftovers.ts). Its keys are the names of clusters: most leftovers do not name their snapshot. */
+/**
+ * Deletes the leftovers of restore tests (leftovers.ts). Its keys are the names of clusters: most leftovers do not name
+ * their snapshot.
+ */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftCluster } from '../../../api/kinds.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
@@ -23,14 +26,17 @@ import { warning } from '../../runtime/event-words.ts';
 import type { ControllerDefinition, ReconcileContext } from '../../runtime/runtime-types.ts';
 import { findOwnerKind, hasNoClaim, isWithoutTest, listToDelete, type Namesakes } from './leftovers.ts';
 
-/** Velero creates the disk first, and it is deleted at once. For this long it is still the proof for the objects that follow. */
+/**
+ * Velero creates the disk first, and it is deleted at once. For this long it is still the proof for the objects that
+ * follow.
+ */
 const EVIDENCE_LASTS_MS = HOUR_MS;
 
 export function observeNamesakes(views: Views, key: Key): Namesakes {
   const { namespace, name } = refOf(key);
   const names = clusterNames(name);
   const named = (type: ResourceType, view: { get(key: Key): Live | undefined }, ...own: string[]) =>
-    own.flatMap((one) => view.get(keyOf({ namespace, name: one })) ?? []).map((object) => ({ type, object }));
+    own.flatMap((ownName) => view.get(keyOf({ namespace, name: ownName })) ?? []).map((object) => ({ type, object }));
   // A test has no seed, so one of this name is a user's.
   const { seed: _, ...ofCluster } = secretNames;
   const members = views.pods.byIndex('cluster', key).filter(isMember);
@@ -72,7 +78,7 @@ export function leftoversController({
   }
 
   async function isOfTest(key: Key, found: Namesakes, { now, signal }: ReconcileContext): Promise<boolean> {
-    for (const [one, at] of provenAt) if (now - at > EVIDENCE_LASTS_MS) provenAt.delete(one);
+    for (const [proven, at] of provenAt) if (now - at > EVIDENCE_LASTS_MS) provenAt.delete(proven);
     const kind = findOwnerKind(found);
     if (kind === 'user') provenAt.delete(key);
     else if (kind === 'test' || (await hasMemberWithoutClaim(key, found, signal))) provenAt.set(key, now);

@@ -1,6 +1,6 @@
 /**
  * Objects of a restore test that exist without their test. A backup that includes them brings them back
- * without owners, and often without their RaftCluster. Pure.
+ * without owners, and often without their RaftCluster.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
@@ -15,13 +15,17 @@ export interface Found {
   readonly object: Live;
 }
 
-/** What exists under the name of one cluster. A user's cluster may have the name of a test, so the name proves nothing. */
+/**
+ * What exists under the name of one cluster. A user's cluster may have the name of a test, so the name proves nothing.
+ */
 export interface Namesakes {
   readonly name: string;
   readonly cluster?: Live<RaftCluster> | undefined;
   readonly statefulSet?: Live<StatefulSet> | undefined;
   readonly disks: readonly Live<PersistentVolumeClaim>[];
-  /** All objects but the RaftCluster. The StatefulSet and the disks come last, since they are the proof for the others. */
+  /**
+   * All objects but the RaftCluster. The StatefulSet and the disks come last, since they are the proof for the others.
+   */
   readonly all: readonly Found[];
 }
 
@@ -34,7 +38,10 @@ function isMarked(name: string, metadata: Pick<KubeObject['metadata'], 'labels'>
   return snapshot !== undefined && verificationName(snapshot) === name;
 }
 
-/** Whose the objects are, as far as the cluster, the StatefulSet and the disks tell. One of a user's outweighs all of a test's. */
+/**
+ * Whose the objects are, as far as the cluster, the StatefulSet and the disks tell. One of a user's outweighs all of a
+ * test's.
+ */
 export function findOwnerKind({ name, cluster, statefulSet, disks }: Namesakes): 'test' | 'user' | undefined {
   const { volumeClaimTemplates: [claim] = [], template } = statefulSet?.spec ?? {};
   const areOfTest = [
@@ -59,7 +66,10 @@ export function listToDelete({ name, cluster, disks, all }: Namesakes, isOfTest:
   });
 }
 
-/** The cluster of a test that has lost its RaftRestore. The operator has no right to delete RaftClusters, so a user has to. */
+/**
+ * The cluster of a test that has lost its RaftRestore. The operator has no right to delete RaftClusters, so a user has
+ * to.
+ */
 export const isWithoutTest = (cluster: Live<RaftCluster>): boolean => !isLasting(cluster) && isOrphan(cluster, {});
 
 /** The objects that a new cluster of this name would take over, as kubectl names them. */

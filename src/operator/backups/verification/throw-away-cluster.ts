@@ -1,6 +1,6 @@
 /**
- * The cluster that is started from an archive to prove it. It is like the real one, but has one member, and is deleted with
- * all its data. Pure.
+ * The cluster that is started from an archive to prove it. It is like the real one, but has one member, and is deleted
+ * with all its data.
  */
 import { type AnyCluster, isExternal, type NewClusterSpec } from '../../../api/cluster.ts';
 import { isOpenBao, type Product, unmarkVersion } from '../../../api/external.ts';
@@ -23,8 +23,8 @@ const DISK_FACTOR = 3;
 const MAX_QUOTA = 2 ** 40;
 
 /**
- * Pods of a proof run where those of the cluster may. They have none of the labels by which Services and users recognize
- * members. They do not have the cluster's priority either, so that no other pod has to make room for them.
+ * Pods of a proof run where those of the cluster may. They have none of the labels by which Services and users
+ * recognize members. They do not have the cluster's priority either, so that no other pod has to make room for them.
  */
 export function podsOfVerification({ cluster, policy }: Pick<VerificationObserved, 'cluster' | 'policy'>): PodTemplate {
   const {
@@ -65,7 +65,10 @@ const ownSpec = (cluster: AnyCluster | undefined): NewClusterSpec | undefined =>
 
 const sizeDiskFor = (bytes = 0): string => `${Math.max(MIN_GIBIBYTES, Math.ceil((DISK_FACTOR * bytes) / GIBIBYTE))}Gi`;
 
-/** The engine of the cluster, in the version that its members run, whatever the default is now. Users stay as the archive has them. */
+/**
+ * The engine of the cluster, in the version that its members run, whatever the default is now. Users stay as the
+ * archive has them.
+ */
 function engineOf({ cluster, snapshot }: Seen, { engine }: NewClusterSpec): AsWritten<NewClusterSpec['engine']> {
   const { version: ordered, ...rest } = engine;
   const { users: _, ...embedded } = engine.embedded;
@@ -77,8 +80,8 @@ function engineOf({ cluster, snapshot }: Seen, { engine }: NewClusterSpec): AsWr
 }
 
 /**
- * Whether this version can read the archive. Members may have gone back to an older version since, or be in the middle of an
- * update. If it cannot, the restore takes the archive's own version.
+ * Whether this version can read the archive. Members may have gone back to an older version since, or be in the middle
+ * of an update. If it cannot, the restore takes the archive's own version.
  */
 function canRead({ type, image }: NewClusterSpec['engine'], version: string, { status }: Live<RaftSnapshot>): boolean {
   const { isVersion, cannotRestore } = profileOf(type);
@@ -96,7 +99,10 @@ function engineOfArchive({ snapshot }: Seen, size: string | number): AsWritten<N
   };
 }
 
-/** Nomad and Consul have their whole state in memory, and some of it a second time while they restore it or write a snapshot. */
+/**
+ * Nomad and Consul have their whole state in memory, and some of it a second time while they restore it or write a
+ * snapshot.
+ */
 const MEMORY_FACTOR = 6;
 
 /** For an archive of Vault, Nomad or Consul: one server of the version that wrote it, which the Job starts. */
@@ -108,7 +114,7 @@ export function throwAwayServer({ cluster, policy, snapshot }: Seen, product: Pr
   const image = given ?? (isBao ? 'openbao/openbao' : `hashicorp/${product.toLowerCase()}`);
   const tag = unmarkVersion(engineVersion ?? 'latest').replace('+', '-');
   const hasTag = /[:@][^/]*$/.test(image);
-  const bytes = product === 'Vault' ? 0 : MEMORY_FACTOR * kinds.reduce((sum, one) => sum + one.bytes, 0);
+  const bytes = product === 'Vault' ? 0 : MEMORY_FACTOR * kinds.reduce((sum, kind) => sum + kind.bytes, 0);
   const { requests, limits } = policy?.spec.verification?.resources ?? {};
   return {
     image: hasTag ? image : `${image}:${tag}`,

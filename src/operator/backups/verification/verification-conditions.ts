@@ -1,4 +1,4 @@
-/** The conditions and events of a proof, while it runs and when it ends. Pure. */
+/** The conditions and events of a proof, while it runs and when it ends. */
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Live } from '../../../kube/objects.ts';

@@ -82,7 +82,10 @@ export function verificationController(deps: Dependencies): VerificationControll
     return { ...(value ? { value } : {}), ...(error === undefined ? {} : { error: messageOf(error) }) };
   }
 
-  /** A test's restore that has come back from a backup without its owner cannot continue, and holds the name that the next one needs. */
+  /**
+   * A test's restore that has come back from a backup without its owner cannot continue, and holds the name that the
+   * next one needs.
+   */
   async function deleteLeftRestore(key: Key, signal: AbortSignal): Promise<void> {
     const { namespace, name } = refOf(key);
     const ref = { namespace, name: verificationName(name) };
@@ -222,9 +225,12 @@ export class Places {
     this.#isProving = isProving;
   }
 
-  /** Whether there is a slot for `key`. `since`: when its proof was wanted, if one is. `proving`: those that the watch shows. */
+  /**
+   * Whether there is a slot for `key`. `since`: when its proof was wanted, if one is. `proving`: those that the watch
+   * shows.
+   */
   isFree(key: Key, since: string | undefined, proving: readonly Key[]): boolean {
-    for (const one of proving) this.#taken.add(one);
+    for (const running of proving) this.#taken.add(running);
     this.#taken.delete(key);
     const free = this.#hasFreePlace();
     this.#waiting.delete(key);
@@ -238,11 +244,11 @@ export class Places {
   /** The snapshot that has waited longest, if a slot is free. */
   next(): Key | undefined {
     if (this.#waiting.size === 0 || !this.#hasFreePlace()) return undefined;
-    return [...this.#waiting].reduce((first, one) => (one[1] < first[1] ? one : first))[0];
+    return [...this.#waiting].reduce((first, waiter) => (waiter[1] < first[1] ? waiter : first))[0];
   }
 
   #hasFreePlace(): boolean {
-    for (const one of this.#taken) if (!this.#isProving(one)) this.#taken.delete(one);
+    for (const taken of this.#taken) if (!this.#isProving(taken)) this.#taken.delete(taken);
     return this.#taken.size < this.#max;
   }
 }

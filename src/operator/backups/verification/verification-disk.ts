@@ -1,6 +1,7 @@
 /**
- * Chooses the disk of a restore test. The operator may not delete PersistentVolumes, so a test gets a claim only if Kubernetes deletes the
- * volume with it. Otherwise it uses its node's disk, which begins empty and is freed with the pod.
+ * Chooses the disk of a restore test. The operator may not delete PersistentVolumes, so a test gets a claim only if
+ * Kubernetes deletes the volume with it. Otherwise it uses its node's disk, which begins empty and is freed with the
+ * pod.
  */
 import type { KubeClient } from '../../../kube/contract.ts';
 import { type StorageClass, storageClasses } from '../../../kube/kinds.ts';
@@ -34,7 +35,9 @@ export async function chooseDisk(
 function mayClaim(observed: Seen, all: readonly StorageClass[]): boolean {
   const name = throwAwaySpec(observed).storage?.storageClassName;
   // Several classes may be marked as the default.
-  const candidates = all.filter((one) => (name === undefined ? isDefault(one) : one.metadata.name === name));
+  const candidates = all.filter((storageClass) =>
+    name === undefined ? isDefault(storageClass) : storageClass.metadata.name === name,
+  );
   if (candidates.length > 0) return candidates.every(deletesVolumes);
   // An unknown class is trusted only if a user has chosen it for restore tests.
   return observed.policy?.spec.verification?.storage?.storageClassName !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Why a proof has had no result so far, and whether that needs a person. The record outlives each try, since the condition `Verified`
- * says `Proving` again during the next one. Pure.
+ * Why a proof has had no result so far, and whether that needs a person. The record outlives each try, since the
+ * condition `Verified` says `Proving` again during the next one.
  */
 import { upTo } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';

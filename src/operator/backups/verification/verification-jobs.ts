@@ -1,4 +1,4 @@
-/** The Jobs and the RaftRestore that prove an archive. Pure. */
+/** The Jobs and the RaftRestore that prove an archive. */
 import { isProduct } from '../../../api/external.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore } from '../../../api/restore.ts';

@@ -1,4 +1,6 @@
-/** What the check of an archive says about it, compared with what its snapshot has recorded and what its policy expects. Pure. */
+/**
+ * What the check of an archive says about it, compared with what its snapshot has recorded and what its policy expects.
+ */
 
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { Verification } from '../../../api/verification.ts';
@@ -7,8 +9,8 @@ import type { KeyOrPrefix } from '../../../engines/count-keys.ts';
 import { counted } from '../../resources/words/units.ts';
 
 /**
- * Codes that say that the bytes in the store are not what they must be. With any other code the archive could not be checked,
- * which is no verdict: the store does not answer, or credentials or a key are missing.
+ * Codes that say that the bytes in the store are not what they must be. With any other code the archive could not be
+ * checked, which is no verdict: the store does not answer, or credentials or a key are missing.
  */
 const damages = new Set([
   'ARCHIVE_NOT_GZIP',

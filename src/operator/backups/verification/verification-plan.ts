@@ -1,4 +1,4 @@
-/** Plans the next step in the proof of a RaftSnapshot's archive. Pure. */
+/** Plans the next step in the proof of a RaftSnapshot's archive. */
 
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -44,7 +44,10 @@ function planAbandoned(observed: VerificationObserved, why: string, now: Date): 
   return { actions: [status, { kind: 'event', event }, ...planRemovals(observed)] };
 }
 
-/** A person answers a proof that cannot run: by a new request, since the next try may be hours away, or by no longer asking for it. */
+/**
+ * A person answers a proof that cannot run: by a new request, since the next try may be hours away, or by no longer
+ * asking for it.
+ */
 function planAnswer(
   observed: VerificationObserved,
   mode: VerificationMode,
@@ -89,7 +92,10 @@ interface Request {
   readonly mode: VerificationMode | undefined;
 }
 
-/** The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a new request. */
+/**
+ * The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a
+ * new request.
+ */
 function requestOf({ metadata, status }: Live<RaftSnapshot>): Request | undefined {
   const text = metadata.annotations?.[VERIFY]?.trim().slice(0, 253);
   if (!text || text === status?.verification?.request) return undefined;

@@ -1,4 +1,4 @@
-/** The status of a RaftSnapshot, as far as it is about proofs. Pure. */
+/** The status of a RaftSnapshot, as far as it is about proofs. */
 import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -41,7 +41,9 @@ export function isBeingVerified(
   return withVerification(snapshot, { status: 'Unknown', reason, message }, verification, now);
 }
 
-/** The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does. */
+/**
+ * The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does.
+ */
 export function markWanted(
   snapshot: Live<RaftSnapshot>,
   mode: VerificationMode,

@@ -1,6 +1,6 @@
 /**
- * Proves an archive by its bytes: a Job reads it back whole, and the result is compared with what was recorded. For Vault, Nomad and
- * Consul, the same Job can have a server restore it. Pure.
+ * Proves an archive by its bytes: a Job reads it back whole, and the result is compared with what was recorded. For
+ * Vault, Nomad and Consul, the same Job can have a server restore it.
  */
 
 import { isOpenBao } from '../../../api/external.ts';

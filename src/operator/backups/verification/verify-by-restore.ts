@@ -1,6 +1,6 @@
 /**
- * Proves an archive by a restore: a RaftRestore starts a cluster of one member from it and compares the data. The restore is
- * then deleted, whatever its result, and the cluster with it. Pure.
+ * Proves an archive by a restore: a RaftRestore starts a cluster of one member from it and compares the data. The
+ * restore is then deleted, whatever its result, and the cluster with it.
  */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -54,7 +54,9 @@ export function planRestoreTest(
   return { actions: planCondition(observed, running, PROVING, text, now), requeueAfterMs: leftMs };
 }
 
-/** A test also runs out of time if its member was evicted, or if no operator ran. `lateMs`: how long ago its time ended. */
+/**
+ * A test also runs out of time if its member was evicted, or if no operator ran. `lateMs`: how long ago its time ended.
+ */
 function wouldTimeOutAgain({ restore, target }: VerificationObserved, lateMs: number): boolean {
   const { members = [], conditions, quorumLoss } = target?.status ?? {};
   const complete = findCondition(restore?.status?.conditions, 'Complete');
@@ -66,9 +68,9 @@ function wouldTimeOutAgain({ restore, target }: VerificationObserved, lateMs: nu
 }
 
 /**
- * When the restore began, by the operator's clock, which may differ from the API server's. The creation time counts if it is
- * later, since Kubernetes may have refused the restore for a while. It also counts if the operator's clock was set back
- * since.
+ * When the restore began, by the operator's clock, which may differ from the API server's. The creation time counts if
+ * it is later, since Kubernetes may have refused the restore for a while. It also counts if the operator's clock was
+ * set back since.
  */
 function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): number {
   const made = Date.parse(metadata.creationTimestamp);
@@ -76,7 +78,10 @@ function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): num
   return wanted > now.getTime() ? made : Math.max(made, wanted);
 }
 
-/** Messages of the restore name fields of its own spec. Here they name the fields of the policy and of the cluster instead. */
+/**
+ * Messages of the restore name fields of its own spec. Here they name the fields of the policy and of the cluster
+ * instead.
+ */
 function translateFieldPaths({ snapshot }: VerificationObserved, message: string): string {
   return message
     .replaceAll('spec.target.newCluster.spec.storage.', 'spec.verification.storage.')
@@ -148,8 +153,8 @@ function judgeRestored(
   const message = `a cluster was started from ${where}, and held its ${counted(keys, 'key')} of revision ${revision}, hash ${hash}`;
   const good = isGood(observed, 'Restored', message, now);
   const noting = { kind: 'createJob', job: notingJob(observed, store, timestamp(now)) } as const;
-  // The Job comes first, since it would not be created after the verdict is written. But if Kubernetes refuses the Job, the
-  // verdict does not wait for it.
+  // The Job comes first, since it would not be created after the verdict is written. But if Kubernetes refuses the Job,
+  // the verdict does not wait for it.
   const actions = observed.refused === undefined ? [noting, ...good.actions] : [...good.actions, noting];
   return addCleanup(observed, { ...good, actions });
 }

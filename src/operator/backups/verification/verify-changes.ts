@@ -1,6 +1,7 @@
 /**
- * The first step of a proof, if the policy archives changes: a Job builds the snapshot's state from the snapshot before it and the changes.
- * The result is a condition of its own, since the snapshot is as good as before. The proof of the archive follows whatever the result. Pure.
+ * The first step of a proof, if the policy archives changes: a Job builds the snapshot's state from the snapshot before
+ * it and the changes. The result is a condition of its own, since the snapshot is as good as before. The proof of the
+ * archive follows whatever the result.
  */
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition, type Observation, setCondition } from '../../../api/conditions.ts';

@@ -1,4 +1,7 @@
-/** Asks members for their hash at a snapshot's revision. One after another, so that a majority always has its disks for clients. */
+/**
+ * Asks members for their hash at a snapshot's revision. One after another, so that a majority always has its disks for
+ * clients.
+ */
 import { EngineError } from '../../../base/engine-error.ts';
 import { allowTimeFor } from '../../../base/time-for-data.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';

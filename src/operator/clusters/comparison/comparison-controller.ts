@@ -1,4 +1,7 @@
-/** Compares the members of embedded clusters with a snapshot. It takes no lock, and the hashing runs beside the reconciles. */
+/**
+ * Compares the members of embedded clusters with a snapshot. It takes no lock, and the hashing runs beside the
+ * reconciles.
+ */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { Comparison } from '../../../api/comparison.ts';
 import { setCondition } from '../../../api/conditions.ts';

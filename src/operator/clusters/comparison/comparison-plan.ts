@@ -1,4 +1,4 @@
-/** When members are compared, what their hashes mean, and which archives that takes out of use. Pure. */
+/** When members are compared, what their hashes mean, and which archives that takes out of use. */
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
 import type { Comparison, ComparisonVerdict } from '../../../api/comparison.ts';
 import { upTo } from '../../../api/conditions.ts';
@@ -43,7 +43,9 @@ export function findDueSnapshot(
   // A time in the future is that of a wrong clock, and would put off all comparisons until then.
   const read = (time?: string) => (time === undefined || isAhead(new Date(time), now) ? 0 : Date.parse(time));
   const [newest] = snapshots
-    .filter((one) => isSound(one) && one.spec.copyOf === undefined && one.status?.clusterId === clusterId)
+    .filter(
+      (snapshot) => isSound(snapshot) && snapshot.spec.copyOf === undefined && snapshot.status?.clusterId === clusterId,
+    )
     .filter(({ status }) => read(status?.completionTime) > read(comparison?.snapshotTime))
     .sort(newestFirst);
   const { completionTime: time = '', index = 0, revision, hash } = newest?.status ?? {};
@@ -58,8 +60,8 @@ export function findDueSnapshot(
 /** The archive has no vote, since its hash is that of one of the members. But a single member has no other witness. */
 export function countVotes(snapshot: ComparedSnapshot, hashes: readonly MemberHash[]) {
   const votes = [...hashes.map(({ hash }) => hash), ...(hashes.length === 1 ? [snapshot.hash] : [])];
-  const hash = votes.find((vote) => votes.filter((one) => one === vote).length >= quorumOf(votes.length));
-  return { hash, odd: hashes.filter((one) => hash === undefined || one.hash !== hash) };
+  const hash = votes.find((vote) => votes.filter((other) => other === vote).length >= quorumOf(votes.length));
+  return { hash, odd: hashes.filter((other) => hash === undefined || other.hash !== hash) };
 }
 
 export function recordOutcome(
@@ -78,7 +80,7 @@ function judge(snapshot: ComparedSnapshot, hashes: readonly MemberHash[], last?:
   const votes = countVotes(snapshot, hashes);
   // A member that was odd may have sent its data to another. The two must not outvote the last one with the right data.
   const suspected = last?.clusterId === clusterId ? (last.oddMembers ?? []) : [];
-  const trusted = hashes.filter((one) => one.hash === votes.hash && !suspected.some(({ id }) => id === one.id));
+  const trusted = hashes.filter((hash) => hash.hash === votes.hash && !suspected.some(({ id }) => id === hash.id));
   const isDecided = votes.odd.length === 0 || trusted.length >= quorumOf(hashes.length);
   const { hash, odd } = isDecided ? votes : { hash: undefined, odd: hashes };
   const facts = { time, clusterId, revision, hash };
@@ -86,7 +88,7 @@ function judge(snapshot: ComparedSnapshot, hashes: readonly MemberHash[], last?:
   const archive = `RaftSnapshot "${snapshot.name}"`;
   if (hash === undefined) {
     const all = [...hashes, { ...snapshot, name: archive }].map(
-      (one) => `${one.name} ${one.hash?.slice(0, 8) ?? 'none'}`,
+      (hashed) => `${hashed.name} ${hashed.hash?.slice(0, 8) ?? 'none'}`,
     );
     const message = `at revision ${revision}, no majority has the same data${votes.hash ? ' without a member that has differed before' : ''}. The hashes: ${all.join(', ')}`;
     return { ...facts, result: 'NoMajority', oddMembers, message };
@@ -123,10 +125,10 @@ export function findOutvoted<T extends RaftSnapshot>(
     return `it comes from ${sender.name}, whose data differed from the majority's at revision ${verdict.revision}`;
   };
   return snapshots
-    .filter((one) => judgeArchive(one) !== undefined && !isOutvoted(one))
+    .filter((snapshot) => judgeArchive(snapshot) !== undefined && !isOutvoted(snapshot))
     .sort((a, b) => newestFirst(b, a))
-    .flatMap((one): [T, string][] => {
-      const why = explain(one);
-      return why === undefined ? [] : [[one, `${why}. Restores skip it, unless they name it`]];
+    .flatMap((snapshot): [T, string][] => {
+      const why = explain(snapshot);
+      return why === undefined ? [] : [[snapshot, `${why}. Restores skip it, unless they name it`]];
     });
 }

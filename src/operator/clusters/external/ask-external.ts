@@ -27,12 +27,16 @@ export async function askExternal(
     return name ? [{ name, endpoint, status }] : [];
   });
   const met = (await Promise.all(answers)).flat();
-  const elusive = new Map(seen.members.flatMap((one) => (one.elusive === undefined ? [] : [[one.id, one.elusive]])));
+  const elusive = new Map(
+    seen.members.flatMap((member) => (member.elusive === undefined ? [] : [[member.id, member.elusive]])),
+  );
   const isOwn = ({ status, endpoint }: Present) =>
     seen.members.some(({ id, url }) => id === status.memberId && url === endpoint.url);
   // A member that answered at two addresses counts at its own.
   const present = [
-    ...new Map([...met].sort((a, b) => Number(isOwn(a)) - Number(isOwn(b))).map((one) => [one.name, one])).values(),
+    ...new Map(
+      [...met].sort((a, b) => Number(isOwn(a)) - Number(isOwn(b))).map((present) => [present.name, present]),
+    ).values(),
   ];
   const { leader, endpoints } = inOrder(present);
   if (!present.some(({ status }) => knowsLeader(status))) return { waitsFor: 'no member that answers knows a leader' };

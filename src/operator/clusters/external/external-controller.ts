@@ -1,4 +1,7 @@
-/** Reports the state of external clusters, whose members the operator does not run. It only looks, and writes nothing but their status. */
+/**
+ * Reports the state of external clusters, whose members the operator does not run. It only looks, and writes nothing
+ * but their status.
+ */
 
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import {
@@ -141,8 +144,10 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     watch({
       kind,
       selector: own,
-      keys: (one) =>
-        one.spec.clusterName === undefined ? [] : [keyOf({ ...refOf(keyOf(one)), name: one.spec.clusterName })],
+      keys: (policy) =>
+        policy.spec.clusterName === undefined
+          ? []
+          : [keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName })],
     });
   return [
     ...watchRelated({ namespace, views }),
@@ -159,7 +164,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
     watch({
       kind: raftRestore,
       selector: own,
-      keys: (one) => [keyBeside(one, targetName(one))],
+      keys: (restore) => [keyBeside(restore, targetName(restore))],
       changed: (before, after) => after.status?.sending !== undefined || changesHealth(before, after, clock.now()),
     }),
   ];

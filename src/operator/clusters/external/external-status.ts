@@ -1,4 +1,4 @@
-/** The status of an external cluster: a RaftCluster whose members the operator does not run. Pure. */
+/** The status of an external cluster: a RaftCluster whose members the operator does not run. */
 
 import { type ExternalCluster, engineTypeOf, type RaftClusterStatus, usualReplicas } from '../../../api/cluster.ts';
 import {
@@ -69,7 +69,7 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
     ...(backups ? [backups] : []),
   ];
   const conditions = allObservations.reduce<readonly Condition[] | undefined>(
-    (all, one) => setCondition(all, { ...one, observedGeneration: metadata.generation }, now),
+    (all, observation) => setCondition(all, { ...observation, observedGeneration: metadata.generation }, now),
     before,
   );
   // The operator waits for what may pass by itself.
@@ -120,7 +120,10 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
 const serves = ({ state }: Pick<ExternalMember, 'state'>) => state === 'Serving';
 const NO_EFFECT = 'has no effect: the operator does not run these members, and neither adds nor removes any';
 
-/** For users who have scaled it: kubectl reports "scaled". The usual number has no meaning, because every cluster has it by default. */
+/**
+ * For users who have scaled it: kubectl reports "scaled". The usual number has no meaning, because every cluster has it
+ * by default.
+ */
 function scaled({ spec, status }: ExternalCluster): string | undefined {
   const { replicas } = spec;
   return replicas === usualReplicas || replicas === status?.size
@@ -135,7 +138,9 @@ export function scaleEvent(cluster: ExternalCluster): EventInput | undefined {
   return message === undefined || isKnown ? undefined : warning('NotScaled', 'Scale', message);
 }
 
-/** The status records the twin only by this sentence, and the next operator reads it. It is a format: do not change it. */
+/**
+ * The status records the twin only by this sentence, and the next operator reads it. It is a format: do not change it.
+ */
 const formatTwinRemark = (twin: string) =>
   `RaftCluster "${twin}" has the same members, and only that one compacts them`;
 
@@ -243,8 +248,8 @@ export interface CertificateReport {
 }
 
 /**
- * Until when the operator's certificate is valid. The user who put it into a Secret has to renew it. Undefined if there is no certificate
- * that can be read: what is wrong with it shows when members are asked.
+ * Until when the operator's certificate is valid. The user who put it into a Secret has to renew it. Undefined if there
+ * is no certificate that can be read: what is wrong with it shows when members are asked.
  */
 export function certificateSaid(pem: string | Uint8Array | undefined, now: Date): CertificateReport | undefined {
   const leaf = leafOf(pem);

@@ -1,4 +1,6 @@
-/** Finds RaftClusters with the same members: under two locks these would be compacted and defragmented at the same time. */
+/**
+ * Finds RaftClusters with the same members: under two locks these would be compacted and defragmented at the same time.
+ */
 import { type AnyCluster, type ExternalCluster, isExternal } from '../../../api/cluster.ts';
 import { keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
@@ -24,10 +26,10 @@ export function twinOf(
     ...views.clusters.cache.byIndex('clusterId', clusterId),
     ...views.external.cache.byIndex('clusterId', clusterId),
   ];
-  const earlier = all.filter((one) => born(one) < born(cluster)).sort((a, b) => (born(a) < born(b) ? -1 : 1));
-  for (const one of earlier) {
-    const name = keyOf(one);
-    const same = !isExternal(one) || areSame(external.heard(keyOf(cluster)), external.heard(name));
+  const earlier = all.filter((other) => born(other) < born(cluster)).sort((a, b) => (born(a) < born(b) ? -1 : 1));
+  for (const other of earlier) {
+    const name = keyOf(other);
+    const same = !isExternal(other) || areSame(external.heard(keyOf(cluster)), external.heard(name));
     if (same !== false) return { name, isCertain: same === true };
   }
   return undefined;

@@ -131,11 +131,13 @@ export function clusterController(deps: Dependencies): ClusterController {
     } catch (error) {
       return refusals.note(key, error);
     }
-    // The entry that wakes a learner changes the members' answers, and each changed answer would lead to the next entry.
+    // The entry that wakes a learner changes the members' answers, and each changed answer would lead to the next
+    // entry.
     if (actions.some((action) => action.kind === 'step' && action.step.kind !== 'wakeLearner')) polls.refresh(key);
     const wait = memory.retryMs(postponed, requeueAfterMs);
     if (observed.refused === undefined) return { requeueAfterMs: wait };
-    // The API server has accepted what it refused before. The next reconcile comes at once, and takes the refusal out of the status.
+    // The API server has accepted what it refused before. The next reconcile comes at once, and takes the refusal out
+    // of the status.
     refusals.forget(key);
     return { requeueAfterMs: REQUEUE_NOW };
   }
@@ -353,7 +355,8 @@ export async function act(
         try {
           await writeStatus(client, raftCluster, views.clusters, cluster, action.status);
         } catch (error) {
-          // Refusals are reported in the status. If the API server refuses the status itself, only the log can say so, as for other errors.
+          // Refusals are reported in the status. If the API server refuses the status itself, only the log can say so,
+          // as for other errors.
           throw isApiRefusal(error) ? new Error(`the status is refused: ${messageOf(error)}`, { cause: error }) : error;
         }
         memory.revisionWrittenAt = now;
@@ -365,7 +368,8 @@ export async function act(
       case 'labelPod':
         return labelPod(client, memory, namespace, action, now);
       case 'shrink': {
-        // Asks the members for their list again, not a cache: Kubernetes may delete disks together with the pods above the new size.
+        // Asks the members for their list again, not a cache: Kubernetes may delete disks together with the pods above
+        // the new size.
         const evidence = await proveSize(deps, cluster, action.replicas, signal);
         if (evidence === 'done') await apply('statefulSet', action.object);
         else if (typeof evidence === 'object') postponed = evidence;

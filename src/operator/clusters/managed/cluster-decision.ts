@@ -1,4 +1,4 @@
-/** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
+/** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
 import { keepsClientsOut, knowsLeader } from '../../../engines/engine.ts';
@@ -177,7 +177,8 @@ function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boole
 function blockedBy(observed: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {
   const { cluster, tls } = observed;
   const { statefulSet } = observed.children;
-  // A template from before the first start lacks the backup that was chosen since, so members would start empty with it.
+  // A template from before the first start lacks the backup that was chosen since, so members would start empty with
+  // it.
   const startsFirst = !facts.formed && statefulSet?.spec.replicas === 0 && cluster.spec.replicas > 0;
   return (
     facts.ownership.blocked ??
@@ -241,7 +242,10 @@ function workOf(
 const CANNOT_GROW =
   'the volumes cannot grow, and no member gets a new one without a majority. Enlarge them by hand, or restore a backup into a new cluster with larger disks';
 
-/** A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting them out meanwhile. */
+/**
+ * A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting
+ * them out meanwhile.
+ */
 function planReopening(
   { cluster, holderEnded }: ClusterObserved,
   { members, formed }: ClusterFacts,
@@ -259,7 +263,10 @@ function findFatalLimit({ spec }: RaftCluster, members: readonly MemberObserved[
   return { reason: 'WrongUnit', message: `${wrong.message}. Until then the members get no update` };
 }
 
-/** Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the majority. */
+/**
+ * Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the
+ * majority.
+ */
 function planLeader(
   cluster: ClusterObserved['cluster'],
   { members, leader, formed }: ClusterFacts,
@@ -304,9 +311,10 @@ export function onOwnDisks(membership: ClusterWork, foreignDisks: readonly strin
 }
 
 /**
- * Picks the first work that is underway. Later work waits for it, with one exception: while the membership only waits, a member that cannot
- * start because of what it runs is replaced by one as spec says now. Work that is blocked does not hold up later work, because that may fix
- * what it waits for. No step is taken while another object holds the cluster's lock, except that the cluster heals while keys are put back.
+ * Picks the first work that is underway. Later work waits for it, with one exception: while the membership only waits,
+ * a member that cannot start because of what it runs is replaced by one as spec says now. Work that is blocked does not
+ * hold up later work, because that may fix what it waits for. No step is taken while another object holds the cluster's
+ * lock, except that the cluster heals while keys are put back.
  */
 export function firstWork(
   { cluster, holderEnded }: Pick<ClusterObserved, 'cluster' | 'holderEnded'>,
@@ -331,12 +339,15 @@ export function firstWork(
   return { ...waits, waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
 }
 
-/** Kubernetes finds a dead pod ready for some seconds more, and for a minute if its node has died. Until then this is no blindness. */
+/**
+ * Kubernetes finds a dead pod ready for some seconds more, and for a minute if its node has died. Until then this is no
+ * blindness.
+ */
 const UNSEEN_AFTER_MS = 60_000;
 
 /**
- * Detects that the operator cannot see a cluster's members although they run. It then leaves them alone, and says what would let it see them
- * again.
+ * Detects that the operator cannot see a cluster's members although they run. It then leaves them alone, and says what
+ * would let it see them again.
  */
 function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): ClusterWork {
   const named = (some: readonly MemberObserved[]) => some.map(({ name }) => name).join(', ');

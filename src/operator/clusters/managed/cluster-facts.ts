@@ -1,4 +1,4 @@
-/** Facts derived from a cluster's objects and its members' answers, before anything is decided. Pure. */
+/** Facts derived from a cluster's objects and its members' answers, before anything is decided. */
 
 import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
@@ -110,8 +110,9 @@ export function factsOf(observed: ClusterObserved): ClusterFacts {
 }
 
 /**
- * Whether a cluster is complete: all members that it began with are ready. A quorum with a leader suffices if each other member has lost
- * its disk, or spec no longer asks for it. Those may never start, and the operator replaces or removes them only in a formed cluster.
+ * Whether a cluster is complete: all members that it began with are ready. A quorum with a leader suffices if each
+ * other member has lost its disk, or spec no longer asks for it. Those may never start, and the operator replaces or
+ * removes them only in a formed cluster.
  */
 function isComplete(members: readonly MemberObserved[], replicas: number, leads: boolean): boolean {
   const wanted = members.slice(0, replicas).filter(({ isEmpty }) => !isEmpty);
@@ -154,7 +155,9 @@ function startOf({ cluster, children, store, replacement, settings }: ClusterObs
 const reachStore = (store: RaftSnapshotStore, server: string | undefined) =>
   server === undefined ? store.spec : storeBehind(server, store);
 
-/** What the first members were told. A later change of spec must not give a late member other data than the others have. */
+/**
+ * What the first members were told. A later change of spec must not give a late member other data than the others have.
+ */
 function findFirstRules(statefulSet: Live<StatefulSet> | undefined): RestoreRules | undefined {
   if (statefulSet?.spec.template?.metadata?.annotations?.[RESTORE_TEMPLATE] === undefined) return undefined;
   const upTo = variableIn(statefulSet, endLeasesUpToVariable);
@@ -193,7 +196,8 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
 }
 
 /**
- * The status whose member list counts: of the newest term that knows a leader, if possible the leader's own. It may be behind, never ahead.
+ * The status whose member list counts: of the newest term that knows a leader, if possible the leader's own. It may be
+ * behind, never ahead.
  */
 export function authority(views: MemberViews, clusterId?: string): MemberStatus | undefined {
   const answers = [...views.values()].flatMap(({ status, failures }) => {
@@ -205,7 +209,9 @@ export function authority(views: MemberViews, clusterId?: string): MemberStatus 
 }
 
 const listHeardOf = (cluster: Live<RaftCluster>, views: MemberViews) =>
-  [...views.values()].flatMap(({ status }) => status?.members ?? []).flatMap((one) => identityOf(cluster, one) ?? []);
+  [...views.values()]
+    .flatMap(({ status }) => status?.members ?? [])
+    .flatMap((member) => identityOf(cluster, member) ?? []);
 
 export interface SizeInput {
   readonly cluster: Live<RaftCluster>;
@@ -219,8 +225,9 @@ export interface SizeInput {
 }
 
 /**
- * How many ordinals have pods while the cluster runs: those of the listed members, and those in between that are about to get a member
- * again. A cluster that has not formed keeps the size that it began with: its members know each other by it.
+ * How many ordinals have pods while the cluster runs: those of the listed members, and those in between that are about
+ * to get a member again. A cluster that has not formed keeps the size that it began with: its members know each other
+ * by it.
  */
 export function sizeOf({ cluster, formed, list, views, running, disks }: SizeInput): number {
   const { metadata, spec, status } = cluster;
@@ -228,8 +235,8 @@ export function sizeOf({ cluster, formed, list, views, running, disks }: SizeInp
   const present = Math.max(running ?? 0, status?.size ?? 0) || spec.replicas;
   if (!formed) return present;
   if (list === undefined) {
-    // No member leads. The reason may be that members which the others know of have no pod, whether spec asks for them or not. None of them
-    // can be removed until one leads.
+    // No member leads. The reason may be that members which the others know of have no pod, whether spec asks for them
+    // or not. None of them can be removed until one leads.
     return Math.max(present, ...listHeardOf(cluster, views).map(({ ordinal }) => ordinal + 1));
   }
   const highest = Math.max(-1, ...list.flatMap((member) => identityOf(cluster, member)?.ordinal ?? []));
@@ -237,8 +244,8 @@ export function sizeOf({ cluster, formed, list, views, running, disks }: SizeInp
   for (let ordinal = present; ordinal < needed; ordinal++) {
     const member = list.find((each) => identityOf(cluster, each)?.ordinal === ordinal);
     const disk = disks.find((each) => ordinalOf(metadata.name, each.metadata.name, `${DISK}-`) === ordinal);
-    // A new member gets no pod before the disk of the removed one is gone: it would start as that one. While no new member has the removed
-    // one's place, that disk stays, and members of higher ordinals must not wait for it.
+    // A new member gets no pod before the disk of the removed one is gone: it would start as that one. While no new
+    // member has the removed one's place, that disk stays, and members of higher ordinals must not wait for it.
     if (disk && member && (disk.metadata.deletionTimestamp !== undefined || !mayHold(disk, member.id))) return ordinal;
   }
   return needed;

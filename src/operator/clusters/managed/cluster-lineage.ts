@@ -11,8 +11,9 @@ import type { ClusterObserved } from './cluster-observe.ts';
 type LineageInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'pods' | 'replacement'>;
 
 /**
- * The highest that any record has. The ConfigMap may have come out of a backup, or lack the lineage: then the
- * members' template or their disks know better. If all of these are from a backup, only the members do. Absent: the data were never replaced.
+ * The highest that any record has. The ConfigMap may have come out of a backup, or lack the lineage: then the members'
+ * template or their disks know better. If all of these are from a backup, only the members do. Absent: the data were
+ * never replaced.
  */
 export function lineageOf({ cluster, children, disks, pods, replacement }: LineageInput): Lineage | undefined {
   const config = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
@@ -22,10 +23,13 @@ export function lineageOf({ cluster, children, disks, pods, replacement }: Linea
     ...disks.map(({ metadata }) => lineageOn(metadata)),
   );
   const known = [wantedBy(replacement), config.lineage, template, marked > 1 ? { number: marked } : undefined];
-  return known.reduce((best, one) => (one && one.number > (best?.number ?? 1) ? one : best), undefined);
+  return known.reduce((best, lineage) => (lineage && lineage.number > (best?.number ?? 1) ? lineage : best), undefined);
 }
 
-/** The lineage that most members have found on their disks. One disk of another cluster must not make the others leave their data. */
+/**
+ * The lineage that most members have found on their disks. One disk of another cluster must not make the others leave
+ * their data.
+ */
 function readFromMembers(pods: readonly Live<Pod>[], statefulSet: Live<StatefulSet> | undefined): number {
   const said = pods.map((pod) =>
     Math.max(1, ...endsOf(pod).flatMap(({ message }) => parseLineageAhead(message) ?? [])),
@@ -56,8 +60,8 @@ export function superseded(pods: readonly Live<Pod>[], lineage: Lineage | undefi
 }
 
 /**
- * The disks, without marks from earlier lineages. A member puts older data aside when it starts, so they keep no member from joining, and
- * no disk has to be deleted for them.
+ * The disks, without marks from earlier lineages. A member puts older data aside when it starts, so they keep no member
+ * from joining, and no disk has to be deleted for them.
  */
 export function withoutOldMarks(
   disks: readonly Live<PersistentVolumeClaim>[],

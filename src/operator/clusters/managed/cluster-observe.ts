@@ -1,6 +1,6 @@
 /**
- * What a cluster's plan is made from, and how it is observed: the caches are read, the members are asked and, where no cache can tell, the
- * API server.
+ * What a cluster's plan is made from, and how it is observed: the caches are read, the members are asked and, where no
+ * cache can tell, the API server.
  */
 
 import type { ClientList } from '../../../api/client.ts';
@@ -110,9 +110,14 @@ export interface ClusterObserved {
   /** The Service for clients admits none yet: see `isAwaitingUsers`. */
   readonly awaitsUsers?: boolean | undefined;
   readonly clients?: ClientList;
-  /** How far other clusters are with an update of the operator; absent if there are none. A function, because few plans need it. */
+  /**
+   * How far other clusters are with an update of the operator; absent if there are none. A function, because few plans
+   * need it.
+   */
   readonly pace?: () => UpdatePace;
-  /** What is known of members that may not answer any more. A function, because it is needed only without a majority. */
+  /**
+   * What is known of members that may not answer any more. A function, because it is needed only without a majority.
+   */
   readonly lastHeard?: () => ReadonlyMap<string, LastHeard>;
   /** The other object that holds `status.operation` is gone or has ended. */
   readonly holderEnded?: boolean;
@@ -262,8 +267,8 @@ async function showsDeleted(
 }
 
 /**
- * A removed member ends at once, and answers from before its removal still list it. With them, a cluster that shrinks from two members to one
- * would seem to have lost its majority.
+ * A removed member ends at once, and answers from before its removal still list it. With them, a cluster that shrinks
+ * from two members to one would seem to have lost its majority.
  */
 function withoutMember(answers: MemberViews, removed: string | undefined): MemberViews {
   if (removed === undefined) return answers;
@@ -298,7 +303,10 @@ function part<T extends KubeObject>(type: ResourceType<T>, latest: Latest<T>) {
   return { type: type as ResourceType, latest: latest as unknown as Latest<KubeObject> };
 }
 
-/** The caches show only objects with the operator's labels. Others of the same name may exist, and the operator must not touch them. */
+/**
+ * The caches show only objects with the operator's labels. Others of the same name may exist, and the operator must not
+ * touch them.
+ */
 async function childrenOf(
   { client, views }: Dependencies,
   cluster: Live<RaftCluster>,

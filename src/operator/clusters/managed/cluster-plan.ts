@@ -1,4 +1,4 @@
-/** Plans what to do for a RaftCluster, from what was observed. Pure: no request, no clock. */
+/** Plans what to do for a RaftCluster, from what was observed. */
 
 import type { ClusterOperation, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
@@ -53,8 +53,8 @@ import type { OperatorUpdate } from './updates/operator-update.ts';
 import { type LabelPod, planRevisionLabels } from './updates/revision-label.ts';
 
 /**
- * The cluster owns the disks that are deleted with it. The StatefulSet does not, because then all disks would go when a user deletes the
- * StatefulSet alone.
+ * The cluster owns the disks that are deleted with it. The StatefulSet does not, because then all disks would go when a
+ * user deletes the StatefulSet alone.
  */
 export interface DiskOwners {
   readonly name: string;
@@ -193,11 +193,11 @@ interface Unordered {
 }
 
 /**
- * The one place that decides the order of actions. Each disk has to say whose data it holds, and the status that the cluster has formed,
- * before the configuration no longer says "new": from then on an empty disk means a lost member. An operation is recorded before it begins,
- * and so is that the data are replaced: the write of the status is refused if the restore has given that up.
- * Otherwise objects come first: a cluster that is being created has nothing to lose, and must not wait for its status. After a refusal the
- * status comes first, because another refusal ends the run.
+ * The one place that decides the order of actions. Each disk has to say whose data it holds, and the status that the
+ * cluster has formed, before the configuration no longer says "new": from then on an empty disk means a lost member. An
+ * operation is recorded before it begins, and so is that the data are replaced: the write of the status is refused if
+ * the restore has given that up. Otherwise objects come first: a cluster that is being created has nothing to lose, and
+ * must not wait for its status. After a refusal the status comes first, because another refusal ends the run.
  */
 function inOrder({
   owners,
@@ -268,8 +268,8 @@ function statusOf(
 }
 
 /**
- * The lock from now on: another object's until that one ends, else the operator's own operation. Without a majority that one cannot go on, and
- * a RaftRecovery needs the lock.
+ * The lock from now on: another object's until that one ends, else the operator's own operation. Without a majority
+ * that one cannot go on, and a RaftRecovery needs the lock.
  */
 function operationOf(
   { cluster, holderEnded, waitsFor }: ClusterObserved,
@@ -294,7 +294,8 @@ function operationOf(
 }
 
 /**
- * New members read in the configuration who the others are, and that they may start on an empty disk. So it is written before they start.
+ * New members read in the configuration who the others are, and that they may start on an empty disk. So it is written
+ * before they start.
  */
 function objectsOf(
   observed: ClusterObserved,
@@ -308,7 +309,7 @@ function objectsOf(
   const input = objectsInput({ ...observed, cluster: withVersion(observed.cluster, update.firstVersion) }, facts);
   const goes = observed.disks
     .filter(({ metadata }) => (ordinalOf(observed.cluster.metadata.name, metadata.name, `${DISK}-`) ?? 0) >= facts.size)
-    .every((disk) => mayGo(disk, membership.marks.find((one) => one.disk === disk.metadata.name)?.member));
+    .every((disk) => mayGo(disk, membership.marks.find((mark) => mark.disk === disk.metadata.name)?.member));
   return clusterObjects({
     ...input,
     keepAside,
@@ -321,8 +322,9 @@ function objectsOf(
 }
 
 /**
- * A list without a leader may be behind, so it takes no name out of the configuration. But it adds those that a rollback of Kubernetes has
- * taken out: these members get pods, and one that does not find its name cannot even report that its disk is empty.
+ * A list without a leader may be behind, so it takes no name out of the configuration. But it adds those that a
+ * rollback of Kubernetes has taken out: these members get pods, and one that does not find its name cannot even report
+ * that its disk is empty.
  */
 function namesWithoutLeader({ cluster, children }: ClusterObserved, { heardOf }: ClusterFacts): string[] | undefined {
   const { members } = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
@@ -366,7 +368,8 @@ function applies(
 }
 
 /**
- * Deletes claims that an earlier StatefulSet or cluster left without a volume. What they wait for, such as a StorageClass, may never come.
+ * Deletes claims that an earlier StatefulSet or cluster left without a volume. What they wait for, such as a
+ * StorageClass, may never come.
  */
 function unbound({ cluster, children, disks }: ClusterObserved): ClusterAction[] {
   if (children.statefulSet !== undefined) return [];
@@ -394,8 +397,9 @@ function owners({ cluster, disks }: ClusterObserved, { ownership }: ClusterFacts
 }
 
 /**
- * The annotations that disks still lack. A claim without a volume holds no data to mark. To write to it now would conflict with Kubernetes'
- * own writes. Kubernetes then tries again so late that the kubelet finds the claim unbound, and waits ten seconds more.
+ * The annotations that disks still lack. A claim without a volume holds no data to mark. To write to it now would
+ * conflict with Kubernetes' own writes. Kubernetes then tries again so late that the kubelet finds the claim unbound,
+ * and waits ten seconds more.
  */
 function marks(
   { cluster, disks, children, replacers }: ClusterObserved,
@@ -423,7 +427,7 @@ function marks(
         members,
         annotations?.[DATA_VERSION],
       );
-      const user = members.find((one) => diskOf(one.name) === name);
+      const user = members.find((candidate) => diskOf(candidate.name) === name);
       const served = buildServedNote(cluster, user, annotations?.[SERVED_WITH]);
       const added: Record<string, string | null> = {
         ...(isNews && { [OUTDATED]: outdated ?? null }),
@@ -486,19 +490,22 @@ export function diskOwners(
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && metadata.deletionTimestamp === undefined)
     .filter(({ metadata }) => metadata.annotations?.[TOKEN] === token)
     .flatMap(({ metadata: { name, uid, resourceVersion, ownerReferences = [] } }) => {
-      const others = ownerReferences.filter((one) => one.uid !== owner.uid);
+      const others = ownerReferences.filter((other) => other.uid !== owner.uid);
       if (goes === others.length < ownerReferences.length) return [];
       return { name, uid, resourceVersion, ownerReferences: goes ? [...others, owner] : others };
     });
 }
 
 /**
- * etcd's leader first hands over to another member. If that one ends as well, the leader waits for it for seven seconds. Everything that
- * clients were told is written is on the disks by then, so the leader can be killed.
+ * etcd's leader first hands over to another member. If that one ends as well, the leader waits for it for seven
+ * seconds. Everything that clients were told is written is on the disks by then, so the leader can be killed.
  */
 export const graceSeconds = 2;
 
-/** An etcd hands over and leaves within this time. So each leader finds a successor that still runs, and the last one looks for none. */
+/**
+ * An etcd hands over and leaves within this time. So each leader finds a successor that still runs, and the last one
+ * looks for none.
+ */
 export const etcdApartMs = 200;
 
 /** Pods that all end together, and whose members therefore get less time than usual. */
@@ -524,8 +531,8 @@ function ending(all: readonly Live<Pod>[], graceSeconds: number, apartMs = 0): E
 }
 
 /**
- * The pods of members whose data are replaced. They go once the StatefulSet makes pods that have the new data. No client writes meanwhile, so
- * they need not wait for each other.
+ * The pods of members whose data are replaced. They go once the StatefulSet makes pods that have the new data. No
+ * client writes meanwhile, so they need not wait for each other.
  */
 function replaced({ children, pods }: ClusterObserved, lineage: Lineage | undefined): readonly Live<Pod>[] {
   return lineage && children.statefulSet && createsPodsOfLineage(children.statefulSet, lineage)
@@ -534,8 +541,9 @@ function replaced({ children, pods }: ClusterObserved, lineage: Lineage | undefi
 }
 
 /**
- * Whether the pod's own kubelet has seen its member end, and will not start it again. The phase alone does not prove that: Kubernetes also
- * calls a pod failed whose node it has given up. Such a member may still run, and its pod is never removed by force.
+ * Whether the pod's own kubelet has seen its member end, and will not start it again. The phase alone does not prove
+ * that: Kubernetes also calls a pod failed whose node it has given up. Such a member may still run, and its pod is
+ * never removed by force.
  */
 function isSeenEnded(pod: Live<Pod>): boolean {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
@@ -544,8 +552,8 @@ function isSeenEnded(pod: Live<Pod>): boolean {
 }
 
 /**
- * The pods of an etcd cluster that begins to hibernate. The StatefulSet deletes them with the time that their template gives them. To delete
- * them again makes it shorter.
+ * The pods of an etcd cluster that begins to hibernate. The StatefulSet deletes them with the time that their template
+ * gives them. To delete them again makes it shorter.
  */
 function asleep({ cluster, children, pods }: ClusterObserved): readonly Live<Pod>[] {
   const { replicas, engine } = cluster.spec;

@@ -1,4 +1,4 @@
-/** What a RaftCluster's status says, and which events a change of it is worth. Pure. */
+/** What a RaftCluster's status says, and which events a change of it is worth. */
 
 import {
   type ClusterOperation,
@@ -96,8 +96,8 @@ export function clusterStatus(input: StatusInput): StatusReport {
   let seen: readonly Condition[] | undefined = old?.conditions?.filter(
     ({ type }) => (backups || type !== 'BackedUp') && (undersized || type !== 'Undersized'),
   );
-  for (const one of [...observations, backups, undersized])
-    if (one) seen = setCondition(seen, { ...one, observedGeneration: metadata.generation }, now);
+  for (const observation of [...observations, backups, undersized])
+    if (observation) seen = setCondition(seen, { ...observation, observedGeneration: metadata.generation }, now);
   const progress = observations.find(({ type }) => type === 'Progressing')!;
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];
@@ -159,7 +159,10 @@ export function clusterStatus(input: StatusInput): StatusReport {
   return { status, degraded: degraded({ ...facts, cause: facts.why }).message };
 }
 
-/** The archive that the cluster is restored from. Set as soon as a member may have data of it: from then on spec cannot name another. */
+/**
+ * The archive that the cluster is restored from. Set as soon as a member may have data of it: from then on spec cannot
+ * name another.
+ */
 function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterStatus['restoredFrom'] {
   const { metadata, status: old } = observed.cluster;
   const restore = firstArchiveOf(observed.cluster);
@@ -194,7 +197,7 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
   const obstacle = pod ? findObstacle(pod, refusedPods) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
   return {
     name,
-    id: status?.memberId ?? cluster.status?.members?.find((one) => one.name === name)?.id,
+    id: status?.memberId ?? cluster.status?.members?.find((known) => known.name === name)?.id,
     role: status && roleOf(status),
     ready,
     state: chooseState(member, obstacle, input),
@@ -209,7 +212,10 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
   };
 }
 
-/** An embedded member ends by itself if it cannot follow its leader. An etcd hangs, and does so again after each restart. */
+/**
+ * An embedded member ends by itself if it cannot follow its leader. An etcd hangs, and does so again after each
+ * restart.
+ */
 function findHungSince({ name, state, mayHang }: MemberObserved, input: StatusInput): string | undefined {
   const { spec, status } = input.observed.cluster;
   if (spec.engine.type !== 'Etcd' || !mayHang || !input.voters?.includes(name) || input.loss) return undefined;
@@ -229,7 +235,9 @@ function findObstacle(pod: Live<Pod>, refusedPods: RefusedPods = {}): MemberStat
   return isUnscheduled ? 'Unschedulable' : 'CannotStart';
 }
 
-/** The state for people. The plans need less: to them a member is away for whatever reason, and slow without a leader. */
+/**
+ * The state for people. The plans need less: to them a member is away for whatever reason, and slow without a leader.
+ */
 function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'], input: StatusInput): MemberState {
   const { state, status, pod } = member;
   if (hasJustJoined(member, input)) return 'Learning';
@@ -245,7 +253,9 @@ function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'],
   return state === 'Dead' && isPlanned && obstacle === undefined ? 'Starting' : state;
 }
 
-/** Whether it has its vote, but Kubernetes has not found it ready since. Until then its status says that it is learning. */
+/**
+ * Whether it has its vote, but Kubernetes has not found it ready since. Until then its status says that it is learning.
+ */
 function hasJustJoined({ name, ready, state, late }: MemberObserved, { observed, voters }: StatusInput): boolean {
   if (ready || !voters?.includes(name)) return false;
   const before = observed.cluster.status?.members?.find((member) => member.name === name);
@@ -302,7 +312,7 @@ function observationsOf(facts: StatusFacts): Observation[] {
     { type: 'Degraded', ...degraded(facts) },
     ...(observed.tls ? [certificatesReady(observed.tls.report)] : []),
     ...(observed.users ? [{ type: 'UsersReady', ...observed.users }] : []),
-  ].map((one) => ({ ...one, message: upTo(4096, one.message) }));
+  ].map((observation) => ({ ...observation, message: upTo(4096, observation.message) }));
 }
 
 function certificatesReady({ status, reason, message }: CertificatesReport): Observation {
@@ -339,7 +349,10 @@ const replacing = ({ observed: { cluster } }: StatusInput) =>
 /** Probes and the operator's polls need some seconds to notice that a restore has let clients in. */
 export const REOPENS_MS = 15_000;
 
-/** Whether a restore has just ended, and all members serve by their own word, while an old answer or a probe still says otherwise. */
+/**
+ * Whether a restore has just ended, and all members serve by their own word, while an old answer or a probe still says
+ * otherwise.
+ */
 function isReopening({ observed, members, now }: StatusInput): boolean {
   const hasJustEnded = ({ status: { replacement, completionTime } = {} }: RaftRestore) =>
     replacement?.step === 'Opening' && !(now.getTime() - Date.parse(completionTime ?? '') >= REOPENS_MS);
@@ -498,7 +511,8 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
       writable === 'yes' ? 'which is enough to read and write' : 'and clients wait for the one that is being replaced';
     return { status: 'False', reason: 'ReplacingMembers', message: `${serve}, ${rest}${cause}` };
   }
-  // A dead member may come back with its data, unless they are known to be lost: an empty one in its place would be the greater risk.
+  // A dead member may come back with its data, unless they are known to be lost: an empty one in its place would be the
+  // greater risk.
   const dead = down.filter(({ state, isDiverged }) => state === 'Dead' && !isDiverged).map(({ name }) => name);
   const waits =
     dead.length === 0 ? '' : `. The operator does not replace ${dead.join(', ')}, since the data may come back`;
@@ -516,8 +530,8 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
 }
 
 /**
- * Why a cluster is not as its spec says, for programs that know none of Raftsman's kinds. `stopping`: pods that still exist although the
- * cluster is to hibernate.
+ * Why a cluster is not as its spec says, for programs that know none of Raftsman's kinds. `stopping`: pods that still
+ * exist although the cluster is to hibernate.
  */
 function unfinished(
   { status, reason, message }: Omit<Observation, 'type'>,

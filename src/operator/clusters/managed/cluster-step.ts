@@ -1,6 +1,6 @@
 /**
- * The steps that change a cluster, one at a time. A plan names at most one. perform-step.ts reads the facts again before it takes the step, so
- * that a plan from an outdated view does no harm.
+ * The steps that change a cluster, one at a time. A plan names at most one. perform-step.ts reads the facts again
+ * before it takes the step, so that a plan from an outdated view does no harm.
  */
 
 import type { ClusterOperation } from '../../../api/cluster.ts';
@@ -19,8 +19,8 @@ export type ClusterStep =
   /** `next`: a learner that is added once this one has caught up, right before its promotion. */
   | { readonly kind: 'promoteMember'; readonly member: string; readonly id: string; readonly next?: Newcomer }
   /**
-   * Adds an entry to the log that changes nothing. A learner of etcd that has got only a snapshot takes itself for far behind, and does not
-   * serve until it has applied an entry. A cluster without writes has none for it.
+   * Adds an entry to the log that changes nothing. A learner of etcd that has got only a snapshot takes itself for far
+   * behind, and does not serve until it has applied an entry. A cluster without writes has none for it.
    */
   | { readonly kind: 'wakeLearner'; readonly member: string }
   /** `minCopies`: how many up-to-date voters have to stay. A majority always has to. */
@@ -67,7 +67,10 @@ export type ClusterStep =
       readonly resourceVersion: string;
       readonly size: string;
     }
-  /** Deletes the StatefulSet, but not its pods and disks. It is created again, because its template for disks cannot change. */
+  /**
+   * Deletes the StatefulSet, but not its pods and disks. It is created again, because its template for disks cannot
+   * change.
+   */
   | { readonly kind: 'renewStatefulSet'; readonly uid: string };
 
 /** Why the cluster cannot be created or changed at all, and what would help. */

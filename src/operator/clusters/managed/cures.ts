@@ -1,4 +1,4 @@
-/** Work that only waits holds up no cure: a compaction, a higher quota, more memory or a larger disk passes it. Pure. */
+/** Work that only waits holds up no cure: a compaction, a higher quota, more memory or a larger disk passes it. */
 import { quorumOf } from '../../../engines/engine.ts';
 import { identityOf } from '../../resources/names.ts';
 import { endsOf, obstacleOf } from '../../resources/pods/pods.ts';
@@ -43,9 +43,10 @@ export const needsCure = (observed: ClusterObserved): boolean =>
 function isIdle({ cluster, children }: ClusterObserved, { list }: ClusterFacts, member: MemberObserved): boolean {
   const { name, ordinal, pod } = member;
   if (pod && hasNode(pod)) return false;
-  if (list) return list.some((one) => one.isLearner && identityOf(cluster, one)?.name === name);
+  if (list) return list.some((listed) => listed.isLearner && identityOf(cluster, listed)?.name === name);
   // No member tells the list while the only voter restarts.
-  const hasNeverAnswered = cluster.status?.members?.some((one) => one.name === name && one.id === undefined) ?? false;
+  const hasNeverAnswered =
+    cluster.status?.members?.some((known) => known.name === name && known.id === undefined) ?? false;
   return hasNeverAnswered && ordinal >= (children.statefulSet?.spec.replicas || Number.POSITIVE_INFINITY);
 }
 

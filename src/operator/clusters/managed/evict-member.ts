@@ -1,6 +1,6 @@
 /**
- * Ends the pod of a member that serves, through its disruption budget. A drain waits for the same moment as an update, when the last member is
- * ready again, and only the API server can let just one of them pass.
+ * Ends the pod of a member that serves, through its disruption budget. A drain waits for the same moment as an update,
+ * when the last member is ready again, and only the API server can let just one of them pass.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
@@ -49,7 +49,7 @@ export async function evictMember(
     .join();
   const { items } = await client.listAll(pods, { namespace, labelSelector, signal });
   // A pod that never gets ready, such as a learner's, would hold the update up for ever. It keeps drains away too.
-  return Object.keys(disruptedPods).length === 0 && items.every((one) => isSettled(one, clock.now()))
+  return Object.keys(disruptedPods).length === 0 && items.every((other) => isSettled(other, clock.now()))
     ? 'delete'
     : waiting;
 }

@@ -1,4 +1,4 @@
-/** The archive server of a cluster that starts from an archive, until it has formed. Pure. */
+/** The archive server of a cluster that starts from an archive, until it has formed. */
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { deleteServers, planServer, type ServerPlan } from '../../archive-server/server-plan.ts';

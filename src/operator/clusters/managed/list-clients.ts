@@ -1,4 +1,4 @@
-/** The RaftClients in a cluster's status, for readers who may not look into other namespaces. Pure. */
+/** The RaftClients in a cluster's status, for readers who may not look into other namespaces. */
 import { type ClientList, MAX_LISTED_CLIENTS, type RaftClient } from '../../../api/client.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';

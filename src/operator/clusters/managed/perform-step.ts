@@ -1,6 +1,6 @@
 /**
- * Performs a step. The plan may come from an outdated view, so the members and their linearizable list are asked again right before the
- * change. What is done already is left alone: a step can be tried any number of times.
+ * Performs a step. The plan may come from an outdated view, so the members and their linearizable list are asked again
+ * right before the change. What is done already is left alone: a step can be tried any number of times.
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
@@ -115,7 +115,10 @@ async function take(
   }
 }
 
-/** Checks that the member list has no ordinal of `size` or above. Only then may the pods of these ordinals go, perhaps with their disks. */
+/**
+ * Checks that the member list has no ordinal of `size` or above. Only then may the pods of these ordinals go, perhaps
+ * with their disks.
+ */
 export function proveSize(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
@@ -126,7 +129,9 @@ export function proveSize(
     const live = await askMembers(deps, cluster, signal);
     if ('waitsFor' in live) return live;
     const above = live.list.map((member) => identityOf(cluster, member)).filter((name) => (name?.ordinal ?? 0) >= size);
-    return above.length === 0 ? 'done' : { waitsFor: `${above.map((one) => one?.name).join(', ')} is still a member` };
+    return above.length === 0
+      ? 'done'
+      : { waitsFor: `${above.map((member) => member?.name).join(', ')} is still a member` };
   });
 }
 
@@ -134,13 +139,17 @@ async function whenPossible(work: () => Promise<StepOutcome>): Promise<StepOutco
   try {
     return await work();
   } catch (error) {
-    // If members refuse something, or cannot do it, the operator has not failed. A conflict means that its view was outdated.
+    // If members refuse something, or cannot do it, the operator has not failed. A conflict means that its view was
+    // outdated.
     if (error instanceof EngineError || isConflict(error)) return { waitsFor: messageOf(error) };
     throw error;
   }
 }
 
-/** Replaces a member. One that serves is replaced only if, right now, another one leads and all other voters keep up with it. */
+/**
+ * Replaces a member. One that serves is replaced only if, right now, another one leads and all other voters keep up
+ * with it.
+ */
 async function replace(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
@@ -159,7 +168,7 @@ async function replace(
     if (leader.name === pod) return { waitsFor: `${pod} is the leader now` };
     const voters = list.filter(({ isLearner }) => !isLearner);
     const strangers = strangersIn(cluster, voters);
-    const others = voters.filter((one) => !strangers.includes(one) && identityOf(cluster, one)?.name !== pod);
+    const others = voters.filter((member) => !strangers.includes(member) && identityOf(cluster, member)?.name !== pod);
     for (const { id, name } of others) {
       if (!serving(live, id)) return { waitsFor: `${name} does not answer` };
       if (!keepsUp(live, id)) return { waitsFor: `${name} has fallen behind` };
@@ -173,7 +182,9 @@ async function replace(
   return 'done';
 }
 
-/** Why a member that did not serve when the plan was made may serve by now. To replace it could then cost the quorum. */
+/**
+ * Why a member that did not serve when the plan was made may serve by now. To replace it could then cost the quorum.
+ */
 async function mayServe(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
@@ -237,7 +248,7 @@ async function change(
     case 'promoteMember': {
       const learner = list.find(({ id }) => id === step.id);
       if (!learner?.isLearner) return 'already';
-      const { status } = live.present.find((one) => one.status.memberId === step.id) ?? {};
+      const { status } = live.present.find((present) => present.status.memberId === step.id) ?? {};
       if (!status) return { waitsFor: `${step.member} does not answer` };
       if (status.index < CAUGHT_UP * leader.status.index) return { waitsFor: `${step.member} has not caught up yet` };
       if (step.next) await tryAdd(step.next);
@@ -258,7 +269,8 @@ async function change(
       const copies = here.filter(({ id }) => keepsUp(live, id)).length;
       if (copies < (step.minCopies ?? 0)) return { waitsFor: `only ${copies} of the members that stay are up to date` };
       const release = () => releaseDisk(deps, cluster, live, step, signal);
-      // A learner has only data that it was sent, even if it never answered. The next member of its name must not start on them.
+      // A learner has only data that it was sent, even if it never answered. The next member of its name must not start
+      // on them.
       if (leaves.isLearner) await release();
       await engine.removeMember(endpoints, step.id, options);
       if (!leaves.isLearner) await release();
@@ -324,8 +336,8 @@ async function add(
   const { namespace = '' } = refOf(keyOf(cluster));
   await engine.addMember(endpoints, { peerUrls: [peerUrl], learner: true }, { signal, timeoutMs: CHANGE_TIMEOUT_MS });
   deps.events.record(cluster, newcomerEvent(member));
-  // A pod of that name is left from a removed member, and would restart only after a pause. If its disk has to go as well, renewDisk
-  // deletes both together.
+  // A pod of that name is left from a removed member, and would restart only after a pause. If its disk has to go as
+  // well, renewDisk deletes both together.
   const ref = { namespace, name: member };
   const pod = deps.views.pods.get(keyOf(ref));
   const disk = deps.views.disks.get(keyOf({ namespace, name: diskOf(member) }));
@@ -350,15 +362,17 @@ async function releaseDisk(
   const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
   const onDisk = isOlder ? undefined : readMemberOnDisk(disk);
   if (onDisk && (onDisk.memberId !== id || onDisk.as !== 'in')) return;
-  const isLearner = list.some((one) => one.id === id && one.isLearner);
+  const isLearner = list.some((listed) => listed.id === id && listed.isLearner);
   const verdicts = readVerdicts(deps, cluster, member, isLearner);
   const endsOnItsData = verdicts.includes('removed') || verdicts.includes('corrupt');
   const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData;
   const isDue = isDueToGo(cluster, undefined, disk, deps.clock.now());
   const isGivenUp = (isExtraDisk(disk) || isDue) && cluster.status?.keptAside?.length === 0;
-  // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
+  // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could
+  // not start on it.
   if (isOlder && !hasOwnData && !isGivenUp) return;
-  // The kubelet may restart this pod as the next learner. If the disk went then, that learner would be lost too, and so on for ever.
+  // The kubelet may restart this pod as the next learner. If the disk went then, that learner would be lost too, and so
+  // on for ever.
   const isEmpty = !onDisk && !hasOwnData && verdicts.includes('lost');
   if (isEmpty && !isDue && isLearner) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
@@ -375,7 +389,10 @@ function readVerdicts({ views }: Dependencies, cluster: Live<RaftCluster>, membe
   return isLearner ? [...verdicts, readEndOfRemoved(pod, crash)?.verdict] : verdicts;
 }
 
-/** Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is needed. */
+/**
+ * Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is
+ * needed.
+ */
 async function keepDisk(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
@@ -418,7 +435,8 @@ async function renew(
   if (list.some(({ id }) => id === memberId)) return { waitsFor: `${memberId} is still a member` };
   if (!successor?.isLearner || successor.id === memberId)
     return { waitsFor: `${member} has no new member that is a learner` };
-  // A learner may have started on the disk just before its deletion. That cannot be taken back, and ends only with the pod.
+  // A learner may have started on the disk just before its deletion. That cannot be taken back, and ends only with the
+  // pod.
   const { metadata } = deps.views.disks.get(keyBeside(cluster, disk)) ?? {};
   const isGoing = metadata?.uid === uid && metadata.deletionTimestamp !== undefined;
   if (!isGoing && present.some(({ status }) => status.memberId === successor.id))
@@ -449,7 +467,8 @@ export async function endPods(
 
 /**
  * Members' pods have no owner while the operator creates their StatefulSet again. If a user deletes the RaftCluster in
- * that moment, Kubernetes leaves them running. A pod that Velero has restored has no owner either, but its cluster is still to come.
+ * that moment, Kubernetes leaves them running. A pod that Velero has restored has no owner either, but its cluster is
+ * still to come.
  */
 export async function deleteLeftPods(
   { client, views }: Dependencies,
@@ -502,7 +521,8 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
         `${step.pod} is replaced: ${step.why ?? 'it does not run what spec says'}`,
       );
     case 'addMember':
-      // Each newcomer has an event of its own: it may be added together with the promotion of another member, and be refused by itself.
+      // Each newcomer has an event of its own: it may be added together with the promotion of another member, and be
+      // refused by itself.
       return undefined;
     case 'wakeLearner':
       return undefined;

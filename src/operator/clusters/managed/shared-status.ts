@@ -1,4 +1,7 @@
-/** What the statuses of all RaftClusters have in common, whether the operator runs their members or not, and the events of a change. Pure. */
+/**
+ * What the statuses of all RaftClusters have in common, whether the operator runs their members or not, and the events
+ * of a change.
+ */
 
 import type { Alarm, MemberStatus as ListedMember, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -15,7 +18,10 @@ import { same } from '../../runtime/manifests.ts';
 
 export interface StatusReport {
   readonly status: RaftClusterStatus;
-  /** The whole message of `Degraded`. The condition refers to `Ready` for a part of it, but an event is read without conditions beside it. */
+  /**
+   * The whole message of `Degraded`. The condition refers to `Ready` for a part of it, but an event is read without
+   * conditions beside it.
+   */
   readonly degraded: string;
 }
 
@@ -24,7 +30,10 @@ export function defined<T extends object>(fields: { readonly [K in keyof T]: T[K
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 
-/** What each alarm means for the member that raised it, and what ends it. `unknown`: no member says whose data are wrong. */
+/**
+ * What each alarm means for the member that raised it, and what ends it. `unknown`: no member says whose data are
+ * wrong.
+ */
 export interface Cures extends Readonly<Record<Exclude<Alarm['type'], 'Shut'>, string>> {
   readonly unknown: string;
 }
@@ -97,7 +106,10 @@ export interface Leadership {
   readonly version?: string;
 }
 
-/** What the members report about the cluster. Leader and cluster ID come from the newest term: older answers are of a past leader. */
+/**
+ * What the members report about the cluster. Leader and cluster ID come from the newest term: older answers are of a
+ * past leader.
+ */
 export function leadership(
   members: readonly { readonly name: string; readonly id?: string; readonly status?: MemberStatus }[],
 ): Leadership {
@@ -125,7 +137,10 @@ export function leadership(
 /** The revision changes with every write. The status shows it with at most this delay. */
 const REVISION_EVERY_MS = 60_000;
 
-/** Decides whether to write the status. If only figures have changed that always change, it waits until REVISION_EVERY_MS have passed. */
+/**
+ * Decides whether to write the status. If only figures have changed that always change, it waits until
+ * REVISION_EVERY_MS have passed.
+ */
 export function worthWriting(
   {
     cluster,
@@ -179,10 +194,11 @@ function reportMembers(before: RaftClusterStatus | undefined, after: RaftCluster
     const text = count === 0 ? 'the disks hold the data of a cluster that had formed' : joined;
     events.push(note('Formed', 'FormCluster', text));
   }
-  const slept = [now('Ready'), was('Ready')].map((one) => one?.reason === 'Hibernated');
+  const slept = [now('Ready'), was('Ready')].map((condition) => condition?.reason === 'Hibernated');
   if (isTrue(after.conditions, 'Ready') && !slept[0] && (was('Ready')?.status !== 'True' || slept[1]))
     events.push(note('MembersReady', 'WatchMembers', now('Ready')!.message));
-  // Between two leaders there is a moment without one. The leader after that gets an event, the first one of a new cluster does not.
+  // Between two leaders there is a moment without one. The leader after that gets an event, the first one of a new
+  // cluster does not.
   const known = before?.formed && before.term !== undefined;
   if (known && after.leader !== undefined && before.leader !== after.leader)
     events.push(note('LeaderChanged', 'WatchMembers', `${after.leader} leads in term ${after.term}`));
@@ -222,7 +238,7 @@ function reportTroubles(
   const isReported =
     isOfLoss(progressing?.reason) ||
     progressing?.reason === 'AutoRestoring' ||
-    [certificates, now('UsersReady'), degraded].some((one) => one?.reason === progressing?.reason);
+    [certificates, now('UsersReady'), degraded].some((condition) => condition?.reason === progressing?.reason);
   // A cluster that wakes from hibernation has no leader yet.
   const starts = was('Ready')?.reason === 'Hibernated' && progressing?.reason === 'QuorumLost';
   const isNew = progressing?.reason !== was('Progressing')?.reason || awaitsStore(before);
@@ -234,7 +250,7 @@ function reportTroubles(
 /** Without a majority, no member can be replaced, and the loss has its own cure. */
 export function reportDeadNodes(cluster: RaftCluster, after: RaftClusterStatus, now: Date): EventInput[] {
   const before = isTrue(cluster.status?.conditions, 'Available') ? cluster.status?.members : [];
-  const wasKnown = (name: string) => before?.some((one) => one.name === name && one.nodeSilent);
+  const wasKnown = (name: string) => before?.some((known) => known.name === name && known.nodeSilent);
   return (isTrue(after.conditions, 'Available') ? (after.members ?? []) : [])
     .filter(({ name, nodeSilent }) => nodeSilent && !wasKnown(name))
     .map((member) =>

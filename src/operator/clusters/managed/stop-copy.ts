@@ -1,4 +1,6 @@
-/** Stops the members of a copy from another namespace. Velero creates them before their RaftCluster, so this needs none. */
+/**
+ * Stops the members of a copy from another namespace. Velero creates them before their RaftCluster, so this needs none.
+ */
 import { isConflict, isNotFound } from '../../../kube/errors.ts';
 import { statefulSets } from '../../../kube/kinds.ts';
 import { type Key, keyOf, refOf } from '../../../kube/objects.ts';
@@ -28,7 +30,8 @@ export async function stopCopy(
   log.warn('stopping a duplicate from another namespace', { cluster, pods: ended.map(({ name }) => name).join(', ') });
   try {
     if (statefulSet) {
-      // The backup may have caught the original while it shrank, when Kubernetes deletes claims together with their pods.
+      // The backup may have caught the original while it shrank, when Kubernetes deletes claims together with their
+      // pods.
       const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Retain', whenDeleted: 'Retain' };
       const metadata = { uid: statefulSet.metadata.uid };
       const patch = { metadata, spec: { replicas: 0, persistentVolumeClaimRetentionPolicy } };

@@ -1,4 +1,4 @@
-/** Whether a cluster has a recent backup that restores. Pure. */
+/** Whether a cluster has a recent backup that restores. */
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
@@ -16,7 +16,10 @@ import type { Run } from '../run-state.ts';
 import { blameStoresOf } from '../store-troubles.ts';
 import { byKindAndName, findRunTrouble } from './run-findings.ts';
 
-/** `runs`: those that have not ended. `recorded`: what the operator has concluded from an object that the caller does not see. */
+/**
+ * `runs`: those that have not ended. `recorded`: what the operator has concluded from an object that the caller does
+ * not see.
+ */
 export function findBackupLack(
   cluster: AnyCluster,
   { runs, policies, stores }: Related,
@@ -38,7 +41,7 @@ export function findBackupLack(
   const troubles = taking.map((run) => findRunTrouble(run, patience));
   const underway =
     taking.length === 0
-      ? policies.find((one) => owesSnapshot(one, cluster, patience))
+      ? policies.find((policy) => owesSnapshot(policy, cluster, patience))
       : taking.find((_, at) => troubles[at] === undefined);
   if (underway) return { id: 'TakingBackup', title: 'Taking a backup', message: '', about: nameWithKind(underway) };
   if (recorded?.id === 'TakingBackup') return recorded;
@@ -62,7 +65,10 @@ export function findBackupLack(
   return { id: 'BackupOverdue', title: lack, message: `${last}. Take one now${schedule}`, command };
 }
 
-/** A policy takes a snapshot at once after a restore, and for its changes to build on. It first waits for the pod that archives them. */
+/**
+ * A policy takes a snapshot at once after a restore, and for its changes to build on. It first waits for the pod that
+ * archives them.
+ */
 function owesSnapshot(policy: Policy, cluster: AnyCluster, patience: Patience): boolean {
   if (policy.kind !== 'RaftSnapshotPolicy' || policy.spec.suspend) return false;
   const { clusterId, conditions } = cluster.status ?? {};
@@ -75,15 +81,15 @@ function owesSnapshot(policy: Policy, cluster: AnyCluster, patience: Patience): 
 }
 
 /**
- * The overlay for a rehearsal also turns off all other findings about backups. A rehearsal has never written to its store, so this one is about
- * a cluster that has got the overlay by mistake.
+ * The overlay for a rehearsal also turns off all other findings about backups. A rehearsal has never written to its
+ * store, so this one is about a cluster that has got the overlay by mistake.
  */
 export function findWritesWithoutBackup(cluster: AnyCluster, { runs, policies, stores }: Own): Trouble | undefined {
   const { lastSnapshot, revision = 0, clusterId } = cluster.status ?? {};
   if (policies.some(({ kind, spec }) => kind === 'RaftSnapshotPolicy' && !spec.suspend)) return undefined;
   const last = runs
     .filter((run) => run.kind === 'RaftSnapshot')
-    .find((one) => one.metadata.name === lastSnapshot?.name);
+    .find((snapshot) => snapshot.metadata.name === lastSnapshot?.name);
   const store = stores.find(({ metadata, spec }) => spec.readOnly && metadata.name === last?.spec.storeName);
   if (!store || last?.status?.clusterId !== clusterId || revision <= (last?.status?.revision ?? revision))
     return undefined;
@@ -104,7 +110,7 @@ function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['pol
   if (status !== 'False' || reason === 'ClusterNotReady') return undefined;
   const named = namedAs(cluster);
   const hasOne = cluster.status?.lastSnapshot !== undefined;
-  const policies = all.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const policies = all.filter((policy) => policy.kind === 'RaftSnapshotPolicy');
   const quoted = policies.flatMap((policy): Cause[] => {
     const trouble = policy.spec.suspend ? undefined : troubleOf(policy);
     return [
@@ -159,7 +165,7 @@ const listNewest = (runs: readonly Run[], counts: (snapshot: RaftSnapshot) => bo
 
 /** Newer snapshots do not end this trouble: what has deleted one archive may delete the next. */
 function findMissingArchives(cluster: AnyCluster, runs: readonly Run[]): Trouble | undefined {
-  const missing = listNewest(runs, (one) => judgeArchive(one) === 'Missing');
+  const missing = listNewest(runs, (snapshot) => judgeArchive(snapshot) === 'Missing');
   const [newest] = missing;
   return (
     newest && {
@@ -175,7 +181,7 @@ function findMissingArchives(cluster: AnyCluster, runs: readonly Run[]): Trouble
 
 /** The status of a cluster does not say that one of its archives has failed verification. */
 export function findBadArchive(runs: readonly Run[]): Trouble | undefined {
-  const [newest] = listNewest(runs, (one) => describeFault(one) !== undefined && !isMarkedMissing(one));
+  const [newest] = listNewest(runs, (snapshot) => describeFault(snapshot) !== undefined && !isMarkedMissing(snapshot));
   return (
     newest && {
       id: 'ArchiveBad',

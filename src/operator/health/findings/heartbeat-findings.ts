@@ -1,4 +1,4 @@
-/** Whether the policies of a cluster send their heartbeat. Pure. */
+/** Whether the policies of a cluster send their heartbeat. */
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 import { HEARTBEAT } from '../../../api/policy.ts';
 import { HEARTBEAT_WITHHELD } from '../../resources/backups/cluster-backups.ts';
@@ -10,10 +10,14 @@ import { nameWithKind } from '../related.ts';
 import type { Policy } from '../rows.ts';
 import type { ClusterDetails } from '../shown.ts';
 
-/** `own`: the cluster's policies. `all` has those that select many clusters, which send the heartbeat for their parts. */
+/**
+ * `own`: the cluster's policies. `all` has those that select many clusters, which send the heartbeat for their parts.
+ */
 function listSenders(own: readonly Policy[], all: readonly Policy[]): Policy[] {
   const names = new Set(own.filter(({ kind }) => kind === 'RaftSnapshotPolicy').map(declaredNameOf));
-  return all.filter((one) => one.kind === 'RaftSnapshotPolicy' && one.spec.heartbeat && names.has(one.metadata.name));
+  return all.filter(
+    (policy) => policy.kind === 'RaftSnapshotPolicy' && policy.spec.heartbeat && names.has(policy.metadata.name),
+  );
 }
 
 /** A heartbeat that reports a trouble by its silence works as it should. */

@@ -1,4 +1,4 @@
-/** Archives of a cluster that no encryption key opens. Pure. */
+/** Archives of a cluster that no encryption key opens. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import {
   findRestorable,
@@ -26,7 +26,9 @@ export function addKeyFindings(cluster: AnyCluster, { runs, stores }: Own, lack:
     return [{ id: 'EncryptionKeyGone', title, message, command, steps, about: nameWithKind(store), tells }];
   });
   if (!snapshots.some(lacksKey)) return { ofKeys, lack };
-  const [newest] = snapshots.filter((one) => one.spec.copyOf === undefined && judgeArchive(one)).sort(newestFirst);
+  const [newest] = snapshots
+    .filter((snapshot) => snapshot.spec.copyOf === undefined && judgeArchive(snapshot))
+    .sort(newestFirst);
   if (newest === undefined || !lacksKey(newest) || findRestorable(snapshots).has(newest)) return { ofKeys, lack };
   // Without a policy, an older snapshot would pass for a recent backup, while restores of the newest fail.
   const lost: Finding = lack ?? {

@@ -1,4 +1,7 @@
-/** All that is worth knowing about a cluster, as one list. HEALTH, the heartbeat, the screens and the metrics only filter it. Pure. */
+/**
+ * All that is worth knowing about a cluster, as one list. HEALTH, the heartbeat, the screens and the metrics only
+ * filter it.
+ */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findIgnoredInCluster } from '../../../api/ignored-settings.ts';
@@ -38,7 +41,10 @@ import {
 } from './spec-findings.ts';
 import { markRepeats } from './tell-once.ts';
 
-/** The one to mend first comes first: an outage, and otherwise a cause before its effects. `patience` learns when the list may change although no object does. */
+/**
+ * The one to mend first comes first: an outage, and otherwise a cause before its effects. `patience` learns when the
+ * list may change although no object does.
+ */
 export function listFindings(
   cluster: AnyCluster,
   related: Related,
@@ -102,7 +108,7 @@ export function listFindings(
     recorded?.id === 'KeysDropped' ? recorded : undefined,
     ...listNotes(cluster, own, now),
   ];
-  return markRepeats(found.flatMap((one) => (one ? withStoreCure(one, related.stores) : [])));
+  return markRepeats(found.flatMap((finding) => (finding ? withStoreCure(finding, related.stores) : [])));
 }
 
 /** What the operator has concluded from an object that the caller does not see. */
@@ -111,7 +117,7 @@ function readRecorded({ status }: AnyCluster, { runs, policies, stores = [] }: R
   // A summary with `about` stands for a trouble, so this one has none.
   if (state === 'Healthy' && title !== '' && policies.length === 0)
     return { id: 'KeysDropped', title, message: 'the condition KeysDropped of its policy says more' };
-  if (about === undefined || [...runs, ...policies, ...stores].some((one) => nameWithKind(one) === about))
+  if (about === undefined || [...runs, ...policies, ...stores].some((store) => nameWithKind(store) === about))
     return undefined;
   if (state === 'Changing') return { id: 'TakingBackup', title, message: '', about };
   return { id: 'Recorded', title, message: `the status of ${about} says more`, command, about, follows: ['members'] };

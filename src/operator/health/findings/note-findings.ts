@@ -1,4 +1,4 @@
-/** Findings that leave HEALTH as it is. Pure. */
+/** Findings that leave HEALTH as it is. */
 
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -32,7 +32,7 @@ export const NEWEST_SNAPSHOTS = 3;
 export function listNotes(cluster: AnyCluster, own: Own, now: number) {
   const { status } = cluster;
   const taken = own.runs.filter((run) => run.kind === 'RaftSnapshot');
-  const archiving = own.policies.filter((one): one is RaftSnapshotPolicy => one.kind === 'RaftSnapshotPolicy');
+  const archiving = own.policies.filter((policy): policy is RaftSnapshotPolicy => policy.kind === 'RaftSnapshotPolicy');
   const notes: (Finding | false | undefined)[] = [
     hibernates(cluster) && {
       id: 'Hibernated',
@@ -61,7 +61,7 @@ export function listNotes(cluster: AnyCluster, own: Own, now: number) {
     ...listOfBackups(own),
     ...own.policies.map(findBurst),
   ];
-  return notes.map((one) => one || undefined);
+  return notes.map((note) => note || undefined);
 }
 
 function findKeyDrop(drop: ReturnType<typeof describeKeyDrops>): Finding | undefined {

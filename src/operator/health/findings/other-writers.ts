@@ -1,4 +1,4 @@
-/** Another cluster that backs up under this one's name. A rebuild may stop for its archives, or take its data. Pure. */
+/** Another cluster that backs up under this one's name. A rebuild may stop for its archives, or take its data. */
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
@@ -24,7 +24,7 @@ export function listOtherWriters({ metadata }: AnyCluster, { stores, policies }:
       const message = otherWriter
         ? describeOtherWriter(store, metadata.name, otherWriter)
         : policies
-            .filter((one) => one.kind === 'RaftSnapshotPolicy' && one.spec.storeName === name)
+            .filter((policy) => policy.kind === 'RaftSnapshotPolicy' && policy.spec.storeName === name)
             .map(findSharedPrefix)
             .find(Boolean)?.message;
       if (message === undefined) return [];

@@ -1,4 +1,4 @@
-/** What is wrong with a cluster's policies, beyond their snapshots. Pure. */
+/** What is wrong with a cluster's policies, beyond their snapshots. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { findIgnoredInPolicy } from '../../../api/ignored-settings.ts';
@@ -12,7 +12,7 @@ import { isOfSpace } from './space-findings.ts';
 import { describeIgnored } from './spec-findings.ts';
 
 export const listPolicyFindings = (cluster: AnyCluster, policies: readonly Policy[], patience: Patience) => [
-  ...policies.flatMap((one) => [findPolicyTrouble(cluster, one), findChangesTrouble(cluster, one, patience)]),
+  ...policies.flatMap((policy) => [findPolicyTrouble(cluster, policy), findChangesTrouble(cluster, policy, patience)]),
   ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
 ];
 

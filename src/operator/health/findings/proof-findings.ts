@@ -1,4 +1,6 @@
-/** Restore tests and checksums that cannot run. They say nothing about an archive, and hold up the policy's later ones. Pure. */
+/**
+ * Restore tests and checksums that cannot run. They say nothing about an archive, and hold up the policy's later ones.
+ */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { isSound, newestFirst } from '../../resources/backups/restorable.ts';
@@ -10,7 +12,7 @@ import type { Run } from '../run-state.ts';
 export function findVerificationTrouble(cluster: AnyCluster, runs: readonly Run[]): Trouble | undefined {
   const snapshots = runs.filter((run) => run.kind === 'RaftSnapshot');
   // Other findings explain why an archive that does not restore cannot be tested.
-  const [stuck] = snapshots.filter((one) => isStuck(one, snapshots) && isSound(one)).sort(newestFirst);
+  const [stuck] = snapshots.filter((snapshot) => isStuck(snapshot, snapshots) && isSound(snapshot)).sort(newestFirst);
   if (stuck === undefined) return undefined;
   const { metadata, spec, status } = stuck;
   const isTest = status?.verification?.running?.mode === 'Restore';

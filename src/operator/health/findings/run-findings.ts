@@ -1,4 +1,4 @@
-/** Snapshots, restores, recoveries and compactions that need a person. Pure. */
+/** Snapshots, restores, recoveries and compactions that need a person. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { kubectlCommand, namedAs } from '../cluster-state.ts';
@@ -25,14 +25,17 @@ export function findRunTrouble(run: Run, patience: Patience, clusterBytes?: numb
 
 /** Members that get their archive from a Job cannot tell why it is away, but their restore can. */
 export function explainStuckRestore(trouble: Trouble | undefined, runs: readonly Run[]): Trouble | undefined {
-  const run = trouble?.id === 'RestoreStuck' ? runs.find((one) => nameWithKind(one) === trouble.about) : undefined;
+  const run = trouble?.id === 'RestoreStuck' ? runs.find((run) => nameWithKind(run) === trouble.about) : undefined;
   if (run?.kind !== 'RaftRestore' || run.status?.replacement?.server === undefined) return trouble;
   return (
     trouble && { ...trouble, message: findCondition(run.status.conditions, 'Complete')?.message ?? trouble.message }
   );
 }
 
-/** Once the user has ordered the restore that all lost disks call for, the same command would only order a second one. `open`: runs that have not ended. */
+/**
+ * Once the user has ordered the restore that all lost disks call for, the same command would only order a second one.
+ * `open`: runs that have not ended.
+ */
 export function explainOpenRestore(outage: Finding, open: readonly Run[]): Finding {
   const restore = open.find((run) => run.kind === 'RaftRestore' && run.spec.target.cluster !== undefined);
   if (outage.id !== 'AllDisksLost' || restore === undefined) return outage;

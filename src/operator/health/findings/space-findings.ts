@@ -1,4 +1,4 @@
-/** Why compaction does not make room. Pure. */
+/** Why compaction does not make room. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { deletesHistory } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';

@@ -1,4 +1,4 @@
-/** Whether a cluster is as its spec says, and if not, whether that needs a person. Pure. */
+/** Whether a cluster is as its spec says, and if not, whether that needs a person. */
 
 import { type AnyCluster, awaitsData } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
@@ -27,7 +27,9 @@ export const describeUnattended = (namespace: string | undefined, since: string)
   command: FIND_OPERATORS,
 });
 
-/** The words and commands of a condition. Such a command may delete or restore. Of several, the last is the safe one. */
+/**
+ * The words and commands of a condition. Such a command may delete or restore. Of several, the last is the safe one.
+ */
 function readCondition(cluster: AnyCluster, { type, message }: Pick<Condition, 'type' | 'message'>) {
   const { words, steps = [] } = findAdvice(cluster, type);
   const last = steps.at(-1);
@@ -83,7 +85,7 @@ export function findChange(cluster: AnyCluster): Finding | undefined {
 export function listSpecFindings(cluster: AnyCluster, related: Related, patience: Patience): (Trouble | undefined)[] {
   const { metadata, status } = cluster;
   const findWithStatus = (type: string, is: Condition['status']) =>
-    status?.conditions?.find((one) => one.type === type && one.status === is);
+    status?.conditions?.find((condition) => condition.type === type && condition.status === is);
   const trouble = (
     id: FindingId,
     title: string,
@@ -154,9 +156,10 @@ function findStandstill(cluster: AnyCluster, { stores = [] }: Related, patience:
   const { limit } = weighProgress(reason);
   if (limit === 'own') return undefined;
   const limitMs = limitsMs[limit] + (limit === 'step' ? allowTimeFor(sizeBytes) : 0);
-  if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
+  if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((condition) => condition.lastTransitionTime)))
+    return undefined;
   const { about } = findAdvice(cluster, 'Progressing');
-  const store = stores.find((one) => !isReadable(one) && nameWithKind(one) === about);
+  const store = stores.find((store) => !isReadable(store) && nameWithKind(store) === about);
   const stuck = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
   return {
     id: 'Standstill',

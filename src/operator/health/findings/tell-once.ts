@@ -1,4 +1,4 @@
-/** The one place that decides which findings are repeats. Pure. */
+/** The one place that decides which findings are repeats. */
 import type { Cause, Finding } from '../finding.ts';
 import { isOutage, isTrouble, weigh, weights } from '../weights.ts';
 
@@ -9,17 +9,17 @@ export function markRepeats(findings: readonly Finding[]): Finding[] {
   const isDown = findings.some(isOutage);
   const told = new Set<Cause>();
   const marked = new Map<Finding, Finding>();
-  for (const one of findings.toSorted((a, b) => ranks.get(a.id)! - ranks.get(b.id)!)) {
-    const same = listSameness(one);
-    const isOfOutage = isDown && weigh(one).followsOutage;
-    const isRepeat = isOfOutage || [...same, ...(one.follows ?? [])].some((cause) => told.has(cause));
-    const brief = one.brief && told.has(one.brief.cause) && { message: one.brief.message };
-    marked.set(one, { ...one, ...brief, isRepeat });
+  for (const finding of findings.toSorted((a, b) => ranks.get(a.id)! - ranks.get(b.id)!)) {
+    const same = listSameness(finding);
+    const isOfOutage = isDown && weigh(finding).followsOutage;
+    const isRepeat = isOfOutage || [...same, ...(finding.follows ?? [])].some((cause) => told.has(cause));
+    const brief = finding.brief && told.has(finding.brief.cause) && { message: finding.brief.message };
+    marked.set(finding, { ...finding, ...brief, isRepeat });
     // The finding that a remark repeats has quoted its words, so the same words of a later remark are a repeat too.
-    if (!isRepeat || !(isOfOutage || isTrouble(one))) for (const cause of same) told.add(cause);
-    if (!isRepeat) for (const cause of listTold(one)) told.add(cause);
+    if (!isRepeat || !(isOfOutage || isTrouble(finding))) for (const cause of same) told.add(cause);
+    if (!isRepeat) for (const cause of listTold(finding)) told.add(cause);
   }
-  return findings.map((one) => marked.get(one)!);
+  return findings.map((finding) => marked.get(finding)!);
 }
 
 /** Ten snapshots that wait for one store are one trouble, since they have one next step. */

@@ -29,14 +29,17 @@ export const idOfArchive = (key: string): string => key.slice(-'12345678.snap'.l
 export const spareName = ({ key, snapshot }: StoredArchive): string =>
   `${snapshot.slice(0, maxRunName - '-12345678'.length)}-${idOfArchive(key)}`;
 
-/** Whether Velero has created this object for an archive that another one wrote. It also labels objects that it only updates. */
+/**
+ * Whether Velero has created this object for an archive that another one wrote. It also labels objects that it only
+ * updates.
+ */
 export const isBroughtBack = (snapshot: Live<RaftSnapshot>): boolean =>
   isFromVelero(snapshot) && keyInRecord(snapshot) !== keyOfArchive(snapshot);
 
 /**
- * Whether the archive may be deleted with this object. Either the object has written it. Or the object that wrote it is gone:
- * the operator has proof of that (`lost-archives.ts`), or the store's owner says so (`earlierArchives: Owned`). A copy
- * of such an object in another Kubernetes cluster has the UID of a store that does not exist there.
+ * Whether the archive may be deleted with this object. Either the object has written it. Or the object that wrote it is
+ * gone: the operator has proof of that (`lost-archives.ts`), or the store's owner says so (`earlierArchives: Owned`). A
+ * copy of such an object in another Kubernetes cluster has the UID of a store that does not exist there.
  */
 export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore> | undefined): boolean {
   const { metadata, spec, status } = snapshot;
@@ -52,7 +55,10 @@ export function ownsArchive(snapshot: Live<RaftSnapshot>, store: Live<RaftSnapsh
   return [stored.snapshot, spareName(stored)].includes(metadata.name);
 }
 
-/** Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be written beside it. */
+/**
+ * Whether Velero has copied the snapshot from another namespace. Its archive is the original's, so nothing may be
+ * written beside it.
+ */
 export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
   if (!isFromVelero({ metadata }) || status?.key === undefined) return false;
   const stored = parseStoredArchive({ key: status.key, sizeBytes: 0 });
@@ -60,8 +66,8 @@ export function isOfOriginal({ metadata, status }: RaftSnapshot): boolean {
 }
 
 /**
- * Whether Raftsman's finalizer holds a snapshot until its archive is deleted. If the operator or its Role is deleted with the namespace, it
- * could never remove that finalizer.
+ * Whether Raftsman's finalizer holds a snapshot until its archive is deleted. If the operator or its Role is deleted
+ * with the namespace, it could never remove that finalizer.
  */
 export function isKeptByFinalizer(snapshot: Live<RaftSnapshot>, { operatorNamespace, hasRoles }: PodSettings): boolean {
   return isSingleToDelete(snapshot) && snapshot.metadata.namespace !== operatorNamespace && !hasRoles;

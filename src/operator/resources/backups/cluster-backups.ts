@@ -1,4 +1,4 @@
-/** What a RaftCluster's status says of its snapshots, and of the policies that take them. Pure. */
+/** What a RaftCluster's status says of its snapshots, and of the policies that take them. */
 import type { AnyCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { type Explanation, findCondition, type Observation } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -23,8 +23,9 @@ function policiesOf({ cluster, policies }: Observed): readonly Live<RaftSnapshot
 }
 
 /**
- * The newest snapshot of this very cluster that restores. One of an earlier cluster with the same name does not protect it. If policies take
- * snapshots, only those in the policies' stores count: one made by hand in another store would hide that the policies' own have stopped.
+ * The newest snapshot of this very cluster that restores. One of an earlier cluster with the same name does not protect
+ * it. If policies take snapshots, only those in the policies' stores count: one made by hand in another store would
+ * hide that the policies' own have stopped.
  */
 export function lastSnapshot(observed: Observed, clusterId: string | undefined): RaftClusterStatus['lastSnapshot'] {
   const { cluster, snapshots } = observed;
@@ -61,7 +62,10 @@ export function nextSnapshot(observed: Observed): string | undefined {
     .sort()[0];
 }
 
-/** When the first of its policies is due for a snapshot after its last good one. In the past while that snapshot is missing. */
+/**
+ * When the first of its policies is due for a snapshot after its last good one. In the past while that snapshot is
+ * missing.
+ */
 export function findDueTime(observed: Observed, clusterId: string | undefined): string | undefined {
   return policiesOf(observed)
     .filter(({ spec }) => !spec.suspend)
@@ -88,7 +92,7 @@ export function backedUp(observed: Observed, clusterId: string | undefined, now:
     return { ...outcome, message: `RaftSnapshotPolicy "${policy.metadata.name}": ${outcome.message}` };
   });
   const status =
-    (['False', 'Unknown'] as const).find((one) => outcomes.some((outcome) => outcome.status === one)) ?? 'True';
+    (['False', 'Unknown'] as const).find((wanted) => outcomes.some((outcome) => outcome.status === wanted)) ?? 'True';
   const all = outcomes.filter((outcome) => outcome.status === status);
   return { type: 'BackedUp', status, reason: all[0]!.reason, message: all.map(({ message }) => message).join('; ') };
 }
@@ -105,8 +109,8 @@ function findLoss(
   last: RaftClusterStatus['lastSnapshot'],
 ): Omit<Observation, 'type'> | undefined {
   const [lost] = snapshots
-    .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
-    .filter((one) => usesOf(one).isReplaced && one.spec.copyOf === undefined)
+    .filter((snapshot) => snapshot.spec.clusterName === spec.clusterName && snapshot.spec.storeName === spec.storeName)
+    .filter((snapshot) => usesOf(snapshot).isReplaced && snapshot.spec.copyOf === undefined)
     .sort(newestFirst);
   if (lost === undefined || (lost.status?.completionTime ?? '') <= (last?.time ?? '')) return undefined;
   const message = `the archive of the newest snapshot, ${lost.metadata.name}, is ${describeState(lost)}. The policy takes another while the cluster runs`;

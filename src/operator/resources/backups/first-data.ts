@@ -1,4 +1,4 @@
-/** The RaftRestore that the operator creates for `spec.autoRestore`. Pure. */
+/** The RaftRestore that the operator creates for `spec.autoRestore`. */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore } from '../../../api/restore.ts';

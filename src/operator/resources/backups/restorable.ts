@@ -1,6 +1,7 @@
 /**
- * What can be restored now: the one answer for health, metrics, retention, the plugin and the web UI. It rests on the RaftSnapshots, and on
- * what each store last said of their archives, which the store's controller records in their condition `Stored`. Pure.
+ * What can be restored now: the one answer for health, metrics, retention, the plugin and the web UI. It rests on the
+ * RaftSnapshots, and on what each store last said of their archives, which the store's controller records in their
+ * condition `Stored`.
  */
 import type { ChangesStatus } from '../../../api/changes.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -8,7 +9,8 @@ import { DECRYPTS, OUTVOTED, type RaftSnapshot, STORED } from '../../../api/snap
 import { findFailedVerification } from '../../../api/verification.ts';
 
 /**
- * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: it has a wrong size, or a verification could not restore it.
+ * `Unconfirmed`: the store refuses to tell, so the archive still counts. `Bad`: it has a wrong size, or a verification
+ * could not restore it.
  * `Unfit`: it is intact, but lacks expected keys or stays sealed. `Outvoted`: it comes from a member whose data differ.
  * `NoKey`: it would count, but no encryption key opens it.
  */
@@ -23,7 +25,9 @@ interface ArchiveUses {
   readonly isReplaced: boolean;
   /** It counts when a policy decides which verification is due. */
   readonly isVerified: boolean;
-  /** The store does not give it out. Its copies stand in for it, whereas those of a bad archive may have the same fault. */
+  /**
+   * The store does not give it out. Its copies stand in for it, whereas those of a bad archive may have the same fault.
+   */
   readonly isAbsent: boolean;
 }
 
@@ -43,7 +47,10 @@ const uses: Readonly<Record<ArchiveState | 'None', ArchiveUses>> = {
 /** What the snapshot's own archive is good for. */
 export const usesOf = (snapshot: RaftSnapshot): ArchiveUses => uses[judgeArchive(snapshot) ?? 'None'];
 
-/** The same if its encryption key were back. The key may come back, so retention and all that must not take older data ask this. */
+/**
+ * The same if its encryption key were back. The key may come back, so retention and all that must not take older data
+ * ask this.
+ */
 export const usesWithKey = (snapshot: RaftSnapshot): ArchiveUses => uses[judgeWithKey(snapshot) ?? 'None'];
 
 /** Of the condition `Stored`. */
@@ -59,7 +66,10 @@ export function judgeArchive(snapshot: RaftSnapshot): ArchiveState | undefined {
   return isClosed && uses[state ?? 'None'].restores ? 'NoKey' : state;
 }
 
-/** Of the condition `Decrypts`. `removedEarlier`: before the operator first tried the keys, and the newest archive opened then. */
+/**
+ * Of the condition `Decrypts`. `removedEarlier`: before the operator first tried the keys, and the newest archive
+ * opened then.
+ */
 export const KEY_REASONS = {
   replaced: 'EncryptionKeyReplaced',
   removed: 'EncryptionKeyRemoved',
@@ -93,7 +103,10 @@ export function isDamaged({ status }: RaftSnapshot): boolean {
   return verdict === 'False' && !UNFIT_REASONS.includes(reason);
 }
 
-/** Why its archive, or the changes before it, are bad. A snapshot that has come back after a rebuild has only the store's note. */
+/**
+ * Why its archive, or the changes before it, are bad. A snapshot that has come back after a rebuild has only the
+ * store's note.
+ */
 export function describeFault(snapshot: RaftSnapshot): string | undefined {
   const stored = findCondition(snapshot.status?.conditions, STORED);
   if (stored?.reason === WRONG_SIZE) return stored.message;
@@ -116,24 +129,24 @@ export const isSound = (snapshot: RaftSnapshot): boolean => usesOf(snapshot).res
 export const isAbsent = (snapshot: RaftSnapshot): boolean => usesOf(snapshot).isAbsent;
 
 /**
- * The snapshots that can be restored, each with those whose archives give its data: itself, and its copies. `snapshots`: of one namespace,
- * with their copies.
+ * The snapshots that can be restored, each with those whose archives give its data: itself, and its copies.
+ * `snapshots`: of one namespace, with their copies.
  */
 export function findRestorable<T extends RaftSnapshot>(
   snapshots: readonly T[],
   judge = usesOf,
 ): ReadonlyMap<T, readonly T[]> {
   const copies = new Map<string, T[]>();
-  for (const one of snapshots) {
-    const { copyOf } = one.spec;
-    if (copyOf !== undefined && judge(one).restores) copies.set(copyOf, [...(copies.get(copyOf) ?? []), one]);
+  for (const snapshot of snapshots) {
+    const { copyOf } = snapshot.spec;
+    if (copyOf !== undefined && judge(snapshot).restores) copies.set(copyOf, [...(copies.get(copyOf) ?? []), snapshot]);
   }
   const restorable = new Map<T, readonly T[]>();
-  for (const one of snapshots) {
-    const others = copies.get(one.metadata.name) ?? [];
-    const { restores, isAbsent } = judge(one);
-    const sources = restores ? [one, ...others] : isAbsent ? others : [];
-    if (sources.length > 0) restorable.set(one, sources);
+  for (const snapshot of snapshots) {
+    const others = copies.get(snapshot.metadata.name) ?? [];
+    const { restores, isAbsent } = judge(snapshot);
+    const sources = restores ? [snapshot, ...others] : isAbsent ? others : [];
+    if (sources.length > 0) restorable.set(snapshot, sources);
   }
   return restorable;
 }
@@ -150,8 +163,8 @@ type Moments = Pick<
 >;
 
 /**
- * Takes the moments that have lost their snapshot out of figures that no pod keeps up to date. `snapshots`: those of the cluster in the
- * store of the changes. A copy elsewhere does not help, since a restore reads one store.
+ * Takes the moments that have lost their snapshot out of figures that no pod keeps up to date. `snapshots`: those of
+ * the cluster in the store of the changes. A copy elsewhere does not help, since a restore reads one store.
  */
 export function limitMoments<T extends Moments>(moments: T, snapshots: readonly RaftSnapshot[]): T {
   const earlier = moments.earlier?.flatMap((period) => limitPeriod(period, snapshots));
@@ -161,7 +174,7 @@ export function limitMoments<T extends Moments>(moments: T, snapshots: readonly 
 /** A period of an earlier history begins with the first snapshot that is left of it. */
 function limitPeriod({ from, until }: NonNullable<Moments['earlier']>[number], snapshots: readonly RaftSnapshot[]) {
   const first = snapshots
-    .filter((one) => usesOf(one).isBase)
+    .filter((snapshot) => usesOf(snapshot).isBase)
     .map(({ status: { startTime = '', completionTime = '' } = {} }) => ({
       began: Date.parse(startTime),
       completionTime,
@@ -177,7 +190,7 @@ function limitPresent<T extends Moments>(moments: T, snapshots: readonly RaftSna
   const { clusterId, anyMomentSince, safeUntil = '', archivedRevision = 0, lastGaps } = moments;
   if (anyMomentSince === undefined) return moments;
   const bases = snapshots
-    .filter((one) => usesOf(one).isBase && one.status?.clusterId === clusterId)
+    .filter((snapshot) => usesOf(snapshot).isBase && snapshot.status?.clusterId === clusterId)
     .sort((a, b) => newestFirst(b, a))
     .map(({ status: { startTime = '', completionTime = '', revision = 0 } = {} }) => ({
       startTime,

@@ -1,4 +1,4 @@
-/** Which clusters a policy with `clusterSelector` backs up. Pure. */
+/** Which clusters a policy with `clusterSelector` backs up. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { FleetPolicy } from '../../../api/policy.ts';
 import { selects } from '../../../api/selector.ts';

@@ -1,4 +1,4 @@
-/** The snapshot that comes before a change of all members. Pure. */
+/** The snapshot that comes before a change of all members. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -39,9 +39,9 @@ export type SnapshotFirst =
   | { readonly kind: 'failed'; readonly waiting: Progress };
 
 /**
- * One snapshot for each change that is tried. The name follows from the change, so that each reconcile finds the same one. Once
- * spec changes the name does, too, so that a failure is tried again. The snapshot has no owner, like those of policies: a user who deletes
- * the cluster does not mean to delete its backups.
+ * One snapshot for each change that is tried. The name follows from the change, so that each reconcile finds the same
+ * one. Once spec changes the name does, too, so that a failure is tried again. The snapshot has no owner, like those of
+ * policies: a user who deletes the cluster does not mean to delete its backups.
  */
 export function planSnapshotFirst(input: SnapshotInput, occasion: Occasion): SnapshotFirst {
   const { title, longTitle = title, annotations } = occasion;

@@ -1,4 +1,4 @@
-/** Which applications a restore or a recovery may affect. One with a cache continues to serve what was undone. Pure. */
+/** Which applications a restore or a recovery may affect. One with a cache continues to serve what was undone. */
 import type { ClientList, RaftClient } from '../../../api/client.ts';
 import { grantedRights } from '../../../api/client-rights.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * Keeps clients out of a new RaftCluster object until its users are as spec says. It may have the CA of an earlier one, and its data may
- * have authentication off, or users that were revoked since. Pure.
+ * Keeps clients out of a new RaftCluster object until its users are as spec says. It may have the CA of an earlier one,
+ * and its data may have authentication off, or users that were revoked since.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { Pod } from '../../../kube/kinds.ts';

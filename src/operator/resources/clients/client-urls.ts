@@ -1,4 +1,7 @@
-/** Where clients reach members. Apart from the names, because the port needs the code of all engines, which the plugin does not load. */
+/**
+ * Where clients reach members. Apart from the names, because the port needs the code of all engines, which the plugin
+ * does not load.
+ */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { avoidOddMembers } from '../members/odd-members.ts';

@@ -1,4 +1,6 @@
-/** What is known of the users of every cluster, for the controller that writes the clusters' status, and for restores. */
+/**
+ * What is known of the users of every cluster, for the controller that writes the clusters' status, and for restores.
+ */
 import { firstArchiveOf, type RaftCluster } from '../../../api/cluster.ts';
 import type { Observation } from '../../../api/conditions.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
@@ -24,7 +26,8 @@ export const staysOff = (report: UsersReport | undefined): boolean =>
 /**
  * What clients wait for while an alarm keeps them out.
  *
- * - `users`: the operator still has work to do, such as root's password and the users of RaftClients. A restore waits for a limited time.
+ * - `users`: the operator still has work to do, such as root's password and the users of RaftClients. A restore waits
+ *   for a limited time.
  * - `authentication`: the members have to confirm that it is on, right before clients enter. No time ends this wait.
  */
 type Awaited = 'users' | 'authentication';
@@ -32,7 +35,7 @@ type Awaited = 'users' | 'authentication';
 export type Admission = { readonly kind: 'admit' } | { readonly kind: 'wait'; readonly why: readonly Awaited[] };
 
 export function admitUnless(awaited: Readonly<Record<Awaited, boolean>>): Admission {
-  const why = (['users', 'authentication'] as const).filter((one) => awaited[one]);
+  const why = (['users', 'authentication'] as const).filter((part) => awaited[part]);
   return why.length === 0 ? { kind: 'admit' } : { kind: 'wait', why };
 }
 
@@ -50,7 +53,10 @@ export interface KnownUsers {
 
 export interface Settled {
   readonly isSettled: boolean;
-  /** Phrases such as `it brings back user "ann"`, where "it" is the restore. Empty if nothing has changed, or if that is not known. */
+  /**
+   * Phrases such as `it brings back user "ann"`, where "it" is the restore. Empty if nothing has changed, or if that is
+   * not known.
+   */
   readonly changes: readonly string[];
 }
 
@@ -60,7 +66,10 @@ export const lineageOfStatus = ({ status }: RaftCluster): number => status?.line
 export const wantsUsers = ({ spec: { engine } }: RaftCluster): boolean | undefined =>
   (engine.type === 'Etcd' ? engine.etcd : engine.embedded)?.users?.enabled;
 
-/** Whether members give root the password of its Secret in data from an archive. With TLS, the operator needs no password. */
+/**
+ * Whether members give root the password of its Secret in data from an archive. With TLS, the operator needs no
+ * password.
+ */
 export const resetsRoot = (cluster: RaftCluster): boolean =>
   cluster.spec.tls.mode === 'Disabled' && wantsUsers(cluster) === true;
 
@@ -71,7 +80,9 @@ export const needsRootSecret = (cluster: RaftCluster): boolean =>
 export class UsersState {
   readonly #known = new Map<Key, KnownUsers & { readonly uid: string; readonly lineage: number }>();
 
-  /** Undefined: nothing is known, or there is nothing to report. `lineage`: the one that the status is about to name. */
+  /**
+   * Undefined: nothing is known, or there is nothing to report. `lineage`: the one that the status is about to name.
+   */
   of(cluster: Live<RaftCluster>, lineage = lineageOfStatus(cluster)): UsersReport | undefined {
     const known = this.#known.get(keyOf(cluster));
     if (known?.uid !== cluster.metadata.uid) return undefined;
@@ -83,7 +94,10 @@ export class UsersState {
     return this.#inLineageOf(cluster)?.admission ?? admitUnless({ users: true, authentication: true });
   }
 
-  /** Whether a restore has no `users` to wait for. This and `mustBeOn` read the newest spec, so that a person can end a wait at once. */
+  /**
+   * Whether a restore has no `users` to wait for. This and `mustBeOn` read the newest spec, so that a person can end a
+   * wait at once.
+   */
   settled(cluster: Live<RaftCluster>): Settled {
     // Without TLS, root gets the password of its Secret also where spec leaves users as they are.
     const signsIn = cluster.spec.tls.mode === 'Disabled' && this.of(cluster) !== undefined;

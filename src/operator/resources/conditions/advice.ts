@@ -1,4 +1,4 @@
-/** A message has its commands for `kubectl describe`. The screens take them from `status.advice`. Pure. */
+/** A message has its commands for `kubectl describe`. The screens take them from `status.advice`. */
 import type { Advice } from '../../../api/advice.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition } from '../../../api/conditions.ts';

@@ -1,7 +1,7 @@
 /**
- * An object that runs once never runs again, even if its status is lost. The API server drops the status of objects that are
- * created again: from a backup, from saved YAML or in another Kubernetes cluster. So the end of the run is kept in an
- * annotation as well.
+ * An object that runs once never runs again, even if its status is lost. The API server drops the status of objects
+ * that are created again: from a backup, from saved YAML or in another Kubernetes cluster. So the end of the run is
+ * kept in an annotation as well.
  */
 import { Check } from 'typebox/schema';
 import { type Condition, findCondition, setRun } from '../../../api/conditions.ts';
@@ -17,7 +17,10 @@ import { BROUGHT_BACK, POLICY, SCHEDULED_AT } from '../labels.ts';
 
 /** On records that have ended: the order that was carried out, and its final status, as JSON. */
 export const OUTCOME = 'raftsman.dev/outcome';
-/** On runs of a policy: when the policy created them. If such an object is created again, this time is long before its creation. */
+/**
+ * On runs of a policy: when the policy created them. If such an object is created again, this time is long before its
+ * creation.
+ */
 export const MADE_AT = 'raftsman.dev/made-at';
 /** An object that was created this soon after that time is certainly the original. */
 const SAME_TIME_MS = 300_000;
@@ -61,8 +64,8 @@ function withEnd(status: RunStatus): RunStatus {
 }
 
 /**
- * Whether a snapshot or restore is reading data, so that these must stay. While Kubernetes refuses its Job it reads nothing, and may wait for
- * days.
+ * Whether a snapshot or restore is reading data, so that these must stay. While Kubernetes refuses its Job it reads
+ * nothing, and may wait for days.
  */
 export function isReading({ metadata, status }: KubeObject & { readonly status?: RunStatus }): boolean {
   if (status?.startTime === undefined || status.completionTime !== undefined || metadata.deletionTimestamp)
@@ -81,13 +84,13 @@ export function provenOutcome<R extends OnceRecord>(record: Live<R>): StatusOf<R
 function withGeneration<R extends OnceRecord>(record: Live<R>, status: RunStatus): StatusOf<R> {
   const observedGeneration = record.metadata.generation;
   if (observedGeneration === undefined) return status as StatusOf<R>;
-  const conditions = status.conditions?.map((one): Condition => ({ ...one, observedGeneration }));
+  const conditions = status.conditions?.map((condition): Condition => ({ ...condition, observedGeneration }));
   return { ...status, observedGeneration, conditions } as StatusOf<R>;
 }
 
 /**
- * Why a record that has not begun, and proves nothing, may have run before its object was created again; undefined if nothing
- * suggests it. If it has the outcome of another order, a user has copied that record to make a new one.
+ * Why a record that has not begun, and proves nothing, may have run before its object was created again; undefined if
+ * nothing suggests it. If it has the outcome of another order, a user has copied that record to make a new one.
  */
 export function mayHaveRun(record: Live<OnceRecord>): string | undefined {
   if (record.status?.startTime !== undefined || readOutcome(record)) return undefined;
@@ -100,8 +103,8 @@ export function mayHaveRun(record: Live<OnceRecord>): string | undefined {
 }
 
 /**
- * Whether this is the very object that a policy created, and not a copy that was created later. Undefined: no policy created
- * it, or it is unclear.
+ * Whether this is the very object that a policy created, and not a copy that was created later. Undefined: no policy
+ * created it, or it is unclear.
  */
 export function isAsMade({ metadata }: Live<OnceRecord>): boolean | undefined {
   const { labels, annotations, creationTimestamp } = metadata;
@@ -114,8 +117,8 @@ export function isAsMade({ metadata }: Live<OnceRecord>): boolean | undefined {
 }
 
 /**
- * The only function that writes the status of a record. The end of its run goes into the annotation first. If the operator is
- * stopped between the two writes, it finds the end there.
+ * The only function that writes the status of a record. The end of its run goes into the annotation first. If the
+ * operator is stopped between the two writes, it finds the end there.
  */
 export async function writeRecord<R extends OnceRecord>(
   client: KubeClient,
@@ -203,7 +206,7 @@ function readOutcome({ kind, metadata }: OnceRecord): Outcome | undefined {
   }
   if (!isObject(value)) return undefined;
   const { kind: itsKind, name, about, status } = value;
-  const definition = kinds.find((one) => one.kind === kind);
+  const definition = kinds.find((other) => other.kind === kind);
   if (itsKind !== kind || typeof name !== 'string' || !isObject(about) || !definition) return undefined;
   if (!isObject(status) || !Check(definition.status, status)) return undefined;
   const run = status as RunStatus;

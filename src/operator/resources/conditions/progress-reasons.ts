@@ -10,7 +10,10 @@ export interface ProgressWeight {
   readonly state: 'rests' | 'moves' | 'stalls';
   /** How long it may last before it needs a person: a name in `limitsMs`. `own`: another object has a limit for it. */
   readonly limit: 'settling' | 'step' | 'own';
-  /** Whether the operator cannot give the members new pods, or cannot ask them. `ifNotReady`: only if `Ready` has that reason too. */
+  /**
+   * Whether the operator cannot give the members new pods, or cannot ask them. `ifNotReady`: only if `Ready` has that
+   * reason too.
+   */
   readonly blocks: boolean | 'ifNotReady';
 }
 

@@ -1,6 +1,6 @@
 /**
- * Every reason of the condition `Complete` of a snapshot, restore, recovery or compaction. A reason without a row does not compile, so none
- * needs a person only because it was forgotten.
+ * Every reason of the condition `Complete` of a snapshot, restore, recovery or compaction. A reason without a row does
+ * not compile, so none needs a person only because it was forgotten.
  */
 import type { Explanation } from '../../../api/conditions.ts';
 

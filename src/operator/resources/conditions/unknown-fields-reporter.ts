@@ -1,4 +1,6 @@
-/** Reports which parts of an object's spec this operator does not know, before it does anything because of the object. */
+/**
+ * Reports which parts of an object's spec this operator does not know, before it does anything because of the object.
+ */
 import type { EventRecorder } from '../../../kube/contract.ts';
 import type { KubeObject, Live } from '../../../kube/objects.ts';
 import { warning } from '../../runtime/event-words.ts';

@@ -1,6 +1,6 @@
 /**
  * The certificates and the user with which the operator connects to external clusters, from the Secrets that their
- * RaftCluster names. Pure.
+ * RaftCluster names.
  */
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import type { Explanation } from '../../../api/conditions.ts';
@@ -36,7 +36,7 @@ export function findExternalAccess({ metadata, spec }: ExternalCluster, secrets:
   const from = `--namespace=${metadata.namespace ?? 'default'}`;
   const all: (Given & { readonly name: string })[] = [];
   for (const name of names) {
-    const secret = secrets.find((one) => one.metadata.name === name);
+    const secret = secrets.find((secret) => secret.metadata.name === name);
     if (secret === undefined)
       return no(
         'SecretNotFound',
@@ -64,15 +64,15 @@ function faultIn(
 ): string | undefined {
   const bare = all.find((given) => !keys.some((key) => has(given, key)));
   if (bare) return `Secret "${bare.name}" has none of the keys ${keys.join(', ')}: use these names`;
-  for (const [one, other] of [
+  for (const [needing, other] of [
     ['tls.crt', 'tls.key'],
     ['username', 'password'],
     ['role_id', 'secret_id'],
   ] as const) {
-    if (firstWith(all, one, other)) continue;
-    const half = firstWith(all, one) ?? firstWith(all, other);
+    if (firstWith(all, needing, other)) continue;
+    const half = firstWith(all, needing) ?? firstWith(all, other);
     if (half === undefined) continue;
-    const [there, missing] = has(half, one) ? [one, other] : [other, one];
+    const [there, missing] = has(half, needing) ? [needing, other] : [other, needing];
     return `Secret "${half.name}" has ${there}, but not ${missing}: put both into one Secret`;
   }
   for (const [file, given] of [

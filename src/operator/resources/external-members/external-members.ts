@@ -1,4 +1,4 @@
-/** What the answers of an external cluster's members say about the cluster. Pure. */
+/** What the answers of an external cluster's members say about the cluster. */
 import type { MemberStatus as ListedMember, MemberState, RaftClusterStatus } from '../../../api/cluster.ts';
 import type { Explanation } from '../../../api/conditions.ts';
 import { EngineError, NotAllowedError } from '../../../base/engine-error.ts';
@@ -56,8 +56,8 @@ function plain(url: string): string {
 }
 
 /**
- * Where to ask: at the given addresses, and at those that the members found there report for the others. An old answer counts
- * until there is a newer one, since the only given address may be that of the one member that is down.
+ * Where to ask: at the given addresses, and at those that the members found there report for the others. An old answer
+ * counts until there is a newer one, since the only given address may be that of the one member that is down.
  */
 export function addressesOf(given: readonly string[], answers: Answers): string[] {
   const own = given.map(plain);
@@ -66,16 +66,16 @@ export function addressesOf(given: readonly string[], answers: Answers): string[
     value && value.clusterId === clusterId ? [value] : [],
   );
   const members = newestOf(statuses)?.members ?? [];
-  const listed = members.flatMap((one) => {
-    const urls = one.clientUrls.filter((url) => !leadsNowhere(url)).map(plain);
+  const listed = members.flatMap((member) => {
+    const urls = member.clientUrls.filter((url) => !leadsNowhere(url)).map(plain);
     // If several members report the address of one Service, take an address that only this member has.
-    return urls.find((url) => members.every((other) => other === one || !reports(other, url))) ?? urls[0] ?? [];
+    return urls.find((url) => members.every((other) => other === member || !reports(other, url))) ?? urls[0] ?? [];
   });
   return [...new Set([...own, ...listed])];
 }
 
 function newestOf(all: readonly MemberStatus[]): MemberStatus | undefined {
-  return all.length === 0 ? undefined : all.reduce((one, other) => (isNewer(other, one) ? other : one));
+  return all.length === 0 ? undefined : all.reduce((status, other) => (isNewer(other, status) ? other : status));
 }
 
 export interface Given {
@@ -124,7 +124,7 @@ export function seenIn({ endpoints, access = {}, before, met = new Map() }: Give
     );
   const newest = newestOf(good.map(({ status }) => status))!;
   const list = newest.members.length > 0 ? newest.members : good.map(({ status }) => itself(status));
-  const members = membersOf([...new Map(list.map((one) => [one.id, one])).values()], good, answers, met);
+  const members = membersOf([...new Map(list.map((member) => [member.id, member])).values()], good, answers, met);
   return { clusterId, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)), refusal: newest.refusal };
 }
 
@@ -134,8 +134,8 @@ export interface FoundKubernetes {
 }
 
 /**
- * Like `seenIn`, but members with another cluster ID count if they hold the `recorded` Kubernetes: their owner has restored it.
- * `find` tells which one these members hold, as far as that is known.
+ * Like `seenIn`, but members with another cluster ID count if they hold the `recorded` Kubernetes: their owner has
+ * restored it. `find` tells which one these members hold, as far as that is known.
  */
 export function seenWithKubernetes(
   given: Given,
@@ -148,7 +148,8 @@ export function seenWithKubernetes(
   const seen = isAnother && recorded !== undefined ? seenIn({ ...given, before: undefined }, answers) : strict;
   const { id, hasDeployments } = find(seen) ?? {};
   if ('obstacle' in seen || (isAnother && id !== recorded)) return strict;
-  // An etcd that has lost its data gets another Kubernetes at once. The restore that follows brings the recorded one back.
+  // An etcd that has lost its data gets another Kubernetes at once. The restore that follows brings the recorded one
+  // back.
   return { ...seen, kubernetesId: (hasDeployments ? id : undefined) ?? recorded ?? id };
 }
 
@@ -175,34 +176,35 @@ function membersOf(
 ): ExternalMember[] {
   /** Whether several members report this address, or have answered there. Then each request may lead to another one. */
   const isShared = (url: string) =>
-    list.filter((one) => reports(one, url)).length > 1 || list.filter(({ id }) => met.get(url)?.has(id)).length > 1;
-  const urlOf = (one: Listed): Heard | undefined => {
-    const rank = ({ url }: Heard) => (isShared(url) ? 0 : reports(one, url) ? 2 : 1);
-    const heard = good.filter(({ status }) => status.memberId === one.id);
+    list.filter((listed) => reports(listed, url)).length > 1 ||
+    list.filter(({ id }) => met.get(url)?.has(id)).length > 1;
+  const urlOf = (listed: Listed): Heard | undefined => {
+    const rank = ({ url }: Heard) => (isShared(url) ? 0 : reports(listed, url) ? 2 : 1);
+    const heard = good.filter(({ status }) => status.memberId === listed.id);
     return heard.sort((a, b) => rank(b) - rank(a) || b.at - a.at)[0];
   };
   // If each member has an address of its own, none of these leads to all members.
-  const all = list.every((one) => urlOf(one) !== undefined);
-  return list.map((one): ExternalMember => {
-    const isOnly = list.every((other) => other === one || other.name !== one.name);
-    const name = one.name === '' || !isOnly ? one.id : one.name;
-    const heard = urlOf(one);
+  const all = list.every((listed) => urlOf(listed) !== undefined);
+  return list.map((listed): ExternalMember => {
+    const isOnly = list.every((other) => other === listed || other.name !== listed.name);
+    const name = listed.name === '' || !isOnly ? listed.id : listed.name;
+    const heard = urlOf(listed);
     if (heard) {
       const { url, status } = heard;
-      const isAlone = !isShared(url) && (all || reports(one, url));
+      const isAlone = !isShared(url) && (all || reports(listed, url));
       const elusive = isAlone
         ? undefined
         : `${url} may lead to other members as well. Add the member's own address to spec.external.endpoints`;
-      return { name, id: one.id, url, status, elusive, ...stateOf(status) };
+      return { name, id: listed.id, url, status, elusive, ...stateOf(status) };
     }
-    return { name, id: one.id, ...unheard(one, list, answers) };
+    return { name, id: listed.id, ...unheard(listed, list, answers) };
   });
 }
 
 type Unheard = Pick<ExternalMember, 'state' | 'message' | 'elusive' | 'isMissed'>;
 
-function unheard(one: Listed, list: readonly Listed[], answers: Answers): Unheard {
-  const { id, name, clientUrls, isLearner } = one;
+function unheard(listed: Listed, list: readonly Listed[], answers: Answers): Unheard {
+  const { id, name, clientUrls, isLearner } = listed;
   if (name === '' && clientUrls.length === 0) {
     if (isLearner) return { state: 'Learning', message: 'it was added as a learner, and has never started' };
     const message = `it was added and has never started, and its vote counts: start it, or remove it (etcdctl member remove ${id})`;
@@ -221,7 +223,7 @@ function unheard(one: Listed, list: readonly Listed[], answers: Answers): Unhear
   }
   const { error, value } = answers.get(plain(url)) ?? {};
   if (value && value.memberId !== id) {
-    const other = list.find((one) => one.id === value.memberId)?.name || value.memberId;
+    const other = list.find((listed) => listed.id === value.memberId)?.name || value.memberId;
     const message = `it says that it is at ${url}, which leads to ${other}: add its own address to spec.external.endpoints, and the operator asks it`;
     return { state: 'Unseen', message, elusive: message };
   }
@@ -231,10 +233,10 @@ function unheard(one: Listed, list: readonly Listed[], answers: Answers): Unhear
   return { state: 'Dead', message, elusive: value === undefined ? message : undefined };
 }
 
-function isNewer(one: MemberStatus, other: MemberStatus): boolean {
+function isNewer(status: MemberStatus, other: MemberStatus): boolean {
   // A learner does not know who the members are, however far its log is.
-  if (one.isLearner !== other.isLearner) return other.isLearner;
-  return isBehind(other, one);
+  if (status.isLearner !== other.isLearner) return other.isLearner;
+  return isBehind(other, status);
 }
 
 function stateOf(status: MemberStatus): Pick<ExternalMember, 'state' | 'message'> {

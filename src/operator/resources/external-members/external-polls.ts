@@ -1,4 +1,7 @@
-/** Asks the members of external clusters for their status, beside the reconciles, with the Secrets that their RaftCluster names. */
+/**
+ * Asks the members of external clusters for their status, beside the reconciles, with the Secrets that their
+ * RaftCluster names.
+ */
 
 import type { EngineType, ExternalCluster } from '../../../api/cluster.ts';
 import { isProduct } from '../../../api/external.ts';
@@ -29,16 +32,22 @@ export interface Looking {
 }
 
 const CALM_MS = 3_000;
-/** A member that does not answer, or knows no leader, is asked more often. After this many failures it is asked less often again. */
+/**
+ * A member that does not answer, or knows no leader, is asked more often. After this many failures it is asked less
+ * often again.
+ */
 const ANXIOUS_MS = 1_000;
 const LONG_SILENCE = 20;
-/** Members that refuse the operator do so until a user gives it a right. They are asked less and less often, down to this interval. */
+/**
+ * Members that refuse the operator do so until a user gives it a right. They are asked less and less often, down to
+ * this interval.
+ */
 const REFUSED_MS = 60_000;
 const STATUS_TIMEOUT_MS = 2_300;
 const RIGHTS_TIMEOUT_MS = 4_800;
 /**
- * How much longer a poll waits than its call. A call that ends by its own limit can say why there was no answer, however busy
- * the operator is.
+ * How much longer a poll waits than its call. A call that ends by its own limit can say why there was no answer,
+ * however busy the operator is.
  */
 const AFTER_MS = 5_000;
 const RIGHTS_MS = 600_000;

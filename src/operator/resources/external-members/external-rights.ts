@@ -1,4 +1,7 @@
-/** Whether members let the user from the Secrets take snapshots. Some report their status to any user, whatever the password. Pure. */
+/**
+ * Whether members let the user from the Secrets take snapshots. Some report their status to any user, whatever the
+ * password.
+ */
 
 import type { Explanation } from '../../../api/conditions.ts';
 import type { EngineType } from '../../../api/engine.ts';
@@ -8,7 +11,9 @@ import type { KnownUser } from '../../../engines/engine.ts';
 import { grantingRoot, whoIsRefused } from '../../../engines/missing-rights.ts';
 import type { PollAnswer } from '../../runtime/polls.ts';
 
-/** `user`: absent if the members require none. `node`: the error if it is no etcd that answered, but a node of Raftsman. */
+/**
+ * `user`: absent if the members require none. `node`: the error if it is no etcd that answered, but a node of Raftsman.
+ */
 export interface KnownRights {
   readonly user?: KnownUser | undefined;
   readonly node?: string;

@@ -1,4 +1,7 @@
-/** Asks an external etcd which Kubernetes it holds. A restore may give it another cluster ID, and then only that tells that it is the same. */
+/**
+ * Asks an external etcd which Kubernetes it holds. A restore may give it another cluster ID, and then only that tells
+ * that it is the same.
+ */
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Access } from '../../../engines/connection-credentials.ts';

@@ -1,4 +1,4 @@
-/** What the answers of the servers of Vault, Nomad or Consul say about their cluster. Pure. */
+/** What the answers of the servers of Vault, Nomad or Consul say about their cluster. */
 import { isIP } from 'node:net';
 import { markOpenBao } from '../../../api/external.ts';
 import type { EngineError } from '../../../base/engine-error.ts';
@@ -43,7 +43,7 @@ export function seenOfServers(servers: ServerAnswers, jobsLogIn: boolean): Seen 
   if (refusal !== undefined && !jobsLogIn) return no('AuthenticationRequired', refusal);
   const piloted = autopilot?.servers.find(({ isLeader }) => isLeader);
   const all = piloted ? autopilot!.servers.map((server) => pilotedMember(server, answers)) : unpiloted(first, answers);
-  const members = [...new Map(all.map((one) => [one.name, one])).values()].slice(0, MAX_MEMBERS);
+  const members = [...new Map(all.map((member) => [member.name, member])).values()].slice(0, MAX_MEMBERS);
   const versions = piloted
     ? autopilot!.servers.map(({ version }) => version)
     : serving.map(({ state }) => state?.version);
@@ -66,28 +66,30 @@ export function seenOfServers(servers: ServerAnswers, jobsLogIn: boolean): Seen 
 }
 
 /**
- * Why the server that a standby of Vault names does not lead. A standby reads that name from its own data, where it stays after a crash.
- * Undefined if a server says that it leads, or if nothing speaks against the standby.
+ * Why the server that a standby of Vault names does not lead. A standby reads that name from its own data, where it
+ * stays after a crash. Undefined if a server says that it leads, or if nothing speaks against the standby.
  */
 export function refuteLeader({ answers, named }: ServerAnswers): string | undefined {
   const standby = answers.find(({ state }) => state?.role === 'Follower' && state.peers === undefined);
-  if (standby?.state === undefined || [...answers, named].some((one) => one?.state?.role === 'Leader'))
+  if (standby?.state === undefined || [...answers, named].some((answer) => answer?.state?.role === 'Leader'))
     return undefined;
   const { leader = '', leaderUrl = '', hearsLeader } = standby.state;
   const names = [leader, leaderUrl].map(nameIn);
-  const listed = answers.find((one) => one.trouble && (one.url === named?.url || names.includes(nameIn(one.url))));
-  const answered = [listed, named].find((one) => one?.state && one.trouble);
+  const listed = answers.find(
+    (answer) => answer.trouble && (answer.url === named?.url || names.includes(nameIn(answer.url))),
+  );
+  const answered = [listed, named].find((answer) => answer?.state && answer.trouble);
   // Silence counts only at an address that users have given, and only if the standby does not hear the leader either.
   const own = (answered ?? (hearsLeader ? undefined : listed))?.trouble;
   if (own === undefined && hearsLeader !== false) return undefined;
-  const troubles = new Set([own, ...answers.map(({ trouble }) => trouble)].flatMap((one) => one?.message ?? []));
+  const troubles = new Set([own, ...answers.map(({ trouble }) => trouble)].flatMap((error) => error?.message ?? []));
   const claim = `no server is active: the standby at ${standby.url} still names ${nameIn(leader)}`;
   const why = own ? [...troubles] : ['it gets no answer from that server', ...troubles];
   return `${claim}, but ${why.join('; ')}. Bring back a majority of the servers, and unseal them`;
 }
 
 function formatVersions(versions: readonly (string | undefined)[], { isOpenBao }: ServerState): string {
-  const all = [...new Set(versions.filter((one) => one !== undefined))].sort();
+  const all = [...new Set(versions.filter((version) => version !== undefined))].sort();
   return (isOpenBao ? all.map(markOpenBao) : all).join(', ').slice(0, 64);
 }
 
@@ -111,7 +113,10 @@ function pilotedMember(server: PilotedServer, answers: readonly Heard[]): Extern
       };
 }
 
-/** Without autopilot, Nomad and Consul still list their servers. Of Vault only the leader is known, and what answers at the endpoints. */
+/**
+ * Without autopilot, Nomad and Consul still list their servers. Of Vault only the leader is known, and what answers at
+ * the endpoints.
+ */
 function unpiloted({ leader, peers }: ServerState, answers: readonly Heard[]): ExternalMember[] {
   const member = (address: string) => ({ id: '', name: nameIn(address) });
   // A listener of Vault may redact the address of its server.

@@ -13,7 +13,9 @@ import { Polls } from '../../runtime/polls.ts';
 import type { Seen } from './external-members.ts';
 import { refuteLeader, type ServerAnswers, seenOfServers } from './product-members.ts';
 
-/** Less often than members of etcd: a poll takes four requests, and Vault writes each one with a token to its audit log. */
+/**
+ * Less often than members of etcd: a poll takes four requests, and Vault writes each one with a token to its audit log.
+ */
 const CALM_MS = 20_000;
 const ANXIOUS_MS = 3_000;
 /** A refused login counts towards Vault's lockout. */
@@ -85,7 +87,7 @@ export class ProductPolls {
   async #ask(known: Known, hasTheirRights: boolean, signal: AbortSignal): Promise<ServerAnswers> {
     const { servers } = known;
     const survey = await servers.survey(signal);
-    const explain = (one: Answered) => ({ ...one, trouble: servers.troubleOf(one) });
+    const explain = (answer: Answered) => ({ ...answer, trouble: servers.troubleOf(answer) });
     const heard = { answers: survey.answers.map(explain), named: survey.named && explain(survey.named) };
     const url = heard.answers.find(({ state }) => serves(state))?.url;
     if (url === undefined || !hasTheirRights || refuteLeader(heard) !== undefined) return heard;

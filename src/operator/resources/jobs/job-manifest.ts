@@ -1,6 +1,6 @@
 /**
- * The manifests of the Jobs that carry bytes between members and stores. Snapshot bytes never pass through the operator: it
- * creates the Job, asks for its progress, and reads its result.
+ * The manifests of the Jobs that carry bytes between members and stores. Snapshot bytes never pass through the
+ * operator: it creates the Job, asks for its progress, and reads its result.
  */
 
 import { type AnyCluster, isExternal, type NewClusterSpec } from '../../../api/cluster.ts';
@@ -100,7 +100,10 @@ export interface JobInput {
   readonly copies?: readonly RaftSnapshotStoreSpec[];
   /** Adds to the settings that the pod has from the operator, the cluster and the stores. */
   readonly adapt?: (template: PodTemplate) => PodTemplate;
-  /** The spec of the cluster that the Job works for, unless that is deleted. Its pod gets the same settings as the cluster's pods. */
+  /**
+   * The spec of the cluster that the Job works for, unless that is deleted. Its pod gets the same settings as the
+   * cluster's pods.
+   */
   readonly worksFor?: Pick<NewClusterSpec, 'podTemplate' | 'inheritedMetadata'>;
   /** See `jobResources`. */
   readonly isUrgent?: boolean | undefined;
@@ -131,8 +134,8 @@ export interface JobServer {
 }
 
 /**
- * For a Job that no deadline ends. A request is open at all times, so a process that gets any turn within two minutes passes, however busy
- * it is. The answer depends on neither store nor members.
+ * For a Job that no deadline ends. A request is open at all times, so a process that gets any turn within two minutes
+ * passes, however busy it is. The answer depends on neither store nor members.
  */
 const isNotFrozen: Probe = {
   httpGet: { path: '/progress', port: 'progress' },
@@ -201,7 +204,7 @@ export function jobManifest(input: JobInput): JobManifest {
     ...(spread &&
       ({
         topologySpreadConstraints: spread.map(
-          (one): TopologySpreadConstraint => ({ labelSelector: { matchLabels: ownLabels }, ...one }),
+          (constraint): TopologySpreadConstraint => ({ labelSelector: { matchLabels: ownLabels }, ...constraint }),
         ),
       } satisfies Partial<PodSpec>)),
     // The scheduler is left out: it would refuse a cordoned node, on which the member still runs.
@@ -278,7 +281,8 @@ function keepNode(verb: Verb): Labels {
   if (deadlineSeconds === undefined) return {};
   return {
     'karpenter.sh/do-not-disrupt': 'true',
-    // GKE Autopilot raises the request of such a pod to half a CPU. That is worth it only if the Job cannot start again.
+    // GKE Autopilot raises the request of such a pod to half a CPU. That is worth it only if the Job cannot start
+    // again.
     ...(runsOnce && { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' }),
   };
 }
@@ -310,7 +314,10 @@ function limitTries(verb: Verb): Omit<JobSpec, 'template'> {
   };
 }
 
-/** To read the data of an embedded member, a Job holds their keys in memory as the member does. So it has no lower limit than members have. */
+/**
+ * To read the data of an embedded member, a Job holds their keys in memory as the member does. So it has no lower limit
+ * than members have.
+ */
 function withMemoryOfMember(own: Resources, members: Resources | undefined): Resources {
   const { memory, ...others } = own.limits ?? {};
   const wanted = members?.limits?.['memory'];

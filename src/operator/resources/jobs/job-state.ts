@@ -1,6 +1,6 @@
 /**
- * The state of a Job, for every kind that has Jobs, and what helps a Job that is stuck. The state is that of its container
- * `job`: a sidecar may still run beside that, and a lost node reports nothing to Kubernetes. Pure.
+ * The state of a Job, for every kind that has Jobs, and what helps a Job that is stuck. The state is that of its
+ * container `job`: a sidecar may still run beside that, and a lost node reports nothing to Kubernetes.
  */
 import {
   type ArchiveResult,
@@ -24,11 +24,17 @@ import { isMisplaced, type RefusedPods } from '../scheduling/refused-pods.ts';
 export const POINTLESS = [2, 3];
 /** How long a Job and its log can still be read after its result is recorded. */
 const KEEP_DONE_SECONDS = 300;
-/** The standard alert KubeJobFailed fires after 15 minutes, even if a later Job has done the work. The status keeps the cause. */
+/**
+ * The standard alert KubeJobFailed fires after 15 minutes, even if a later Job has done the work. The status keeps the
+ * cause.
+ */
 const KEEP_FAILED_SECONDS = 720;
 /** How long after a Job's end its pod may still show up in the watch. */
 const LAST_WORDS_MS = 10_000;
-/** A kubelet that works ends a pod by its deletion time. If the pod is still there this long after that, its node counts as lost. */
+/**
+ * A kubelet that works ends a pod by its deletion time. If the pod is still there this long after that, its node counts
+ * as lost.
+ */
 const CUT_OFF_MS = 60_000;
 /** A pod whose work has ended ends within a moment, unless it has sidecars that do not know of that. */
 const IDLE_MS = 10_000;
@@ -75,7 +81,7 @@ export function currentJob(
   names: readonly string[],
   now: Date,
 ): [Live<Job>, JobState] | [undefined, undefined] {
-  const job = names.map((name) => jobs.find(({ metadata }) => metadata.name === name)).find((one) => one !== undefined);
+  const job = names.map((name) => jobs.find(({ metadata }) => metadata.name === name)).find((job) => job !== undefined);
   return job ? [job, readJob(job, pods, now, refusedPods)] : [undefined, undefined];
 }
 
@@ -90,7 +96,8 @@ export function readJob(
     .sort((a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? -1 : 1));
   const stages = own.map((pod) => stageOf(pod, now));
   const last = own.at(-1);
-  // Kubernetes calls a Job complete some two seconds after its pod has ended well, and never as long as a sidecar runs on.
+  // Kubernetes calls a Job complete some two seconds after its pod has ended well, and never as long as a sidecar runs
+  // on.
   const result = resultOf(own);
   if (result !== undefined) return { kind: 'succeeded', result };
   if (conditionOf(job, 'Complete')) {
@@ -123,7 +130,7 @@ export function readJob(
 
   function obstacleOfJob(): string | undefined {
     const obstacles = own.map((pod) => obstacleOf(pod) ?? refusedPods[pod.metadata.uid]);
-    return obstacles.findLast((one) => one !== undefined) ?? refusedPods[job.metadata.uid];
+    return obstacles.findLast((obstacle) => obstacle !== undefined) ?? refusedPods[job.metadata.uid];
   }
 
   function failureOf(condition: ReturnType<typeof conditionOf>): JobState {
@@ -194,8 +201,8 @@ export function lookAgainMs(
 }
 
 /**
- * Whether Kubernetes would not try again. It counts a pod as failed only once all its containers have ended. The container
- * `job` tells before.
+ * Whether Kubernetes would not try again. It counts a pod as failed only once all its containers have ended. The
+ * container `job` tells before.
  */
 function isLastTry({ spec, status }: Live<Job>, pod: Live<Pod> | undefined, stage: Stage | undefined): boolean {
   if (!pod || stage !== 'idle' || pod.metadata.deletionTimestamp !== undefined) return false;
@@ -203,13 +210,16 @@ function isLastTry({ spec, status }: Live<Job>, pod: Live<Pod> | undefined, stag
 }
 
 function conditionOf({ status }: Live<Job>, type: string) {
-  return status?.conditions?.find((one) => one.type === type && one.status === 'True');
+  return status?.conditions?.find((condition) => condition.type === type && condition.status === 'True');
 }
 
 /** The scheduler's words for a ReadWriteOncePod claim that another pod has. They differ between its versions. */
 const CLAIM_IN_USE = /ReadWriteOncePod access mode/;
 
-/** A message of Kubernetes that refuses a Job or its pod, followed by its cure. That is mostly the field with which users can change them. */
+/**
+ * A message of Kubernetes that refuses a Job or its pod, followed by its cure. That is mostly the field with which
+ * users can change them.
+ */
 export function withCure(refusal: string, store: string): string {
   if (isAttachedElsewhere(refusal)) return `${refusal}. ${formatSteps(...releaseVolumeSteps)}`;
   if (CLAIM_IN_USE.test(refusal))
@@ -224,7 +234,7 @@ function silenceOf({ metadata, spec }: Live<Pod>): string {
 }
 
 function terminated(pod: Live<Pod>) {
-  return pod.status?.containerStatuses?.find((one) => one.name === JOB_CONTAINER)?.state?.terminated;
+  return pod.status?.containerStatuses?.find((container) => container.name === JOB_CONTAINER)?.state?.terminated;
 }
 
 /** The result of the pod that has succeeded. */
@@ -246,8 +256,8 @@ function lastFailure(pods: readonly Live<Pod>[]): JobFailure | undefined {
 }
 
 /**
- * Why the process of the last pod ended, if it could not say so itself (killed for memory, an unknown flag). Or why an init
- * container ended that another program has added.
+ * Why the process of the last pod ended, if it could not say so itself (killed for memory, an unknown flag). Or why an
+ * init container ended that another program has added.
  */
 function deathOf(pods: readonly Live<Pod>[]): string | undefined {
   for (const { metadata, status } of pods.toReversed()) {
@@ -281,8 +291,8 @@ export type JobAction =
   | ExpireJob;
 
 /**
- * What helps a Job that is stuck. `wanted`: the Job as it would be created today, if it can be. A Job that is at work is left
- * alone, whatever has changed since.
+ * What helps a Job that is stuck. `wanted`: the Job as it would be created today, if it can be. A Job that is at work
+ * is left alone, whatever has changed since.
  */
 export function remedy({ metadata }: Live<Job>, state: JobState, wanted: Manifest | undefined): readonly JobAction[] {
   if (state.kind !== 'starting' || metadata.deletionTimestamp !== undefined) return [];
@@ -296,8 +306,8 @@ export function remedy({ metadata }: Live<Job>, state: JobState, wanted: Manifes
 }
 
 /**
- * Jobs expire only after their result is recorded, since an operator that was away must still find them. If only sidecars
- * still run, the Job gets a time limit too.
+ * Jobs expire only after their result is recorded, since an operator that was away must still find them. If only
+ * sidecars still run, the Job gets a time limit too.
  */
 export function expiries(jobs: readonly Live<Job>[], now: Date): ExpireJob[] {
   return jobs

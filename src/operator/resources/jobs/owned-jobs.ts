@@ -1,6 +1,6 @@
 /**
- * Jobs do the work of snapshots, restores and proofs, and each Job runs once. The controllers of these objects find their Jobs here, and
- * have their plans carried out here. What to do is decided by the pure plan of each kind.
+ * Jobs do the work of snapshots, restores and proofs, and each Job runs once. The controllers of these objects find
+ * their Jobs here, and have their plans carried out here. What to do is decided by the pure plan of each kind.
  */
 import type { RunStatus } from '../../../api/scheduled.ts';
 import { type JobProgress, parseProgress } from '../../../archives/contract/job-result.ts';
@@ -98,7 +98,10 @@ export class OwnedJobs<T extends Owner> {
     };
   }
 
-  /** Asks these pods of an object how far they are, from now on, and no others. Returns the last answer of the slowest one. */
+  /**
+   * Asks these pods of an object how far they are, from now on, and no others. Returns the last answer of the slowest
+   * one.
+   */
   progress(key: Key, asked: readonly Live<Pod>[]): JobProgress | undefined {
     this.#progress.ask(
       key,
@@ -120,7 +123,10 @@ export class OwnedJobs<T extends Owner> {
     return progress;
   }
 
-  /** Carries out a plan for an object. `perform` does what only this kind does, and resolves to the object as it then is. */
+  /**
+   * Carries out a plan for an object. `perform` does what only this kind does, and resolves to the object as it then
+   * is.
+   */
   async carryOut<A extends { readonly kind: string }>(
     owner: Live<T>,
     { actions, requeueAfterMs }: Plan<A | OwnerAction>,

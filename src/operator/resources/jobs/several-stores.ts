@@ -1,6 +1,6 @@
 /**
- * How one pod works with several stores: the variables and folders of each have names of their own (`archives/stores/source-and-target.ts` is the other
- * side). Pure.
+ * How one pod works with several stores: the variables and folders of each have names of their own
+ * (`archives/stores/source-and-target.ts` is the other side).
  */
 import { join } from 'node:path';
 import type { PodTemplate } from '../../../api/pod.ts';

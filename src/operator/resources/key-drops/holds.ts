@@ -1,4 +1,4 @@
-/** How the hold after a drop in the number of keys is recorded on a snapshot. Pure. */
+/** How the hold after a drop in the number of keys is recorded on a snapshot. */
 import { Check } from 'typebox/schema';
 import { HOLD_DAYS, type KeyDrop, keyDrop } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -46,10 +46,13 @@ export const findLastBefore = ({ began, revision }: KeyDrop): number | undefined
 export const listReportedDrops = ({ status }: RaftSnapshotPolicy): readonly KeyDrop[] =>
   (status?.keyDrops ?? []).filter(
     ({ byRestore, snapshotName }) =>
-      !byRestore && !status?.returnedKeyDrops?.some((one) => one.snapshotName === snapshotName),
+      !byRestore && !status?.returnedKeyDrops?.some((returned) => returned.snapshotName === snapshotName),
   );
 
-/** The statuses of the snapshot before a drop and the two after it, as far as they still exist. `snapshots`: those of one cluster in one store. */
+/**
+ * The statuses of the snapshot before a drop and the two after it, as far as they still exist. `snapshots`: those of
+ * one cluster in one store.
+ */
 export function findAroundDrop(drop: KeyDrop, snapshots: readonly RaftSnapshot[]) {
   const [next, later] = snapshots
     .flatMap(({ status }) => (status?.revision && (status.completionTime ?? '') >= drop.time ? status : []))

@@ -21,7 +21,10 @@ export interface CountedKeys {
 
 /** A quarter of an hour for a busy cluster. */
 const MAX_COUNTS = 60;
-/** Of a fall that goes on, the first count stays, and this many of the last. So a slow one adds up, and keeps its beginning. */
+/**
+ * Of a fall that goes on, the first count stays, and this many of the last. So a slow one adds up, and keeps its
+ * beginning.
+ */
 const LAST_OF_FALL = 4;
 
 function thinFall(counts: readonly KeyCount[]): readonly KeyCount[] {

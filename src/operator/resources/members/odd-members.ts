@@ -1,4 +1,4 @@
-/** What the last comparison says of the members that a cluster has now. Pure. */
+/** What the last comparison says of the members that a cluster has now. */
 import { type AnyCluster, isOwn } from '../../../api/cluster.ts';
 import type { ComparisonVerdict } from '../../../api/comparison.ts';
 
@@ -6,11 +6,14 @@ import type { ComparisonVerdict } from '../../../api/comparison.ts';
 export const isCompared = (cluster: AnyCluster): boolean =>
   isOwn(cluster) && cluster.spec.engine.type === 'Embedded' && cluster.spec.engine.embedded.compareMembers !== false;
 
-/** The last verdict, while members that it names are still there. A new disk gives a member another ID, and a restore the cluster. */
+/**
+ * The last verdict, while members that it names are still there. A new disk gives a member another ID, and a restore
+ * the cluster.
+ */
 export function findDifference({ status }: Pick<AnyCluster, 'status'>): ComparisonVerdict | undefined {
   const { verdict } = status?.comparison ?? {};
   if (verdict === undefined || verdict.clusterId !== status?.clusterId) return undefined;
-  const oddMembers = verdict.oddMembers?.filter(({ id }) => status.members?.some((one) => one.id === id));
+  const oddMembers = verdict.oddMembers?.filter(({ id }) => status.members?.some((member) => member.id === id));
   return oddMembers?.length ? { ...verdict, oddMembers } : undefined;
 }
 

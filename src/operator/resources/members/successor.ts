@@ -1,4 +1,4 @@
-/** Which member leads next. Pure. */
+/** Which member leads next. */
 
 /** A member that serves, has a vote, and does not lead. */
 export interface Candidate {
@@ -9,8 +9,8 @@ export interface Candidate {
 }
 
 /**
- * Prefers a member that stays, then the one that has applied most, then the first by name. Never one of `oddMembers`, since a leader sends
- * its data to members that join or lag.
+ * Prefers a member that stays, then the one that has applied most, then the first by name. Never one of `oddMembers`,
+ * since a leader sends its data to members that join or lag.
  */
 export function chooseSuccessor<T extends Candidate>(
   candidates: readonly T[],
@@ -27,6 +27,9 @@ export function chooseSuccessor<T extends Candidate>(
     )[0];
 }
 
-/** For a leader that has to stop. If only odd members are left, one of them leads next in any case. `candidates` must not be empty. */
+/**
+ * For a leader that has to stop. If only odd members are left, one of them leads next in any case. `candidates` must
+ * not be empty.
+ */
 export const chooseAnySuccessor = <T extends Candidate>(candidates: readonly T[], oddMembers: readonly string[]): T =>
   chooseSuccessor(candidates, oddMembers) ?? chooseSuccessor(candidates)!;

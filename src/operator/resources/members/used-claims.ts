@@ -1,4 +1,4 @@
-/** Whether a member's claim is still the one that it has served from, and stays. Pure. */
+/** Whether a member's claim is still the one that it has served from, and stays. */
 
 import type { MemberStatus } from '../../../api/cluster.ts';
 import { quorumOf } from '../../../engines/engine.ts';

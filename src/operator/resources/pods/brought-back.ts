@@ -1,4 +1,7 @@
-/** What shows that a tool such as Velero has created an object again: for which namespace it was made, and whether its data are there. Pure. */
+/**
+ * What shows that a tool such as Velero has created an object again: for which namespace it was made, and whether its
+ * data are there.
+ */
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
 import { CLUSTER, isFromVelero, isMember } from '../labels.ts';
@@ -8,8 +11,8 @@ import { namespaceInHosts } from '../names.ts';
 export const NAMESPACE_COPY = 'CopyOfAnotherNamespace';
 
 /**
- * The namespace of the original, if the first member's address in `texts` has another one than the object. The operator never writes such an
- * address, so this is proof of a copy.
+ * The namespace of the original, if the first member's address in `texts` has another one than the object. The operator
+ * never writes such an address, so this is proof of a copy.
  */
 export function findOriginal(object: KubeObject, texts: readonly string[]): string | undefined {
   const { labels, namespace } = object.metadata;
@@ -35,7 +38,7 @@ export function isBeingFilled({ metadata, spec, status }: Pod): boolean {
   if (metadata.deletionTimestamp !== undefined || (status?.phase ?? 'Pending') !== 'Pending') return false;
   const { state, lastState } = status?.initContainerStatuses?.find(isRestoreWait) ?? {};
   // After a restart of its node, a pod runs all init containers again.
-  const hasEnded = [state, lastState].some((one) => one?.terminated?.exitCode === 0);
+  const hasEnded = [state, lastState].some((containerState) => containerState?.terminated?.exitCode === 0);
   return !hasEnded && !!spec.initContainers?.some(isRestoreWait);
 }
 

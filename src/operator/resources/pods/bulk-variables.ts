@@ -1,4 +1,4 @@
-/** Variables for containers that unpack or hash all data of a cluster. Pure. */
+/** Variables for containers that unpack or hash all data of a cluster. */
 import type { PodTemplate } from '../../../api/pod.ts';
 import { temporaryLimitVariable } from '../../../base/durable-files.ts';
 import { bulkMemory } from '../../../engines/member-containers.ts';

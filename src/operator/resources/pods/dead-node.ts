@@ -1,4 +1,4 @@
-/** What a pod shows of a node that has died, and the cure. Pure. */
+/** What a pod shows of a node that has died, and the cure. */
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 
@@ -13,8 +13,8 @@ export const isAttachedElsewhere = (words = ''): boolean =>
   /Multi-Attach error|Volume is already (exclusively attached|used by)/.test(words);
 
 /**
- * The pods and volumes of a node that has died stay until a person says that it has. Deleting the Node would release only its pods, and
- * Kubernetes would wait six more minutes before it detaches the volumes.
+ * The pods and volumes of a node that has died stay until a person says that it has. Deleting the Node would release
+ * only its pods, and Kubernetes would wait six more minutes before it detaches the volumes.
  */
 export const releaseNode = (node: string) => ({
   words: `If node ${node} stays down, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired:`,

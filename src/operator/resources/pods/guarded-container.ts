@@ -1,4 +1,7 @@
-/** Gives a container the variables by which it notices that its pod was copied to another namespace (namespace-guard.ts). Pure. */
+/**
+ * Gives a container the variables by which it notices that its pod was copied to another namespace
+ * (namespace-guard.ts).
+ */
 import { madeForVariable, runsInVariable } from '../../../base/namespace-guard.ts';
 import type { Container, EnvVar } from '../../../kube/shapes.ts';
 

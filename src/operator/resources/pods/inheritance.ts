@@ -1,4 +1,4 @@
-/** What an object gets from `spec.inheritedMetadata` of its cluster and its store. Pure. */
+/** What an object gets from `spec.inheritedMetadata` of its cluster and its store. */
 import type { InheritedMetadata } from '../../../api/inherited-metadata.ts';
 import { type RaftRestore, storeNameIn, targetName } from '../../../api/restore.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
@@ -17,7 +17,7 @@ const FIELDS = ['labels', 'annotations'] as const;
 /** A later one wins, so a store comes after its cluster, as for `podTemplate`. Undefined if they hand down nothing. */
 export function mergeInherited(...ancestors: readonly Ancestor[]): InheritedMetadata | undefined {
   const merged = FIELDS.flatMap((field) => {
-    const entries = ancestors.flatMap((one) => Object.entries(one?.inheritedMetadata?.[field] ?? {}));
+    const entries = ancestors.flatMap((ancestor) => Object.entries(ancestor?.inheritedMetadata?.[field] ?? {}));
     return entries.length === 0 ? [] : [[field, Object.fromEntries(entries)]];
   });
   return merged.length === 0 ? undefined : Object.fromEntries(merged);
@@ -34,8 +34,8 @@ export function readInherited(marks: Marks): InheritedMetadata {
 }
 
 /**
- * The marks with `inherited` in place of what they have inherited before. A key that they have from elsewhere, such as `podTemplate`, stays
- * unless `takesOver`. Returns the very same object if nothing changes.
+ * The marks with `inherited` in place of what they have inherited before. A key that they have from elsewhere, such as
+ * `podTemplate`, stays unless `takesOver`. Returns the very same object if nothing changes.
  */
 export function withInherited<M extends Marks>(
   marks: M,
@@ -95,7 +95,10 @@ export function readAncestry(object: KubeObject): Ancestry {
   };
 }
 
-/** Whether an admission rule has refused an object for its labels or annotations. Gatekeeper, Kyverno and Kubernetes all say "denied". */
+/**
+ * Whether an admission rule has refused an object for its labels or annotations. Gatekeeper, Kyverno and Kubernetes all
+ * say "denied".
+ */
 export const demandsMarks = (refusal: string): boolean => /denied.*(label|annotation)/is.test(refusal);
 
 export const adviseMarks = (field = 'spec.inheritedMetadata'): string =>

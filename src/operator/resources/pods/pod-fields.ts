@@ -1,4 +1,4 @@
-/** Puts the settings of a pod template into a pod and its containers. Pure. */
+/** Puts the settings of a pod template into a pod and its containers. */
 import type { PodTemplate } from '../../../api/pod.ts';
 import type { Container, PodSpec } from '../../../kube/shapes.ts';
 import { type PodSettings, podBasics } from './restricted.ts';
@@ -22,7 +22,10 @@ export function podFields(settings: PodSettings, template: PodTemplate): Omit<Po
   };
 }
 
-/** The container with the variables and mounts of its template. If both have the same name or path, the container's own wins. */
+/**
+ * The container with the variables and mounts of its template. If both have the same name or path, the container's own
+ * wins.
+ */
 export function withTemplateSettings<C extends Container>(
   container: C,
   { env, envFrom, volumeMounts }: PodTemplate,
@@ -37,12 +40,12 @@ export function withTemplateSettings<C extends Container>(
 
 /** Of two entries with the same `key`, the one in `first` stays. */
 export function joined<One>(key: keyof One, first: readonly One[] = [], more: readonly One[] = []): One[] {
-  return [...first, ...more.filter((one) => !first.some((other) => other[key] === one[key]))];
+  return [...first, ...more.filter((added) => !first.some((other) => other[key] === added[key]))];
 }
 
 /**
- * The settings of a store's template for a member's container that reads from the store. Only the first start needs them, so
- * the pod also starts without these Secrets and ConfigMaps. `taken`: volumes that the pod already has.
+ * The settings of a store's template for a member's container that reads from the store. Only the first start needs
+ * them, so the pod also starts without these Secrets and ConfigMaps. `taken`: volumes that the pod already has.
  */
 export function furnitureOf(store: PodTemplate | undefined, taken: PodTemplate['volumes'] = []) {
   const { env = [], volumeMounts = [], volumes = [] } = store ?? {};

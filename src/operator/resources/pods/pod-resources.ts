@@ -1,6 +1,6 @@
 /**
- * Requests and limits of the containers that run beside or before members. With a quota on limits, Kubernetes refuses a pod
- * if one of its containers has none. Pure.
+ * Requests and limits of the containers that run beside or before members. With a quota on limits, Kubernetes refuses a
+ * pod if one of its containers has none.
  */
 import type { PodTemplate } from '../../../api/pod.ts';
 import { quantity } from '../../../kube/quantity.ts';
@@ -9,14 +9,14 @@ type Resources = NonNullable<PodTemplate['resources']>;
 type Amounts = NonNullable<Resources['limits']>;
 
 /**
- * The resources of a Job: `given`, with defaults for CPU and memory, so that no request is above its limit. Archives stream
- * through a Job, whatever their size. In memory it keeps a few parts of an upload (s3.ts), of 8 MiB for archives of up to 80
- * GiB. Its temporary files are on the node's disk. It requests a tenth of the CPU that members request, so that a busy node
- * serves them first.
+ * The resources of a Job: `given`, with defaults for CPU and memory, so that no request is above its limit. Archives
+ * stream through a Job, whatever their size. In memory it keeps a few parts of an upload (s3.ts), of 8 MiB for archives
+ * of up to 80 GiB. Its temporary files are on the node's disk. It requests a tenth of the CPU that members request, so
+ * that a busy node serves them first.
  *
- * `members`: the resources of the cluster's members, if the Job works for a cluster. If members have no CPU limit, no quota
- * requires one, or a LimitRange sets it: the Job then has none either, and compresses with all CPUs. If they have one, a
- * quota may leave little room beside them.
+ * `members`: the resources of the cluster's members, if the Job works for a cluster. If members have no CPU limit, no
+ * quota requires one, or a LimitRange sets it: the Job then has none either, and compresses with all CPUs. If they have
+ * one, a quota may leave little room beside them.
  *
  * `isUrgent`: users wait for the Job, so it gets the CPU of a member.
  */
@@ -38,7 +38,10 @@ export function jobResources(
   };
 }
 
-/** What a process of Raftsman needs to start at all, even if a member of etcd gets less. With less CPU it only takes longer. */
+/**
+ * What a process of Raftsman needs to start at all, even if a member of etcd gets less. With less CPU it only takes
+ * longer.
+ */
 const MIN_MEMORY = '256Mi';
 
 /**
@@ -54,10 +57,10 @@ export function initResources({ resources }: PodTemplate): Resources | undefined
 
 type Amount = Amounts[string];
 
-function larger(one: Amount, other: Amount | undefined): Amount {
-  return other !== undefined && (quantity(other) ?? 0) > (quantity(one) ?? 0) ? other : one;
+function larger(first: Amount, other: Amount | undefined): Amount {
+  return other !== undefined && (quantity(other) ?? 0) > (quantity(first) ?? 0) ? other : first;
 }
 
-function smaller(one: Amount, other: Amount | undefined): Amount {
-  return other !== undefined && (quantity(other) ?? 0) < (quantity(one) ?? 0) ? other : one;
+function smaller(first: Amount, other: Amount | undefined): Amount {
+  return other !== undefined && (quantity(other) ?? 0) < (quantity(first) ?? 0) ? other : first;
 }

@@ -1,6 +1,6 @@
 /**
- * Merges pod templates: the operator's defaults, then the cluster's and, for Jobs, the store's. The later one wins field by
- * field: maps are joined, lists and single values replaced. Pure.
+ * Merges pod templates: the operator's defaults, then the cluster's and, for Jobs, the store's. The later one wins
+ * field by field: maps are joined, lists and single values replaced.
  */
 import type { NewClusterSpec } from '../../../api/cluster.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
@@ -29,7 +29,10 @@ function join(under: unknown, over: unknown): unknown {
   return fields;
 }
 
-/** A request above the limit of an earlier template raises that limit, and a limit below an earlier request lowers the request. */
+/**
+ * A request above the limit of an earlier template raises that limit, and a limit below an earlier request lowers the
+ * request.
+ */
 function fitting({ requests = {}, limits = {} }: Resources, over: Resources): Resources {
   const crossed = Object.keys(requests).filter(
     (name) => (quantity(requests[name]) ?? 0) > (quantity(limits[name]) ?? Infinity),
@@ -54,8 +57,8 @@ export function memberPods({ pods }: PodSettings, cluster: Pick<NewClusterSpec, 
  * The pod settings of a Job that works with this store. `cluster`: the one that it works for, if that exists. `others`:
  * further stores that it works with.
  *
- * A Job does not get the spreading rules and resources of members: it runs alone, and does other work. It does not get their
- * labels and annotations either, by which Services, network policies and meshes recognize members.
+ * A Job does not get the spreading rules and resources of members: it runs alone, and does other work. It does not get
+ * their labels and annotations either, by which Services, network policies and meshes recognize members.
  */
 export function jobPods(
   { pods }: PodSettings,
@@ -71,13 +74,13 @@ export function jobPods(
     affinity,
     ...inherited
   } = alone(cluster?.podTemplate) ?? {};
-  const stores = [store, ...others].filter((one) => one !== undefined);
-  const isVolume = (one: RaftSnapshotStoreSpec) => describeStoreAccess(one).claim !== undefined;
+  const stores = [store, ...others].filter((given) => given !== undefined);
+  const isVolume = (spec: RaftSnapshotStoreSpec) => describeStoreAccess(spec).claim !== undefined;
   // A volume may be on a node where no member can run.
   const nodes = stores.some(isVolume) ? {} : { nodeSelector, affinity };
-  // A store without credentials is used with the identity of the service account. That has to be the account with which the
-  // store was checked.
-  const isIdentity = stores.some((one) => !isVolume(one) && secretOf(one) === undefined);
+  // A store without credentials is used with the identity of the service account. That has to be the account with which
+  // the store was checked.
+  const isIdentity = stores.some((spec) => !isVolume(spec) && secretOf(spec) === undefined);
   const account = isIdentity || serviceAccountName === undefined ? {} : { serviceAccountName };
   return mergePodTemplates(alone(pods), { ...inherited, ...nodes, ...account }, store?.podTemplate);
 }

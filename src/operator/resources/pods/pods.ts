@@ -1,4 +1,4 @@
-/** Whether a pod is ready, and why it does not run, whatever it is for. Pure. */
+/** Whether a pod is ready, and why it does not run, whatever it is for. */
 
 import { isFailure, parseOutcome } from '../../../archives/contract/job-result.ts';
 import { type VolumeReport, volumeReportIn } from '../../../base/lineage.ts';
@@ -27,9 +27,11 @@ export function trimPod(pod: Live<Pod>): Live<Pod> {
   const ofOther = ({ name, state }: ContainerStatus): ContainerStatus[] => (state?.waiting ? [{ name, state }] : []);
   const status = pod.status && {
     ...pod.status,
-    containerStatuses: pod.status.containerStatuses?.flatMap((one) => (one === own ? [brieflyOf(one)] : ofOther(one))),
-    initContainerStatuses: pod.status.initContainerStatuses?.flatMap((one) =>
-      sidecars.includes(one.name) ? ofOther(one) : [brieflyOf(one)],
+    containerStatuses: pod.status.containerStatuses?.flatMap((container) =>
+      container === own ? [brieflyOf(container)] : ofOther(container),
+    ),
+    initContainerStatuses: pod.status.initContainerStatuses?.flatMap((container) =>
+      sidecars.includes(container.name) ? ofOther(container) : [brieflyOf(container)],
     ),
   };
   const container = findOwn(containers);
@@ -54,7 +56,10 @@ export function trimPod(pod: Live<Pod>): Live<Pod> {
 export const listClaims = ({ volumes = [] }: Pick<Pod['spec'], 'volumes'>): string[] =>
   volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
-/** The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no spec names. */
+/**
+ * The lowest memory limit that these pods have, or that their template asks for. A LimitRange may give them one that no
+ * spec names.
+ */
 export function findMemoryLimit(
   pods: readonly Live<Pod>[],
   requested: string | number | undefined,
@@ -101,7 +106,10 @@ export const findUnschedulable = ({ status }: Live<Pod>) =>
     ({ type, status, reason }) => type === 'PodScheduled' && status === 'False' && reason === 'Unschedulable',
   );
 
-/** Whether its kubelet has created no container yet, and the status does not say why. A volume that does not mount looks like this. */
+/**
+ * Whether its kubelet has created no container yet, and the status does not say why. A volume that does not mount looks
+ * like this.
+ */
 export function awaitsContainers({ metadata, status }: Live<Pod>): boolean {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   if (metadata.deletionTimestamp !== undefined || status?.phase !== 'Pending' || containers.length === 0) return false;
@@ -110,7 +118,9 @@ export function awaitsContainers({ metadata, status }: Live<Pod>): boolean {
 
 export function podReady(pod: Live<Pod>): boolean {
   if (pod.metadata.deletionTimestamp !== undefined) return false;
-  return pod.status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
+  return (
+    pod.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false
+  );
 }
 
 /** Whether the pod is in a phase that it never leaves. */

@@ -21,9 +21,15 @@ export interface PodSettings extends EngineSettings {
   readonly operatorNamespace?: string;
   /** The operator has its rights from a Role in each namespace, which is deleted with that namespace. */
   readonly hasRoles?: true;
-  /** This installation of the operator, as `namespace/release`, for users to read in a status; absent outside of Kubernetes. */
+  /**
+   * This installation of the operator, as `namespace/release`, for users to read in a status; absent outside of
+   * Kubernetes.
+   */
   readonly operator?: string;
-  /** The UID of the operator's ServiceAccount. No other Kubernetes cluster has it, even if Velero has copied all objects there. */
+  /**
+   * The UID of the operator's ServiceAccount. No other Kubernetes cluster has it, even if Velero has copied all objects
+   * there.
+   */
   readonly accountUid?: string | undefined;
   /** The defaults for all pods. Clusters and stores can override them. */
   readonly pods?: PodTemplate;
@@ -33,14 +39,18 @@ export interface PodSettings extends EngineSettings {
   readonly clusterDomain?: string;
 }
 
-/** The fields of all pods that the operator creates. They get no service account token: members and Jobs never talk to the API server. */
+/**
+ * The fields of all pods that the operator creates. They get no service account token: members and Jobs never talk to
+ * the API server.
+ */
 export function podBasics(
   { userIds }: PodSettings,
   securityContext: PodTemplate['securityContext'],
 ): Omit<PodSpec, 'containers'> {
   return {
     automountServiceAccountToken: false,
-    // One environment variable per Service of the namespace is of no use to a pod, and slows its start where there are many.
+    // One environment variable per Service of the namespace is of no use to a pod, and slows its start where there are
+    // many.
     enableServiceLinks: false,
     securityContext: {
       runAsNonRoot: true,

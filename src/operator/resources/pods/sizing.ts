@@ -1,4 +1,4 @@
-/** The one rule for a member's memory and disk. `make sizing` measures it, and the manual has it as a table. Pure. */
+/** The one rule for a member's memory and disk. `make sizing` measures it, and the manual has it as a table. */
 import { type NewClusterSpec, quotaOf } from '../../../api/cluster.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { quantity } from '../../../kube/quantity.ts';

@@ -1,4 +1,4 @@
-/** Quantities in a pod template that Kubernetes accepts, but whose unit is plainly wrong. Pure. */
+/** Quantities in a pod template that Kubernetes accepts, but whose unit is plainly wrong. */
 import type { PodTemplate } from '../../../api/pod.ts';
 import { quantity } from '../../../kube/quantity.ts';
 
@@ -28,8 +28,8 @@ export function findWrongUnits(template: Pick<PodTemplate, 'resources'> | undefi
   return (
     first && {
       field: first.field,
-      message: wrong.map((one) => one.message).join('. '),
-      isFatal: wrong.some((one) => one.isFatal),
+      message: wrong.map((mistake) => mistake.message).join('. '),
+      isFatal: wrong.some((mistake) => mistake.isFatal),
     }
   );
 }

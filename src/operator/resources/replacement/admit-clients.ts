@@ -5,7 +5,10 @@ import type { CallOptions, Endpoint } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../dependencies.ts';
 
-/** The data may be from before `users.enabled`. So where authentication must be on, this rejects until the members say that it is. */
+/**
+ * The data may be from before `users.enabled`. So where authentication must be on, this rejects until the members say
+ * that it is.
+ */
 export async function admitClients(
   deps: Pick<Dependencies, 'engine' | 'users'>,
   cluster: Live<RaftCluster>,

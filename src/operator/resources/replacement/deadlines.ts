@@ -1,6 +1,6 @@
 /**
- * How long each step that holds a cluster's lock may take, and what follows if it takes longer. Every chain of exits ends with a free lock. A
- * step without a row does not compile.
+ * How long each step that holds a cluster's lock may take, and what follows if it takes longer. Every chain of exits
+ * ends with a free lock. A step without a row does not compile.
  */
 
 import type { RecoveryStep } from '../../../api/recovery.ts';
@@ -43,8 +43,8 @@ export const extendDeadline = (step: RestoreStep | RecoveryPhase, ...sizes: read
   step === 'Shutting' || step === 'Opening' ? 0 : allowTimeFor(...sizes);
 
 /**
- * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails. After this time it yields
- * the lock to a RaftRestore or RaftCompaction, and begins again after that.
+ * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails.
+ * After this time it yields the lock to a RaftRestore or RaftCompaction, and begins again after that.
  */
 export const OWN_DEADLINE_MS = 10 * MINUTE_MS;
 
@@ -54,5 +54,8 @@ export const STANDSTILL_MS = 15_000;
 /** A restore of keys or objects releases the lock if its Job is not at work after this time. */
 export const PUT_BACK_START_MS = 2 * MINUTE_MS;
 
-/** For so long at each of its steps, a restore of keys or objects keeps compactions from removing its moment and its base. */
+/**
+ * For so long at each of its steps, a restore of keys or objects keeps compactions from removing its moment and its
+ * base.
+ */
 export const PUT_BACK_HISTORY_MS = 60 * MINUTE_MS;

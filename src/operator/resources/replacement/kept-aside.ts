@@ -1,6 +1,7 @@
 /**
- * What a cluster's status remembers of the replacements of its data: which earlier data the members keep, and which restores there were. Members
- * delete by this record, and undo reads it. So nothing depends on a RaftRestore or RaftRecovery that a user may delete. Pure.
+ * What a cluster's status remembers of the replacements of its data: which earlier data the members keep, and which
+ * restores there were. Members delete by this record, and undo reads it. So nothing depends on a RaftRestore or
+ * RaftRecovery that a user may delete.
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
@@ -38,7 +39,10 @@ export interface Remembered extends Replacers {
   readonly cluster: Live<RaftCluster>;
   /** The lineage of the cluster from now on. */
   readonly lineage: number | undefined;
-  /** By how much the clock of the operator's machine is ahead of `now`, which is the API server's. A time is over only by both. */
+  /**
+   * By how much the clock of the operator's machine is ahead of `now`, which is the API server's. A time is over only
+   * by both.
+   */
   readonly clockAheadMs?: number | undefined;
   /** What the ConfigMap has told the members so far. It counts for data that no record speaks of. */
   readonly configured: Pick<StoredConfig, 'keepAside' | 'keepAsideUntil'>;
@@ -93,7 +97,7 @@ function withNewEntries(
   const entries = [...(known ?? [])];
   const newestFirst = records.toSorted((a, b) => b.status!.startTime!.localeCompare(a.status!.startTime!));
   for (let left = known ? present : 1; left < lineage; left++) {
-    const record = newestFirst.find((one) => spans(one, left));
+    const record = newestFirst.find((replacer) => spans(replacer, left));
     const { before } = record?.status?.replacement ?? {};
     // The later lineages of a restore are attempts that no client has written to.
     if (record?.kind === raftRestore.kind && left !== before?.lineage) continue;
@@ -119,7 +123,10 @@ function withNewEntries(
   return entries;
 }
 
-/** A recovery may begin with data that a failed restore has given up, if clients have written to them. It keeps those too. */
+/**
+ * A recovery may begin with data that a failed restore has given up, if clients have written to them. It keeps those
+ * too.
+ */
 function findFirstSpan(
   from: number,
   left: number,
@@ -169,16 +176,19 @@ export function nextExpiryMs(entries: readonly KeptAside[] = [], now: Date): num
   return waits.length === 0 ? undefined : Math.min(...waits, 24 * HOUR_MS);
 }
 
-/** What the members are told. They keep what the stored status still names, too: a restore that takes the lock relies on that one. */
+/**
+ * What the members are told. They keep what the stored status still names, too: a restore that takes the lock relies on
+ * that one.
+ */
 export function keepingOrder(
   { cluster, lineage }: Pick<Remembered, 'cluster' | 'lineage'>,
   next: readonly KeptAside[] = [],
 ): ClusterConfig['keepAside'] {
   if (lineage === undefined) return undefined;
-  const stored = cluster.status?.keptAside?.filter((one) => !next.some(({ lineage }) => lineage === one.lineage));
+  const stored = cluster.status?.keptAside?.filter((kept) => !next.some(({ lineage }) => lineage === kept.lineage));
   const entries = [...(stored ?? []), ...next];
-  const keep = entries.flatMap((one) =>
-    Array.from({ length: lastLineageOf(one) - one.lineage + 1 }, (_, at) => one.lineage + at),
+  const keep = entries.flatMap((entry) =>
+    Array.from({ length: lastLineageOf(entry) - entry.lineage + 1 }, (_, at) => entry.lineage + at),
   );
   return { below: lineage, keep: keep.sort((a, b) => a - b) };
 }

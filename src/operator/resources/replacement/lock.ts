@@ -1,4 +1,7 @@
-/** The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders than the cluster. */
+/**
+ * The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders
+ * than the cluster.
+ */
 
 import type { AnyCluster, ClusterOperation } from '../../../api/cluster.ts';
 import type { RaftCompaction } from '../../../api/compaction.ts';
@@ -17,7 +20,8 @@ import { decodeRestoreState, hadNoData } from './restore-state.ts';
 type Holders = Pick<Views, 'compactions' | 'restores' | 'recoveries'>;
 
 /**
- * Keeps a RaftRestore or RaftRecovery until the cluster takes writes again, even if a user deletes the object in the meantime.
+ * Keeps a RaftRestore or RaftRecovery until the cluster takes writes again, even if a user deletes the object in the
+ * meantime.
  */
 export const REPLACING_FINALIZER = 'raftsman.dev/replacing';
 
@@ -65,9 +69,9 @@ export function releaseLock(cluster: Locked, holder: KubeObject): LockAction[] {
 /**
  * The operation that `holder` has to wait for. Undefined if it has the lock, or may take it.
  *
- * A RaftRecovery begins only without a majority, and no other operation can go on then. It waits only for a holder that has begun to give the
- * members other data: that one first brings them back to one lineage, and then ends. A RaftRestore takes the lock from an operation of the
- * cluster itself that is overdue `now`.
+ * A RaftRecovery begins only without a majority, and no other operation can go on then. It waits only for a holder that
+ * has begun to give the members other data: that one first brings them back to one lineage, and then ends. A
+ * RaftRestore takes the lock from an operation of the cluster itself that is overdue `now`.
  */
 export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): ClusterOperation | undefined {
   const operation = cluster?.status?.operation;
@@ -128,20 +132,28 @@ export function foreignLock(cluster: Locked, hasHolderEnded = false): ClusterOpe
 
 const KEEPS_DATA = 'the cluster keeps the data that it has';
 
-/** Makes the lock say that the cluster must not take up the data that its holder has given up. Its sentence is a format: do not change it. */
+/**
+ * Makes the lock say that the cluster must not take up the data that its holder has given up. Its sentence is a format:
+ * do not change it.
+ */
 export const recordAbandon = (holder: KubeObject, now: Date): LockAction =>
   takeLock(holder, { type: 'Restore', message: KEEPS_DATA }, now);
 
 export const isAbandonRecorded = (operation: ClusterOperation | undefined): boolean =>
   operation?.message === KEEPS_DATA;
 
-/** Whether the holder is deleted, or has ended without releasing the lock. The cluster's own controller then releases it. */
+/**
+ * Whether the holder is deleted, or has ended without releasing the lock. The cluster's own controller then releases
+ * it.
+ */
 export function holderEnded(cluster: Live<AnyCluster>, views: Holders): boolean {
   const kind = cluster.status?.operation?.holder?.split('/')[0];
-  if (![raftCompaction.kind, raftRestore.kind, raftRecovery.kind].some((one) => one === kind)) return false;
+  if (![raftCompaction.kind, raftRestore.kind, raftRecovery.kind].some((holderKind) => holderKind === kind))
+    return false;
   const holder = holderOf(cluster, views);
   if (holder === undefined || holder.status?.completionTime !== undefined) return true;
-  // A restore of keys or objects takes the lock only to write. So this one is a later one of its name, or has lost its status.
+  // A restore of keys or objects takes the lock only to write. So this one is a later one of its name, or has lost its
+  // status.
   const { step } = (holder.kind === raftRestore.kind && holder.status?.putBack) || {};
   return cluster.status?.operation?.type === 'PutBack' && step !== 'Writing' && step !== 'Checking';
 }

@@ -1,6 +1,7 @@
 /**
- * The message of a restore or a recovery that waits for `spec.acknowledge`: the facts, then how to answer with kubectl. The facts are stored
- * nowhere else, and plugins and operators of other versions read them. So the two marks below are a format: do not change them. Pure.
+ * The message of a restore or a recovery that waits for `spec.acknowledge`: the facts, then how to answer with kubectl.
+ * The facts are stored nowhere else, and plugins and operators of other versions read them. So the two marks below are
+ * a format: do not change them.
  */
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import type { RaftRestore } from '../../../api/restore.ts';

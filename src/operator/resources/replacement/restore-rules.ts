@@ -1,4 +1,4 @@
-/** What a restore does to leases and users. The operator decides it once, and the plugin's preview tells it. Pure. */
+/** What a restore does to leases and users. The operator decides it once, and the plugin's preview tells it. */
 import { hasLostAllData, type NewClusterSpec, type RaftCluster } from '../../../api/cluster.ts';
 import type { BackupUsersCause } from '../../../api/restore.ts';
 import type { RestoreRules } from '../../../base/lineage.ts';
@@ -51,7 +51,10 @@ export function chooseLeaseEnds({ endLeasesOnRestore }: RaftCluster['spec'], byD
 export const isOfOwnName = ({ metadata: { namespace = 'default', name } }: RaftCluster, key = ''): boolean =>
   key.startsWith(`${namespace}/${name}/`);
 
-/** A lost cluster returns to clients that have gone on without it. Those of a move keep their locks, and a clone has none. */
+/**
+ * A lost cluster returns to clients that have gone on without it. Those of a move keep their locks, and a clone has
+ * none.
+ */
 export const chooseFirstLeaseEnds = (cluster: RaftCluster, key: string, operator: Operator): LeaseEnds =>
   chooseLeaseEnds(cluster.spec, isOfOwnName(cluster, key) && willFollowRules(cluster.spec, operator));
 

@@ -1,6 +1,6 @@
 /**
  * The state of a restore in place. Its status spreads that over several fields, which other versions read too, and this
- * file decodes them. docs/internals/restores.md draws the states. Pure.
+ * file decodes them. docs/internals/restores.md draws the states.
  */
 
 import type { Replacement } from '../../../api/restore.ts';

@@ -1,6 +1,6 @@
 /**
- * The last restores of a cluster, as its disks note them. A RaftCluster that is created again on the same disks has lost
- * `status.pastRestores`, and a GitOps tool may create an old RaftRestore again together with it. Pure.
+ * The last restores of a cluster, as its disks note them. A RaftCluster that is created again on the same disks has
+ * lost `status.pastRestores`, and a GitOps tool may create an old RaftRestore again together with it.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { MAX_PAST_RESTORES, type PastRestore } from '../../../api/cluster-status.ts';
@@ -30,7 +30,10 @@ export function findFirstRestore({ status }: RaftCluster, restores: readonly Liv
   );
 }
 
-/** The annotation that each disk should have. A new disk gets what the others have noted. Undefined if there was no restore. */
+/**
+ * The annotation that each disk should have. A new disk gets what the others have noted. Undefined if there was no
+ * restore.
+ */
 export function buildRestoresNote(
   disks: readonly PersistentVolumeClaim[],
   restores: readonly Noted[] = [],

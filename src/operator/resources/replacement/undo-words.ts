@@ -1,4 +1,4 @@
-/** The last sentences of a restore's result. The plugin prints its own command in their place. Pure. */
+/** The last sentences of a restore's result. The plugin prints its own command in their place. */
 import { type RaftRestore, type Replacement, targetName } from '../../../api/restore.ts';
 import { hadNoData } from './restore-state.ts';
 

@@ -1,4 +1,4 @@
-/** What the controller of users may do while a RaftRestore or RaftRecovery holds the cluster's lock. Pure. */
+/** What the controller of users may do while a RaftRestore or RaftRecovery holds the cluster's lock. */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftRecovery } from '../../../api/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -7,8 +7,8 @@ import type { Views } from '../dependencies.ts';
 import { holderEnded, replacementOf } from './lock.ts';
 
 /**
- * etcd lets changes of users pass the alarm that keeps clients out. Members end one after the other, so some would have such a change in the
- * data that they go on with, and others would not.
+ * etcd lets changes of users pass the alarm that keeps clients out. Members end one after the other, so some would have
+ * such a change in the data that they go on with, and others would not.
  *
  * - `free`: no restore or recovery holds the lock.
  * - `leaving`: the members still run with the data that a restore is about to give up. Users are only read.

@@ -1,6 +1,6 @@
 /**
- * Brings pods that need one claim to one node. A volume that is not ReadWriteMany attaches to a single node at a time, and Kubernetes'
- * scheduler does not take that into account.
+ * Brings pods that need one claim to one node. A volume that is not ReadWriteMany attaches to a single node at a time,
+ * and Kubernetes' scheduler does not take that into account.
  */
 import { type Job, jobs, type Pod, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
 import { keyOf, type Live, type Manifest } from '../../../kube/objects.ts';
@@ -25,7 +25,10 @@ export async function placeJob(deps: Looking, job: Job, signal?: AbortSignal): P
   return (holder ? pinJob(job, holder.spec.nodeName!) : job) as Job & Manifest;
 }
 
-/** A live pod that has one of the claims in `spec`, which other nodes then cannot mount. A running pod comes before one that may wait in vain. */
+/**
+ * A live pod that has one of the claims in `spec`, which other nodes then cannot mount. A running pod comes before one
+ * that may wait in vain.
+ */
 export async function findHolder(
   { client, views }: Looking,
   namespace: string,
@@ -71,7 +74,8 @@ function pinJob(job: Job, node: string): Job {
   const requiredDuringSchedulingIgnoredDuringExecution = {
     nodeSelectorTerms: nodeSelectorTerms.map((term) => ({ ...term, matchFields: [...(term.matchFields ?? []), here] })),
   };
-  // Backups go on while the node is cordoned. But a pod that does not end by itself must not return to a node that is drained.
+  // Backups go on while the node is cordoned. But a pod that does not end by itself must not return to a node that is
+  // drained.
   const ends = job.spec.activeDeadlineSeconds !== undefined && job.metadata.labels?.[ARCHIVE_SERVER] === undefined;
   const cordon = { key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' };
   const pinned: PodSpec = {

@@ -1,7 +1,7 @@
 /**
  * Why Kubernetes does not create a pod that should exist: a quota, an admission policy, a missing service account. Only
- * events of the StatefulSet or Job say it. Likewise, only a pod's events say why its volumes do not mount. Events are read only while a pod
- * is missing, or gets no containers.
+ * events of the StatefulSet or Job say it. Likewise, only a pod's events say why its volumes do not mount. Events are
+ * read only while a pod is missing, or gets no containers.
  */
 
 import { pause } from '../../../base/clock.ts';
@@ -16,7 +16,10 @@ import { withMarksCure } from '../pods/inheritance.ts';
 import { awaitsContainers, findUnschedulable, podEnded } from '../pods/pods.ts';
 import { findHolder, hasMounted } from './claim-node.ts';
 
-/** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. For a failed mount by the pod's UID. */
+/**
+ * The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random
+ * names. For a failed mount by the pod's UID.
+ */
 export type RefusedPods = Readonly<Record<string, string>>;
 
 const misplacedKey = ({ metadata }: Live<Pod>): string => `${metadata.uid}/misplaced`;
@@ -51,8 +54,8 @@ export class PodRefusals {
   }
 
   /**
-   * What is known of `owners`, which lack pods, and of those `pods` that get no containers. Their events are read from now on, and no others
-   * for this key.
+   * What is known of `owners`, which lack pods, and of those `pods` that get no containers. Their events are read from
+   * now on, and no others for this key.
    */
   of(key: Key, owners: readonly Live<KubeObject>[], pods: readonly Live<Pod>[] = []): RefusedPods {
     this.#creations.ask(
@@ -79,7 +82,10 @@ export class PodRefusals {
     this.#mounts.close();
   }
 
-  /** False while a volume only moves, or stays with a dead node. Another Job would wait just as long, and begin its deadline again. */
+  /**
+   * False while a volume only moves, or stays with a dead node. Another Job would wait just as long, and begin its
+   * deadline again.
+   */
   async #hasBetterNode(pod: Live<Pod>, said: readonly Live<Event>[], signal: AbortSignal): Promise<boolean> {
     const { metadata, spec } = pod;
     const isPinned = isPinnedInVain(pod);
@@ -169,7 +175,7 @@ export function withoutPods(jobs: readonly Live<Job>[], pods: readonly Live<Pod>
   return jobs.filter(
     ({ metadata, status }) =>
       metadata.deletionTimestamp === undefined &&
-      !status?.conditions?.some((one) => one.status === 'True' && ends.includes(one.type)) &&
+      !status?.conditions?.some((condition) => condition.status === 'True' && ends.includes(condition.type)) &&
       !pods.some((pod) => controllerOf(pod)?.uid === metadata.uid && !podEnded(pod)),
   );
 }

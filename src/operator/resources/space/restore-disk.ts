@@ -1,4 +1,4 @@
-/** The one rule for which disk restored data get, and whether it can hold them. Pure. */
+/** The one rule for which disk restored data get, and whether it can hold them. */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import { quantity } from '../../../kube/quantity.ts';
@@ -21,13 +21,16 @@ export function findSmallestDisk(
 ): RestoreDisk {
   const requested: RestoreDisk = { size: spec.storage.size };
   const disks = memberNames(metadata.name, status?.size ?? spec.replicas).map((member) => {
-    const claim = claims.find((one) => one.metadata.name === diskOf(member) && !one.metadata.deletionTimestamp);
+    const claim = claims.find((claim) => claim.metadata.name === diskOf(member) && !claim.metadata.deletionTimestamp);
     const size = claim?.status?.capacity?.['storage'];
     return size === undefined || quantity(size) === quantity(requested.size) ? requested : { size, member };
   });
   return disks.sort((a, b) => (quantity(a.size) ?? 0) - (quantity(b.size) ?? 0))[0] ?? requested;
 }
 
-/** Whether new disks could hold the cluster's present data. Its own volumes may be larger, as after an automatic resizer. */
+/**
+ * Whether new disks could hold the cluster's present data. Its own volumes may be larger, as after an automatic
+ * resizer.
+ */
 export const fitsNewDisks = ({ spec, status }: RaftCluster): boolean =>
   holdsData(spec.storage.size, status?.sizeBytes ?? 0);

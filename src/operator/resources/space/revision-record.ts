@@ -1,4 +1,4 @@
-/** The ConfigMap in which the operator keeps which revision a cluster had at what time. The plugin reads it, too. Pure. */
+/** The ConfigMap in which the operator keeps which revision a cluster had at what time. The plugin reads it, too. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { decodeTimes, encodeTimes, type RevisionTimes } from '../../../base/revision-times.ts';
 import type { ConfigMap } from '../../../kube/kinds.ts';

@@ -1,4 +1,6 @@
-/** Whether members have outgrown their memory limit or their disks. They may serve, and still fail at their next start. Pure. */
+/**
+ * Whether members have outgrown their memory limit or their disks. They may serve, and still fail at their next start.
+ */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue, type Observation } from '../../../api/conditions.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';

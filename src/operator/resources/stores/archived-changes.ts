@@ -1,4 +1,7 @@
-/** How far the changes of every cluster are archived, by the last reports of the pods. It is newer than the status of policies. */
+/**
+ * How far the changes of every cluster are archived, by the last reports of the pods. It is newer than the status of
+ * policies.
+ */
 import type { ChangesStatus } from '../../../api/changes.ts';
 import type { ClusterReport } from '../../../archives/contract/follow-report.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -18,7 +21,9 @@ export interface Archived
 }
 
 export interface Recorded extends Omit<Archived, 'atRiskSeconds'> {
-  /** Writes since then are at risk. In milliseconds on the operator's monotonic clock, since the pod's clock may differ. */
+  /**
+   * Writes since then are at risk. In milliseconds on the operator's monotonic clock, since the pod's clock may differ.
+   */
   readonly riskSince: number;
 }
 
@@ -38,8 +43,8 @@ export class ArchivedChanges {
   }
 
   /**
-   * Of the store in which the least is at risk. Undefined if no changes of the cluster are to be archived now: no policy asks for it, the
-   * policy is suspended, or the cluster hibernates or does not exist.
+   * Of the store in which the least is at risk. Undefined if no changes of the cluster are to be archived now: no
+   * policy asks for it, the policy is suspended, or the cluster hibernates or does not exist.
    */
   of(cluster: Key): Archived | undefined {
     return this.inStores(cluster).toSorted((a, b) => a.atRiskSeconds - b.atRiskSeconds)[0];

@@ -1,4 +1,4 @@
-/** The archived changes that restores still read. Retention leaves them alone, whatever their age. Pure. */
+/** The archived changes that restores still read. Retention leaves them alone, whatever their age. */
 
 import type { RaftRestore } from '../../../api/restore.ts';
 

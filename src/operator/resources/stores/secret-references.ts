@@ -1,6 +1,6 @@
 /**
- * Watches the objects that each store names (Secrets, ConfigMaps, a claim) one by one. So the operator sees a change at once,
- * and never reads any other Secret. It keeps only what `describe` makes of each, by default its version.
+ * Watches the objects that each store names (Secrets, ConfigMaps, a claim) one by one. So the operator sees a change at
+ * once, and never reads any other Secret. It keeps only what `describe` makes of each, by default its version.
  */
 
 import type { Clock } from '../../../base/clock.ts';

@@ -1,6 +1,6 @@
 /**
- * How a pod gets access to a RaftSnapshotStore: its description and credentials as environment variables, a volume and the
- * certificates of a private CA as mounts.
+ * How a pod gets access to a RaftSnapshotStore: its description and credentials as environment variables, a volume and
+ * the certificates of a private CA as mounts.
  */
 
 import { type AccessMode, byPlace, type RaftSnapshotStore, type RaftSnapshotStoreSpec } from '../../../api/store.ts';
@@ -44,8 +44,8 @@ export const readAccessMode = ({ spec }: PersistentVolumeClaim): AccessMode =>
   (['ReadWriteMany', 'ReadWriteOncePod'] as const).find((mode) => spec.accessModes?.includes(mode)) ?? 'ReadWriteOnce';
 
 /**
- * Why the archive under `key` may not be read through this store; undefined if it may. The pods that read apply the same
- * rule, so that a key is refused even if this function was not called.
+ * Why the archive under `key` may not be read through this store; undefined if it may. The pods that read apply the
+ * same rule, so that a key is refused even if this function was not called.
  */
 export function whyUnreadable(store: RaftSnapshotStore, key: string): string | undefined {
   const { spec, metadata } = store;
@@ -56,17 +56,18 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
 }
 
 /**
- * The kubelet would replace `$(NAME)` by a variable, which may hold a Secret that the store's author may not read. With JSON's own escape, the
- * text means the same before and after the kubelet has read it.
+ * The kubelet would replace `$(NAME)` by a variable, which may hold a Secret that the store's author may not read. With
+ * JSON's own escape, the text means the same before and after the kubelet has read it.
  */
 const literalJson = (value: object): string => JSON.stringify(value).replaceAll(EXPANDED_DOLLAR, '\\u0024');
 
 /**
- * The environment from which `raftsman job` reads its store. With `optionalSecret`, a pod also starts without the Secret: a
- * member that has its data must not depend on a Secret that only its first start needed.
+ * The environment from which `raftsman job` reads its store. With `optionalSecret`, a pod also starts without the
+ * Secret: a member that has its data must not depend on a Secret that only its first start needed.
  */
 export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = false): EnvVar[] {
-  // Settings for new archives are left out for pods that only read: such pods are not replaced when these settings change.
+  // Settings for new archives are left out for pods that only read: such pods are not replaced when these settings
+  // change.
   const { compression, encryption, readOnly, ...place } = plainSpec(spec);
   const passed = optionalSecret
     ? { ...place, encryption: encryption && { secretName: encryption.secretName } }

@@ -1,4 +1,4 @@
-/** Whether a RaftSnapshotStore exists and can be used, and if not, why. Pure. */
+/** Whether a RaftSnapshotStore exists and can be used, and if not, why. */
 
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
@@ -17,8 +17,8 @@ export type StoreFound<More = typeof STORE_READ_ONLY> =
   | { readonly reason: 'StoreNotFound'; readonly message: string };
 
 /**
- * The store that an object names, and why archives cannot be written to it or read from it, if so. The caller adds to the message
- * what happens once that has changed. `others`: existing stores, one of which may be meant.
+ * The store that an object names, and why archives cannot be written to it or read from it, if so. The caller adds to
+ * the message what happens once that has changed. `others`: existing stores, one of which may be meant.
  */
 export function storeFor<Use extends 'write' | 'read'>(
   use: Use,
@@ -57,10 +57,16 @@ export const SPEC_NOT_KNOWN = 'SpecNotKnown';
 /** The reason of a store whose check has no result. It is still used: the Jobs that use it find out. */
 export const NOT_CHECKED = 'NotChecked';
 
-/** The reason of a store whose trial has failed. It is still used: a bucket's rules may treat the trial and a snapshot differently. */
+/**
+ * The reason of a store whose trial has failed. It is still used: a bucket's rules may treat the trial and a snapshot
+ * differently.
+ */
 export const TRIAL_FAILED = 'TrialFailed';
 
-/** Why no archive is written to a store that works: the unknown fields of its spec forbid that, or may ask for encryption. */
+/**
+ * Why no archive is written to a store that works: the unknown fields of its spec forbid that, or may ask for
+ * encryption.
+ */
 export function whyUnprotected(store: RaftSnapshotStore): string | undefined {
   const { metadata, spec } = store;
   const readOnly = describeUnknownAt(store, 'spec.readOnly');
@@ -70,8 +76,8 @@ export function whyUnprotected(store: RaftSnapshotStore): string | undefined {
 }
 
 /**
- * The store as snapshots, restores and clusters see it. If its conditions are about an earlier spec, they are left out: the
- * new spec may name another Secret, which was not checked yet.
+ * The store as snapshots, restores and clusters see it. If its conditions are about an earlier spec, they are left out:
+ * the new spec may name another Secret, which was not checked yet.
  */
 export function asChecked<Store extends RaftSnapshotStore>(store: Store): Store {
   const ready = findCondition(store.status?.conditions, 'Ready');
@@ -84,7 +90,10 @@ export function asChecked<Store extends RaftSnapshotStore>(store: Store): Store 
 /** Reasons of a store that accepts no archives, but can be read. */
 const takesNone = new Set(['Full', 'NotWritable', 'FolderTaken', SPEC_NOT_KNOWN]);
 
-/** Whether archives can be written, as far as is known. If the store could not be checked, the Jobs that use it find out. */
+/**
+ * Whether archives can be written, as far as is known. If the store could not be checked, the Jobs that use it find
+ * out.
+ */
 export function isUsable(store: RaftSnapshotStore): boolean {
   return !store.spec.readOnly && whyUnprotected(store) === undefined && works(store);
 }
@@ -100,8 +109,8 @@ function works({ status }: RaftSnapshotStore): boolean {
 }
 
 /**
- * Since when archives can be written and read. Anything that failed before that is worth a new try at once. Undefined while
- * they cannot.
+ * Since when archives can be written and read. Anything that failed before that is worth a new try at once. Undefined
+ * while they cannot.
  */
 export function readySince(store: RaftSnapshotStore | undefined): string | undefined {
   const ready = findCondition(store?.status?.conditions, 'Ready');

@@ -1,4 +1,4 @@
-/** What the trial of a store means for its users, in the condition `Ready` and in `check`. Pure. */
+/** What the trial of a store means for its users, in the condition `Ready` and in `check`. */
 import type { StoreTrial } from '../../../api/store.ts';
 import { expireCommand } from './expired-snapshots.ts';
 

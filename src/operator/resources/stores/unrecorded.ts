@@ -1,4 +1,4 @@
-/** What a store's status says of the archives that have no RaftSnapshot. Pure. */
+/** What a store's status says of the archives that have no RaftSnapshot. */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 
 export const findUnrecorded = ({ status }: RaftSnapshotStore, cluster: string) =>

@@ -1,6 +1,6 @@
 /**
- * The Secret from which a cluster takes its CAs at its first start, so that clients still trust it when it is created again. It is the
- * operator's copy of `<cluster>-ca`, or a Secret of the user's. Pure.
+ * The Secret from which a cluster takes its CAs at its first start, so that clients still trust it when it is created
+ * again. It is the operator's copy of `<cluster>-ca`, or a Secret of the user's.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { Secret } from '../../../kube/kinds.ts';
@@ -24,7 +24,10 @@ export function isOwnSeed({ metadata, spec }: RaftCluster, secret: Secret): bool
   return isOrphan(secret, clusterMarks(metadata.name));
 }
 
-/** The certificates and keys of CAs in a Secret, in Base64. Secret stores and editors change the ends of lines, so these are made plain. */
+/**
+ * The certificates and keys of CAs in a Secret, in Base64. Secret stores and editors change the ends of lines, so these
+ * are made plain.
+ */
 export function readCaFiles({ data = {} }: Secret): Record<string, string> {
   const files = Object.entries(data).filter(([key]) => /^(next-|previous-)?(client|peer)-ca\.(crt|key)$/.test(key));
   const plain = (encoded: string) => `${Buffer.from(encoded, 'base64').toString().trim().replaceAll('\r\n', '\n')}\n`;

@@ -1,12 +1,12 @@
-/** The Secrets that hold a cluster's certificates, and how pods mount them. Pure. */
+/** The Secrets that hold a cluster's certificates, and how pods mount them. */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { MemberTls } from '../../../engines/profile.ts';
 import type { Volume, VolumeMount, VolumeProjection } from '../../../kube/shapes.ts';
 import { memberHost, memberNames } from '../names.ts';
 
 /**
- * Who shows the certificate. server: members to clients. peer: members to each other. client: users to members. operator: the
- * operator and its Jobs to members.
+ * Who shows the certificate. server: members to clients. peer: members to each other. client: users to members.
+ * operator: the operator and its Jobs to members.
  */
 export type Role = 'server' | 'peer' | 'client' | 'operator';
 export const roles: readonly Role[] = ['server', 'peer', 'client', 'operator'];
@@ -32,7 +32,10 @@ export const carriedTrust = (hash: string): string => hash + CARRIED;
 /** The Secret with the password of etcd's user root. */
 export const rootSecretName = (cluster: string): string => `${cluster}-root`;
 
-/** The Secret with hashes of the passwords that root has got by an annotation. No cluster and no RaftClient can have a Secret of this name. */
+/**
+ * The Secret with hashes of the passwords that root has got by an annotation. No cluster and no RaftClient can have a
+ * Secret of this name.
+ */
 export const usedPasswordsName = (cluster: string): string => `${cluster}.used-root`;
 
 /** The Secret of each role, whether Raftsman, cert-manager or a user writes it. */
@@ -57,8 +60,8 @@ export const jobRoles: readonly Role[] = ['operator', 'client'];
 const VOLUME = 'certificates';
 
 /**
- * One volume for all roles of a pod, so that the kubelet replaces all files at once. If a member shows its new certificate
- * for one role, it has the new ones for the others too.
+ * One volume for all roles of a pod, so that the kubelet replaces all files at once. If a member shows its new
+ * certificate for one role, it has the new ones for the others too.
  */
 export function certificatesVolume(cluster: RaftCluster, roles: readonly Role[], trust = ''): Volume {
   const names = secretsOf(cluster);
@@ -74,7 +77,8 @@ export function certificatesVolume(cluster: RaftCluster, roles: readonly Role[],
           secret: {
             name: isCarried ? carriedSecretName(cluster.metadata.name) : names[role],
             items: items.map((key) => ({ key: isCarried ? `${role}.${key}` : key, path: `${role}/${key}` })),
-            // In a cluster that is older than the operator's own certificate, this Secret appears later than the others.
+            // In a cluster that is older than the operator's own certificate, this Secret appears later than the
+            // others.
             ...(role === 'operator' ? { optional: true } : {}),
           },
         }),
@@ -84,8 +88,8 @@ export function certificatesVolume(cluster: RaftCluster, roles: readonly Role[],
 }
 
 /**
- * Mounts Secrets that users provide, with whichever of the known keys they have. Each gets its own folder, in their order,
- * since Kubernetes refuses two files with the same path. The kubelet renews all folders at once.
+ * Mounts Secrets that users provide, with whichever of the known keys they have. Each gets its own folder, in their
+ * order, since Kubernetes refuses two files with the same path. The kubelet renews all folders at once.
  */
 export function givenVolume(
   names: readonly string[],
@@ -106,8 +110,8 @@ export function memberTls({ metadata, spec }: RaftCluster): MemberTls | undefine
   const { mode } = spec.tls;
   if (mode === 'Disabled') return undefined;
   const [first] = memberNames(metadata.name, 1);
-  // Issuers other than Raftsman may issue certificates to programs outside the cluster too. So peers must show the first
-  // member's name, which every member's certificate contains.
+  // Issuers other than Raftsman may issue certificates to programs outside the cluster too. So peers must show the
+  // first member's name, which every member's certificate contains.
   const isOurs = mode !== 'CertManager' && mode !== 'Secrets';
   return {
     server: certificatesAt('server'),

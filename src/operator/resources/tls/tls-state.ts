@@ -1,4 +1,7 @@
-/** What is known of the certificates of every cluster, or of root's password where there are none, for all code that connects to members. */
+/**
+ * What is known of the certificates of every cluster, or of root's password where there are none, for all code that
+ * connects to members.
+ */
 
 import type { RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, type Observation } from '../../../api/conditions.ts';
@@ -89,7 +92,10 @@ export class TlsStates {
     this.#roots.delete(key);
   }
 
-  /** Where the operator reaches a member, which has to prove its name. Undefined while the member has no address, or is being deleted. */
+  /**
+   * Where the operator reaches a member, which has to prove its name. Undefined while the member has no address, or is
+   * being deleted.
+   */
   endpoint(cluster: Live<RaftCluster>, pod: Live<Pod>): Endpoint | undefined {
     // A member serves before the kubelet has reported that its container runs.
     if (podEnded(pod) || pod.metadata.deletionTimestamp !== undefined) return undefined;

@@ -1,4 +1,4 @@
-/** How much a restore puts back, for its status and for lists. Pure. */
+/** How much a restore puts back, for its status and for lists. */
 import { isPutBack, type RaftRestore } from '../../../api/restore.ts';
 import { counted } from './units.ts';
 

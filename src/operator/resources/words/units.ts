@@ -5,7 +5,10 @@ export function counted(count: number, what: string): string {
 
 export const entries = (count: number): string => (count === 1 ? '1 entry' : `${count} entries`);
 
-/** What an archive holds: `revision 7, 2 keys`, or for Vault, Nomad and Consul `index 41, 33 entries`. Empty if that is unknown. */
+/**
+ * What an archive holds: `revision 7, 2 keys`, or for Vault, Nomad and Consul `index 41, 33 entries`. Empty if that is
+ * unknown.
+ */
 export function describeContents({
   revision,
   index,

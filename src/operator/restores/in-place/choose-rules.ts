@@ -1,4 +1,4 @@
-/** Decides once what the members do to the leases and users of the restored data. Pure. */
+/** Decides once what the members do to the leases and users of the restored data. */
 import type { BackupUsersCause, RaftRestoreStatus } from '../../../api/restore.ts';
 import type { RestoreRules } from '../../../base/lineage.ts';
 import { chooseLeaseEnds, findUsersCause, followsRules } from '../../resources/replacement/restore-rules.ts';
@@ -13,7 +13,8 @@ export function chooseRules(observed: WithCluster, goal: Goal): Decision {
   const { restore, target, settings } = observed;
   const follows = followsRules(target, settings);
   const leases = chooseLeaseEnds(target.spec, follows);
-  // After another restore or a loss, a lease may be absent although it never ended. Its keys may be all that a user wants back.
+  // After another restore or a loss, a lease may be absent although it never ended. Its keys may be all that a user
+  // wants back.
   const isUnbroken = goal.origin.archive && restore.status?.archive?.clusterId === target.status?.clusterId;
   const backupUsers = findCause(observed, goal);
   const rules = {

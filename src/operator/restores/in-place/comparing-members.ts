@@ -1,4 +1,4 @@
-/** Whether the members that have started with new data all have the same, right ones. Pure. */
+/** Whether the members that have started with new data all have the same, right ones. */
 
 import { compareBeginnings, isSameBeginning, leaseLimitOf, pickRules, raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
@@ -36,7 +36,8 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
   const first = expectedHash ?? compared[0]?.data?.hash;
   const doubtful = compared.filter(({ data }) => data?.hash !== first);
   if (doubtful.length === 0) return undefined;
-  // An etcd that has started again may have another hash for the same data. So these are read whole before they count as different.
+  // An etcd that has started again may have another hash for the same data. So these are read whole before they count
+  // as different.
   if (compared.some(({ data }) => data?.content === undefined)) {
     const names = namesOf(doubtful).join(', ');
     return {
@@ -54,9 +55,9 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
 }
 
 /**
- * Members change users and roles although clients are kept out, and they end one after another. So they may begin with different ones,
- * which no hash shows. A member that lacks a change would refuse later writes without a word. So only those members go on that are known to have
- * all changes, as one more lineage. The others join them.
+ * Members change users and roles although clients are kept out, and they end one after another. So they may begin with
+ * different ones, which no hash shows. A member that lacks a change would refuse later writes without a word. So only
+ * those members go on that are known to have all changes, as one more lineage. The others join them.
  */
 function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
   const { volumes, replacement, state, ageMs } = underway;

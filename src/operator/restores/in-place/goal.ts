@@ -1,4 +1,4 @@
-/** What the cluster is to hold, and which members have it. Pure. */
+/** What the cluster is to hold, and which members have it. */
 
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { isTrue } from '../../../api/conditions.ts';
@@ -43,7 +43,7 @@ function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
   const refuse = (message: string): Obstacle => ({ reason: 'NothingToUndo', message, isFinal: true });
   if (undone && undone.status?.completionTime === undefined)
     return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };
-  const past = pastRestores.findLast((one) => one.name === undoOf);
+  const past = pastRestores.findLast((earlier) => earlier.name === undoOf);
   if (past === undefined)
     return undone
       ? refuse(`${name} has not replaced the data of ${cluster}`)

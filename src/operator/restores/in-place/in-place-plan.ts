@@ -1,6 +1,7 @@
 /**
- * A restore into an existing cluster, until it begins: what the cluster is to hold is found and verified, all that could keep the restore from
- * ending is asked, and a snapshot is taken of what the cluster holds. Until then clients notice nothing, and nothing has changed. Pure.
+ * A restore into an existing cluster, until it begins: what the cluster is to hold is found and verified, all that
+ * could keep the restore from ending is asked, and a snapshot is taken of what the cluster holds. Until then clients
+ * notice nothing, and nothing has changed.
  */
 
 import { hasLostAllData, type RaftCluster } from '../../../api/cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * The end of a restore into an existing cluster: clients are let in, and the result is told. The cluster's own controller then releases the
- * lock, in the same write in which it records what is kept aside. Pure.
+ * The end of a restore into an existing cluster: clients are let in, and the result is told. The cluster's own
+ * controller then releases the lock, in the same write in which it records what is kept aside.
  */
 
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
@@ -33,8 +33,9 @@ import { listBeginners, rollBack } from './replacement-steps.ts';
 const NOTE_MS = 60_000;
 
 /**
- * Whether clients may be let in. The cluster's controller may be about to take up data that were given up. It writes the cluster's status
- * first, and is refused if that has changed. So the lock is written once more: then it either has taken them up, or never will.
+ * Whether clients may be let in. The cluster's controller may be about to take up data that were given up. It writes
+ * the cluster's status first, and is refused if that has changed. So the lock is written once more: then it either has
+ * taken them up, or never will.
  */
 export function mayOpen(state: RestoreState, status: RaftClusterStatus | undefined): boolean {
   return state.kind !== 'abandoned' || isAbandonRecorded(status?.operation);
@@ -129,7 +130,9 @@ function recordOrigin(underway: Underway): RestorePlan {
   });
   const awaited = left.filter(({ mayWork }) => mayWork);
   const missing =
-    id === undefined ? [] : awaited.flatMap((one) => (one.job ? [] : [originJob(underway, { ...one, id })]));
+    id === undefined
+      ? []
+      : awaited.flatMap((waiting) => (waiting.job ? [] : [originJob(underway, { ...waiting, id })]));
   if (awaited.length === 0 || (ageMs >= NOTE_MS && missing.length === 0) || restore.metadata.deletionTimestamp)
     return succeed(
       underway,

@@ -1,4 +1,7 @@
-/** A restore into a cluster whose members have all lost their data, or whose only member has damaged data. No clients have to be kept out, and there is no way back. Pure. */
+/**
+ * A restore into a cluster whose members have all lost their data, or whose only member has damaged data. No clients
+ * have to be kept out, and there is no way back.
+ */
 import { storeNameIn } from '../../../api/restore.ts';
 import { memberNames } from '../../resources/names.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';

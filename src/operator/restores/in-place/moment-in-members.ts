@@ -1,4 +1,4 @@
-/** Finds a moment in the history that the members of a cluster still have. Pure. */
+/** Finds a moment in the history that the members of a cluster still have. */
 
 import type { MomentSpec } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
@@ -23,8 +23,9 @@ const RECHECK_MS = 1_000;
 const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[LINEAGE] ?? 1);
 
 /**
- * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
- * a second Job reads the data that one member keeps aside. After that, the restore turns to the store with the archived changes.
+ * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or
+ * restore. If it is not there, a second Job reads the data that one member keeps aside. After that, the restore turns
+ * to the store with the archived changes.
  */
 export function findMomentInMembers(observed: ExistingObserved, moment: MomentSpec, now: Date): RestorePlan {
   const { restore, target, settings, revisions, refused } = observed;

@@ -1,4 +1,7 @@
-/** Collects what only a restore into an existing cluster needs to know: from the caches, and by asking the members beside the reconciles. */
+/**
+ * Collects what only a restore into an existing cluster needs to know: from the caches, and by asking the members
+ * beside the reconciles.
+ */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -19,7 +22,10 @@ import type { ExistingFacts, Volumes } from '../existing-cluster/existing-cluste
 import { replacedMembers } from '../replacement/replaced-members.ts';
 import { questionsOf } from './replacing-data.ts';
 
-/** Clients wait so long at most for root's password and the users of RaftClients. `admitClients` waits for authentication itself. */
+/**
+ * Clients wait so long at most for root's password and the users of RaftClients. `admitClients` waits for
+ * authentication itself.
+ */
 const USERS_MS = 30_000;
 const VOLUME_MS = 10_000;
 const CALL_TIMEOUT_MS = 5_000;
@@ -77,7 +83,7 @@ export function inPlaceObserver(
       const { undoOf } = restore.spec.source;
       const pods = views.pods.byIndex('cluster', keyOf(target)).filter(isMember);
       const statefulSet = views.statefulSets.get(keyBeside(target, clusterNames(target.metadata.name).statefulSet));
-      const holder = views.restores.byIndex('target', keyOf(target)).find((one) => holdsLock(target, one));
+      const holder = views.restores.byIndex('target', keyOf(target)).find((other) => holdsLock(target, other));
       const runs = templateAnnotations(statefulSet)[TEMPLATE];
       const { isSettled, changes } = deps.users.settled(target);
       const { replacement, conditions } = restore.status ?? {};

@@ -1,4 +1,4 @@
-/** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. Pure. */
+/** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. */
 
 import { hasDamagedData, hasLostAllData, isExternal, quotaOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -110,7 +110,10 @@ function storeObstacle({ restore, store }: WithCluster, { origin: { archive } }:
   );
 }
 
-/** etcd counts the size of its file, which shrinks if the moment has much less data. An archive was checked when it was verified. */
+/**
+ * etcd counts the size of its file, which shrinks if the moment has much less data. An archive was checked when it was
+ * verified.
+ */
 function quotaObstacle({ restore, target }: WithCluster, { origin, sizeBytes: present }: Goal): Obstacle | undefined {
   const sizeBytes = Math.min(present, restore.status?.archive?.stateBytes ?? present);
   const quota = quotaOf(target);
@@ -161,13 +164,14 @@ function freeBytesOf(
 ): number | undefined {
   if (hasLostAllData(target) && !hasDamagedData(target)) return capacity;
   const { keptAside = [], sizeBytes = 0 } = target.status ?? {};
-  const sum = (all: readonly number[]) => all.reduce((total, one) => total + one, 0);
+  const sum = (all: readonly number[]) => all.reduce((total, bytes) => total + bytes, 0);
   const report = volumes?.reports.get(member);
   if (report === undefined)
-    return capacity && capacity - sizeBytes - sum(keptAside.map((one) => one.sizeBytes ?? sizeBytes));
-  const isKept = (lineage: number) => keptAside.some((one) => one.lineage <= lineage && lineage <= lastLineageOf(one));
+    return capacity && capacity - sizeBytes - sum(keptAside.map((kept) => kept.sizeBytes ?? sizeBytes));
+  const isKept = (lineage: number) =>
+    keptAside.some((kept) => kept.lineage <= lineage && lineage <= lastLineageOf(kept));
   const bytesOf = (kept: boolean) =>
-    sum(report.aside.filter((one) => isKept(one.lineage) === kept).map(({ bytes }) => bytes));
+    sum(report.aside.filter((other) => isKept(other.lineage) === kept).map(({ bytes }) => bytes));
   const reported = report.freeBytes + bytesOf(false);
   if (!report.isOld) return reported;
   // Since the member's start its data may have grown, and so may its volume.

@@ -1,6 +1,6 @@
 /**
- * Whether a restore that has not begun would still replace the data that its author had before them. It may have waited for days, or a GitOps
- * tool may have created it once more. Pure.
+ * Whether a restore that has not begun would still replace the data that its author had before them. It may have waited
+ * for days, or a GitOps tool may have created it once more.
  */
 
 import { hasDamagedData, hasLostAllData } from '../../../api/cluster.ts';
@@ -51,10 +51,10 @@ export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | unde
     };
   const begun = recoveries.find(({ status }) => (status?.startTime ?? '') > creationTimestamp);
   const recorded = target.status?.keptAside?.find(
-    (one) =>
-      isOfRecovery(one) &&
-      one.since > creationTimestamp &&
-      !recoveries.some(({ metadata }) => metadata.uid === one.uid),
+    (kept) =>
+      isOfRecovery(kept) &&
+      kept.since > creationTimestamp &&
+      !recoveries.some(({ metadata }) => metadata.uid === kept.uid),
   );
   const recovery = begun ? holderName(begun) : recorded?.record;
   if (recovery === undefined) return undefined;

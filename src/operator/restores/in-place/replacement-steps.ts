@@ -1,4 +1,4 @@
-/** What the steps of a replacement share: how one is recorded, and the ways back. Pure. */
+/** What the steps of a replacement share: how one is recorded, and the ways back. */
 
 import { upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
@@ -38,7 +38,9 @@ export interface Pending {
   readonly isHopeless?: boolean;
 }
 
-/** After this time the restore goes on without members that do not answer, if the others are a quorum. They join later. */
+/**
+ * After this time the restore goes on without members that do not answer, if the others are a quorum. They join later.
+ */
 export const ABSENT_MS = 10_000;
 
 /** Records a step. It is taken in the reconciles after that. */
@@ -57,7 +59,9 @@ export function recordStep(
   };
 }
 
-/** `members`: those that start with the goal's data. `server`: the archive server, if no earlier step has recorded it. */
+/**
+ * `members`: those that start with the goal's data. `server`: the archive server, if no earlier step has recorded it.
+ */
 export function beginReplacing(
   observed: WithCluster & { readonly now: Date },
   goal: Goal,
@@ -96,7 +100,10 @@ export function abandon(underway: Underway, failure: string): RestorePlan {
   );
 }
 
-/** One more replacement, by the data that each member has put aside. Their revision is raised above that of the failed attempt. */
+/**
+ * One more replacement, by the data that each member has put aside. Their revision is raised above that of the failed
+ * attempt.
+ */
 export function rollBack(underway: Underway, failure: string): RestorePlan {
   if (hadNoData(underway.replacement)) return revive(underway, failure);
   const { lineage, before } = underway.replacement;
@@ -122,7 +129,10 @@ function withoutSilent({ replaced }: Underway, all: readonly string[]): string[]
   return others.length > 0 && quorumOf(others.length) + quorumOf(all.length) > all.length ? others : [...all];
 }
 
-/** The last way back. The members start with their old folders as they left them, which needs no room, no store and no alarm. */
+/**
+ * The last way back. The members start with their old folders as they left them, which needs no room, no store and no
+ * alarm.
+ */
 export function revive(underway: Underway, failure: string): RestorePlan {
   const { lineage, before } = underway.replacement;
   const next = { number: lineage!.number + 1, origin: { untouched: before!.lineage } };
@@ -142,8 +152,9 @@ function recordRestored({ replacement, state }: Underway): Pick<Replacement, 're
 }
 
 /**
- * A client may end the alarm just as the members leave the data of this restore for one more lineage (comparing-members.ts). Only their
- * disks then show it. They start with those data again, since every other way would lose the client's writes.
+ * A client may end the alarm just as the members leave the data of this restore for one more lineage
+ * (comparing-members.ts). Only their disks then show it. They start with those data again, since every other way would
+ * lose the client's writes.
  */
 export function reviveDisarmed(underway: Underway): RestorePlan | undefined {
   const { lineage, before } = underway.replacement;
@@ -154,8 +165,9 @@ export function reviveDisarmed(underway: Underway): RestorePlan | undefined {
 }
 
 /**
- * The same can happen on a way back, and the members then refuse to leave their data (settle-data.ts). If most of them have left, no write
- * was acknowledged, and the way back goes on. `isLastChance`: members that have not started yet count as still having those data.
+ * The same can happen on a way back, and the members then refuse to leave their data (settle-data.ts). If most of them
+ * have left, no write was acknowledged, and the way back goes on. `isLastChance`: members that have not started yet
+ * count as still having those data.
  */
 export function reviveRefused(underway: Underway, isLastChance: boolean): RestorePlan | undefined {
   const { state, replacement } = underway;
@@ -168,7 +180,7 @@ export function reviveRefused(underway: Underway, isLastChance: boolean): Restor
   const isRestored = kept <= (returnsFrom?.lineage ?? before!.lineage + 1);
   const { members: names = namesOf(beginners) } = (kept === returnsFrom?.lineage ? returnsFrom : before) ?? {};
   const holders = names.filter((name) => {
-    const { alarmVerdict, status, hasCrashed } = beginners.find((one) => one.name === name) ?? {};
+    const { alarmVerdict, status, hasCrashed } = beginners.find((member) => member.name === name) ?? {};
     return alarmVerdict?.keptLineage === kept || (isLastChance && !status && !hasCrashed);
   });
   if (holders.length < quorumOf(names.length)) return undefined;
@@ -189,14 +201,17 @@ function reviveWritten(underway: Underway, untouched: number, failure: string | 
 /** The members whose pods are of the lineage that is wanted now, and that begin it. */
 export function listBeginners({ replaced, replacement: { lineage } }: Underway): readonly ReplacedMember[] {
   const members = replaced?.members ?? [];
-  return members.filter((one) => one.lineage === lineage?.number && (lineage.members?.includes(one.name) ?? true));
+  return members.filter(
+    (member) => member.lineage === lineage?.number && (lineage.members?.includes(member.name) ?? true),
+  );
 }
 
 /** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
 export function hasTakenWrites(underway: Underway): boolean {
   const { lineage } = underway.replacement;
   const { revision = Number.POSITIVE_INFINITY, endsLeases } = lineage ?? {};
-  // Members of 0.10.0 end each lease in a revision of its own. They still refuse to leave data whose alarm was ended (`reviveRefused`).
+  // Members of 0.10.0 end each lease in a revision of its own. They still refuse to leave data whose alarm was ended
+  // (`reviveRefused`).
   const isWritten = (present: number, member: ReplacedMember) =>
     !endsLeases && present - countOwnRevisions(member, lineage) > revision;
   // Clients may reach a member that the operator cannot ask.

@@ -2,7 +2,7 @@
  * A restore into an existing cluster that has begun. Clients are kept out, every member puts its data aside and makes
  * the new ones, and clients are let in again once the members have the same, right data. Each step is in the status
  * before it is taken, so an operator that has restarted continues from there. A step that does not end takes its exit
- * (operator/resources/replacement/deadlines.ts). Pure.
+ * (operator/resources/replacement/deadlines.ts).
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
@@ -95,7 +95,9 @@ export function planReplacement(
 /** The archive server was ready, so Kubernetes has marked its pod. That tells of the members on its node too. */
 function withSilentNode(replaced: ReplacedMembers, node: string | undefined): ReplacedMembers {
   if (node === undefined) return replaced;
-  const members = replaced.members.map((one) => (one.node === node && !one.status ? { ...one, isSilent: true } : one));
+  const members = replaced.members.map((member) =>
+    member.node === node && !member.status ? { ...member, isSilent: true } : member,
+  );
   return { ...replaced, members };
 }
 
@@ -117,7 +119,9 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
   return reviveDisarmed(underway) ?? goBack(underway, state.failure ?? why);
 }
 
-/** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
+/**
+ * The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile.
+ */
 export function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined {
   const { restore, target } = observed;
   if (holdsLock(target, restore)) return undefined;
@@ -176,7 +180,10 @@ function isRecoveryDue(underway: Underway): boolean {
   );
 }
 
-/** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */
+/**
+ * All that clients were told is written must be in the data that are put aside. So the members first apply it, with
+ * nothing after it.
+ */
 function shutClientsOut(underway: Underway): RestorePlan | Pending {
   const { target, replaced, ageMs } = underway;
   const goal = goalOf(underway);
@@ -225,7 +232,10 @@ function checkHistory(shut: readonly ReplacedMember[], until: number): Pending |
   return fail(`the members hold different data at revision ${until}: restore an archive instead`);
 }
 
-/** Without TLS the operator needs root's password in the restored data. Clients must not wait while a person looks for it. */
+/**
+ * Without TLS the operator needs root's password in the restored data. Clients must not wait while a person looks for
+ * it.
+ */
 function findMissingPassword({ target: { spec, status }, replacement, state }: Underway): string | undefined {
   const users = findCondition(status?.conditions, 'UsersReady');
   const isRestored = state.data === 'restored' && status?.lineage === replacement.lineage?.number;
@@ -288,7 +298,10 @@ function describeObstacle(members: readonly ReplacedMember[]): string {
   return first === undefined ? '' : `: ${first}`;
 }
 
-/** What the members are asked, and told to do, in the present step. `areUsersReady`: the users are as spec says, or never will be. */
+/**
+ * What the members are asked, and told to do, in the present step. `areUsersReady`: the users are as spec says, or
+ * never will be.
+ */
 export function questionsOf(
   restore: Live<RaftRestore>,
   target: Live<RaftCluster>,

@@ -1,4 +1,4 @@
-/** The archive server of a restore in place, from the end of its safety snapshot until the members have their data. Pure. */
+/** The archive server of a restore in place, from the end of its safety snapshot until the members have their data. */
 import { toOrigin } from '../../../api/restore.ts';
 import { type ArchiveServer, nameServer, needsServer } from '../../archive-server/archive-server.ts';
 import { planServer, SERVER_RECHECK_MS, type ServerWait } from '../../archive-server/server-plan.ts';
@@ -11,7 +11,10 @@ import type { RestorePlan } from '../restore-types.ts';
 /** Clients go on writing while the server does not start. */
 const SAFETY_LASTS_MS = 600_000;
 
-/** Calls `begin` with the name of the server once that serves, or at once if the members need none. Until then no client is shut out. */
+/**
+ * Calls `begin` with the name of the server once that serves, or at once if the members need none. Until then no client
+ * is shut out.
+ */
 export function afterServerStart(
   observed: WithCluster,
   now: Date,
@@ -44,8 +47,8 @@ function planServerWait(observed: WithCluster, { message, isRefused }: ServerWai
 }
 
 /**
- * Keeps the server of a restore that has begun, and tells `goOn` why it does not serve. It ends before clients return, so that the next Job
- * finds the claim free.
+ * Keeps the server of a restore that has begun, and tells `goOn` why it does not serve. It ends before clients return,
+ * so that the next Job finds the claim free.
  */
 export function keepServer(
   observed: WithCluster,

@@ -1,4 +1,4 @@
-/** Whether the name of the new cluster is free, and which cluster has it. Pure. */
+/** Whether the name of the new cluster is free, and which cluster has it. */
 
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -62,7 +62,10 @@ export function isOfRestore(restore: Live<RaftRestore>, cluster: RaftCluster): b
 
 const EARLIER = 'was created by an earlier RaftRestore of this name';
 
-/** Whether an earlier object of this restore's name has created the cluster, as when the restore itself came back from a backup. */
+/**
+ * Whether an earlier object of this restore's name has created the cluster, as when the restore itself came back from a
+ * backup.
+ */
 function isOfNamesake(restore: Live<RaftRestore>, { metadata: { annotations } }: RaftCluster): boolean {
   return annotations?.[RESTORE] === restore.metadata.name && annotations[RESTORE_UID] !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * A restore into a cluster that waits for its first data. It is one into a new cluster, except that the
- * RaftCluster exists already. That takes the verified archive of one such restore. Pure.
+ * RaftCluster exists already. That takes the verified archive of one such restore.
  */
 import { awaitsData, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';

@@ -1,4 +1,7 @@
-/** A restore into a new cluster: the archive is verified, the cluster is created, its data are compared, and a write is tried. Pure. */
+/**
+ * A restore into a new cluster: the archive is verified, the cluster is created, its data are compared, and a write is
+ * tried.
+ */
 
 import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
@@ -101,7 +104,10 @@ export function planRestoredCluster(observed: NewClusterObserved, archive: Archi
     : proveWrite(observed, archive, mine, now);
 }
 
-/** Whether all members that the spec now asks for have joined and serve. A cluster that hibernates is ready too, but does not serve. */
+/**
+ * Whether all members that the spec now asks for have joined and serve. A cluster that hibernates is ready too, but
+ * does not serve.
+ */
 export function isServing({ metadata, spec, status }: Live<RaftCluster>): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   return (
@@ -284,7 +290,9 @@ export type MemberComparison =
   /** `members`: one phrase for each, in words. */
   | { readonly kind: 'differs' | 'unprovable' | 'forbidden' | 'open'; readonly members: readonly string[] };
 
-/** Compares the data of every member with what the archive says of itself, at the revision that the archive's became. */
+/**
+ * Compares the data of every member with what the archive says of itself, at the revision that the archive's became.
+ */
 export function compare(
   archive: Archive,
   members: readonly string[],
@@ -352,8 +360,8 @@ function restoredCluster(
 }
 
 /**
- * An admission rule may demand labels that the restore's author may not set, or that were lost with the first cluster. Annotations are
- * never taken: one could make another controller copy the cluster's Secrets.
+ * An admission rule may demand labels that the restore's author may not set, or that were lost with the first cluster.
+ * Annotations are never taken: one could make another controller copy the cluster's Secrets.
  */
 function withStoreLabels(spec: NewClusterSpec, store: Ancestor): NewClusterSpec {
   const labels = store?.inheritedMetadata?.labels;

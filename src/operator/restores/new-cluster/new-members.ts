@@ -1,6 +1,6 @@
 /**
- * What a restore asks the members of its new cluster, and what it has them do: disarm alarms that came with the data. The
- * calls run beside the reconciles. Calls that fail are tried again, less and less often.
+ * What a restore asks the members of its new cluster, and what it has them do: disarm alarms that came with the data.
+ * The calls run beside the reconciles. Calls that fail are tried again, less and less often.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -166,8 +166,8 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
 }
 
 /**
- * Alarms of members that this cluster has never had. They say nothing about it, but keep it from writing, or from serving at
- * all. `formed`: whether all members have once served together.
+ * Alarms of members that this cluster has never had. They say nothing about it, but keep it from writing, or from
+ * serving at all. `formed`: whether all members have once served together.
  */
 export function inheritedAlarms(statuses: readonly AlarmReport[], formed: boolean): Alarm[] {
   const lists = statuses.map(({ members }) => members);

@@ -1,10 +1,11 @@
-/** What a user has to do so that servers can decrypt an archive that other keys have sealed. Pure. */
+/** What a user has to do so that servers can decrypt an archive that other keys have sealed. */
 import type { ArchiveResult, ProductComparison } from '../../../archives/contract/job-result.ts';
 
 type Seal = NonNullable<ArchiveResult['seal']>;
 
 /**
- * Vault keeps the type of its seal and its key counts until it restarts, and then wants the seal of its configuration to be that of its data.
+ * Vault keeps the type of its seal and its key counts until it restarts, and then wants the seal of its configuration
+ * to be that of its data.
  * `present`: undefined if the comparison did not find it out.
  */
 export function describeUnsealing(isOpenBao: boolean, archived: Seal = {}, present: Seal = archived): string {

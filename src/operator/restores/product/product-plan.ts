@@ -1,7 +1,7 @@
 /**
- * A restore into a running Vault, Nomad or Consul, whose servers apply the archive themselves. A Job first compares it with what they have,
- * and nothing changes until a user has accepted that. Then a snapshot of the present data is taken, the archive is sent once, and the data are
- * compared again. Each step is in the status before it is taken. Pure.
+ * A restore into a running Vault, Nomad or Consul, whose servers apply the archive themselves. A Job first compares it
+ * with what they have, and nothing changes until a user has accepted that. Then a snapshot of the present data is
+ * taken, the archive is sent once, and the data are compared again. Each step is in the status before it is taken.
  */
 
 import type { ExternalCluster } from '../../../api/cluster.ts';
@@ -35,7 +35,10 @@ import { serversJob } from './servers-job.ts';
 const RECHECK_MS = 1_000;
 /** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
 const MAX_WAIT_MS = 60_000;
-/** Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that one's list of members. */
+/**
+ * Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that
+ * one's list of members.
+ */
 const KEEP_APART =
   'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
 const PARTIAL = 'These numbers are for the first entries only, since Raftsman cannot read the form of the rest';
@@ -64,7 +67,9 @@ export function planIntoProduct(
           `RaftCluster "${targetName(restore)}" was deleted. ${describeState(observed)}`,
           now,
         );
-  const hasEnded = plan.actions.some((one) => one.kind === 'status' && one.status.completionTime !== undefined);
+  const hasEnded = plan.actions.some(
+    (action) => action.kind === 'status' && action.status.completionTime !== undefined,
+  );
   return hasEnded ? { actions: [...plan.actions, ...releaseLock(target, restore)] } : plan;
 }
 
@@ -268,9 +273,9 @@ function ask(
 }
 
 /** By major and minor version: a patch release does not change the form of the data. */
-function isNewer(one: string, other: string): boolean {
+function isNewer(first: string, other: string): boolean {
   const minor = (version: string) => /\d+\.\d+/.exec(version)?.[0] ?? '';
-  return minor(other) !== '' && minor(one).localeCompare(minor(other), 'en', { numeric: true }) > 0;
+  return minor(other) !== '' && minor(first).localeCompare(minor(other), 'en', { numeric: true }) > 0;
 }
 
 function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
@@ -364,9 +369,9 @@ function compareAfterSending(into: Into, { failure }: Sending, now: Date): Resto
         ? ''
         : `. ${behind.join(', ')} ${behind.length === 1 ? 'has' : 'have'} not caught up yet: see whether ${behind.length === 1 ? 'it is' : 'they are'} sealed or down`;
     const first = describeOutcome(into, undefined)
-      .map((one) => `${one}. `)
+      .map((sentence) => `${sentence}. `)
       .join('');
-    const message = `${first}${productName} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}${warnings.map((one) => `. ${one}`).join('')}. To undo this, restore ${before}`;
+    const message = `${first}${productName} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}${warnings.map((warning) => `. ${warning}`).join('')}. To undo this, restore ${before}`;
     const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
     const actions: RestoreAction[] = [
       { kind: 'status', status: restoreStatus(restore, [done], now, { completed: true, percent: 100 }) },

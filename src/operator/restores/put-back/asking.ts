@@ -1,4 +1,4 @@
-/** The first half of a restore of keys or objects: a Job makes the plan, and the user is asked. Nothing is written. Pure. */
+/** The first half of a restore of keys or objects: a Job makes the plan, and the user is asked. Nothing is written. */
 
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
@@ -176,7 +176,8 @@ export function ask(putting: PutBackContext, before: PutBack, result: PutBackRes
   const acknowledge = valueFor(putting, putBack);
   const question = formatRestoreQuestion(restore, describePlan(putting, putBack, moment, now), acknowledge);
   const { actions } = planWait(putting, 'NeedsAcknowledgement', question, now, { ...facts, acknowledge });
-  // The log of the last Job has the names, so it stays. But a pod that has a member's volume would keep that from being replaced.
+  // The log of the last Job has the names, so it stays. But a pod that has a member's volume would keep that from being
+  // replaced.
   const done = jobs.filter(({ metadata }) => metadata.name !== putBack.job || moment.lineage !== undefined);
   return afterJobs(putting, { actions: [...actions, ...expiries(done, now)] }, now);
 }

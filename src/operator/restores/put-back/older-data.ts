@@ -1,4 +1,4 @@
-/** Where a restore of keys or objects looks next, after a source has lacked what it asks for. Pure. */
+/** Where a restore of keys or objects looks next, after a source has lacked what it asks for. */
 import type { PutBack } from '../../../api/put-back.ts';
 import { type MomentSpec, otherNamespaceOf } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -49,10 +49,10 @@ export function findNextPlace(
   if (!isOpen || status?.moment || tried >= MAX_SNAPSHOTS) return undefined;
   // The time of a deletion is not known, so each snapshot may be older than it.
   const next = snapshots.find(
-    (one) =>
-      (olderSnapshot === undefined || newestFirst(olderSnapshot, one) < 0) &&
-      Date.parse(one.time) <= Date.parse(moment.time ?? one.time) &&
-      one.revision <= (moment.revision ?? one.revision),
+    (snapshot) =>
+      (olderSnapshot === undefined || newestFirst(olderSnapshot, snapshot) < 0) &&
+      Date.parse(snapshot.time) <= Date.parse(moment.time ?? snapshot.time) &&
+      snapshot.revision <= (moment.revision ?? snapshot.revision),
   );
   return (
     next && {
@@ -69,7 +69,7 @@ const newestFirst = (a: Dated, b: Dated) => Date.parse(b.time) - Date.parse(a.ti
 /** The newest first. A copy counts only in place of its original. */
 function listGood(all: readonly RaftSnapshot[], { storeName, clusterId }: MomentSpec) {
   const good = all
-    .filter((one) => isLasting(one) && isSound(one))
+    .filter((snapshot) => isLasting(snapshot) && isSound(snapshot))
     .filter(
       ({ spec, status }) =>
         spec.storeName === (storeName ?? spec.storeName) && status?.clusterId === (clusterId ?? status?.clusterId),

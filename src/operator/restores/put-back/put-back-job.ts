@@ -1,4 +1,4 @@
-/** The Jobs that plan and write a restore of keys or objects. Pure. */
+/** The Jobs that plan and write a restore of keys or objects. */
 
 import { engineOf, isExternal } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';

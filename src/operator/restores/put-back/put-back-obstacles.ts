@@ -1,4 +1,4 @@
-/** Why keys or objects cannot be put back: for now, or by this restore at all. Pure. */
+/** Why keys or objects cannot be put back: for now, or by this restore at all. */
 
 import { isExternal, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';

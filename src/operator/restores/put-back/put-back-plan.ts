@@ -1,6 +1,7 @@
 /**
- * A restore of some keys or objects into a cluster that goes on serving. A Job compares the source with the cluster, and nothing is written
- * until a user has acknowledged that plan. A second Job writes it, while the restore holds the cluster's lock. Pure.
+ * A restore of some keys or objects into a cluster that goes on serving. A Job compares the source with the cluster,
+ * and nothing is written until a user has acknowledged that plan. A second Job writes it, while the restore holds the
+ * cluster's lock.
  */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
@@ -45,7 +46,10 @@ export function planPutBackRestore(observed: PutBackObserved, now: Date): Restor
   };
 }
 
-/** The plan is made for the data that the cluster has from now on. An undo reads the source of the restore that it takes back. */
+/**
+ * The plan is made for the data that the cluster has from now on. An undo reads the source of the restore that it takes
+ * back.
+ */
 function recordOrder(putting: PutBackContext, now: Date): RestorePlan {
   const { restore, cluster } = putting;
   const undone = restore.spec.source.undoOf === undefined ? undefined : findUndone(putting);

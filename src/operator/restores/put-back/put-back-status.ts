@@ -1,4 +1,4 @@
-/** How a restore of keys or objects waits and ends: never while one of its Jobs may write, and never with the lock. Pure. */
+/** How a restore of keys or objects waits and ends: never while one of its Jobs may write, and never with the lock. */
 
 import type { PutBack } from '../../../api/put-back.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -18,12 +18,14 @@ export const MAX_LOST = 3;
 /** The log of the Job is the only list of the objects that came back. An undo needs it. */
 const KEEP_NAMES_SECONDS = 24 * 3600;
 
-/** For a restore that has ended. A pod with a member's volume must not stay for long, since it keeps the claim in use. */
+/**
+ * For a restore that has ended. A pod with a member's volume must not stay for long, since it keeps the claim in use.
+ */
 export function expireJobs({ spec, status }: RaftRestore, jobs: RestoreObserved['jobs'], now: Date): ExpireJob[] {
   const { written, job } = status?.putBack ?? {};
   const keepsNames = written && spec.target.objects && status?.moment?.lineage === undefined;
-  return expiries(jobs, now).map((one) =>
-    keepsNames && one.name === job ? { ...one, seconds: KEEP_NAMES_SECONDS } : one,
+  return expiries(jobs, now).map((other) =>
+    keepsNames && other.name === job ? { ...other, seconds: KEEP_NAMES_SECONDS } : other,
   );
 }
 

@@ -1,4 +1,6 @@
-/** What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values. Pure. */
+/**
+ * What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values.
+ */
 
 import { isExternal } from '../../../api/cluster.ts';
 import { deletesHistory, fillNearQuota } from '../../../api/compaction.ts';
@@ -62,7 +64,7 @@ type KindCounts = readonly { readonly kind: string; readonly count: number }[];
 
 export function describeDifference(before: KindCounts, after: KindCounts): string {
   const changes = [...new Set([...before, ...after].map(({ kind }) => kind))].flatMap((kind) => {
-    const [was, is] = [before, after].map((rows) => sum(rows.filter((one) => one.kind === kind)));
+    const [was, is] = [before, after].map((rows) => sum(rows.filter((row) => row.kind === kind)));
     return was === is ? [] : [`${kind} ${is} instead of ${was}`];
   });
   return upTo(1000, changes.join(', ')) || 'the same counts, with other names or versions';

@@ -1,6 +1,7 @@
 /**
- * Records a put-back in the RaftClients whose keys it may have written. Their own controller then changes `restore-marker`. The record
- * comes before the end of the RaftRestore, so neither a restart of the operator nor the deletion of that object loses it.
+ * Records a put-back in the RaftClients whose keys it may have written. Their own controller then changes
+ * `restore-marker`. The record comes before the end of the RaftRestore, so neither a restart of the operator nor the
+ * deletion of that object loses it.
  */
 import type { RaftClientStatus } from '../../../api/client.ts';
 import { raftClient } from '../../../api/kinds.ts';
@@ -11,7 +12,9 @@ import { selectsKeysOf } from '../../resources/clients/affected-clients.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 
-/** `restore`: with the status that it is about to get. Does nothing unless that ends a put-back that may have written. */
+/**
+ * `restore`: with the status that it is about to get. Does nothing unless that ends a put-back that may have written.
+ */
 export async function tellClients(
   { client: api, views }: Pick<Dependencies, 'client' | 'views'>,
   restore: Live<RaftRestore>,

@@ -1,6 +1,6 @@
 /**
- * The second half of a restore of keys or objects: a Job writes the acknowledged plan, while the restore holds the cluster's lock. A Job may
- * be stopped and run again at any time, since it writes only what is still missing. Pure.
+ * The second half of a restore of keys or objects: a Job writes the acknowledged plan, while the restore holds the
+ * cluster's lock. A Job may be stopped and run again at any time, since it writes only what is still missing.
  */
 
 import type { PutBack } from '../../../api/put-back.ts';
@@ -152,7 +152,8 @@ function complete(
 ): RestorePlan {
   const { restore, jobs } = putting;
   const { lost: _, ...kept } = before;
-  // The base is a newer one if the acknowledged one was compacted. The Job may have found more to warn of while it wrote.
+  // The base is a newer one if the acknowledged one was compacted. The Job may have found more to warn of while it
+  // wrote.
   const putBack: PutBack = {
     ...kept,
     step: 'Checking',

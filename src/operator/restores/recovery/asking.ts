@@ -1,4 +1,4 @@
-/** Asks the user to accept what may be lost, and says how. Pure. */
+/** Asks the user to accept what may be lost, and says how. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRecoveryStatus } from '../../../api/recovery.ts';
@@ -40,21 +40,21 @@ export function planQuestion(
       ? `${member} has data, but how much was written after them is unknown`
       : `${member} has all that was acknowledged before ${clockTime(new Date(Date.parse(lostAt) - seconds * 1000).toISOString())} UTC. Writes from then to ${clockTime(lostAt)} may be lost`;
   const running = others.filter(({ stopped }) => stopped === 'Unproven');
-  const fence = running.map(({ member: one, node }) =>
-    node === undefined ? `${one} may still run` : `${one} may still run on node ${node}`,
+  const fence = running.map(({ member: fenced, node }) =>
+    node === undefined ? `${fenced} may still run` : `${fenced} may still run on node ${node}`,
   );
   const off =
     fence.length === 0
       ? ''
       : ` ${fence.join(', and ')}, and serve clients that reach it: switch ${running.length === 1 ? 'that machine' : 'those machines'} off first.`;
   const blocked = cluster.status?.members?.filter(
-    ({ name, obstacle, state }) => obstacle && state !== 'Lost' && others.some((one) => one.member === name),
+    ({ name, obstacle, state }) => obstacle && state !== 'Lost' && others.some((other) => other.member === name),
   );
   const names = blocked?.map(({ name }) => name).join(' and ');
   const first = names
     ? ` Kubernetes cannot start ${names}, and status.others says why: if you fix that instead, their data may come back.`
     : '';
-  const odd = listOddMembers(cluster).filter((name) => survivors.some((one) => one.member === name));
+  const odd = listOddMembers(cluster).filter((name) => survivors.some((survivor) => survivor.member === name));
   const difference =
     odd.length === 0
       ? ''
@@ -64,7 +64,7 @@ export function planQuestion(
     : '';
   const { changes } = observed;
   const archivedChanges = changes && mayLoseLess(changes, survivors) ? changes : undefined;
-  const best = survivors.find((one) => one.member === member);
+  const best = survivors.find((survivor) => survivor.member === member);
   const choice = archivedChanges ? ` ${describeChoice(cluster.metadata.name, archivedChanges, best)}` : '';
   const message = formatRecoveryQuestion(
     observed.recovery,

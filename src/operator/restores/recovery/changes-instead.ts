@@ -1,4 +1,4 @@
-/** Whether the archived changes of a cluster have more than its survivors, and how a user gets them. Pure. */
+/** Whether the archived changes of a cluster have more than its survivors, and how a user gets them. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { ChangesInStore, Survivor } from '../../../api/recovery.ts';
@@ -18,10 +18,10 @@ export function findFurthest({ status }: RaftCluster, stores: readonly Archived[
 
 /** False if one of the survivors is known to have all that the store has. */
 export function mayLoseLess({ revision, safeUntil }: ChangesInStore, survivors: readonly Survivor[]): boolean {
-  return !survivors.some((one) =>
-    one.revision === undefined
-      ? Date.parse(one.hasAllUntil ?? '') > Date.parse(safeUntil ?? '')
-      : one.revision >= revision,
+  return !survivors.some((survivor) =>
+    survivor.revision === undefined
+      ? Date.parse(survivor.hasAllUntil ?? '') > Date.parse(safeUntil ?? '')
+      : survivor.revision >= revision,
   );
 }
 

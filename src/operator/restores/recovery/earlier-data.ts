@@ -1,4 +1,4 @@
-/** What a member has to offer that was away while its cluster got another lineage. Pure. */
+/** What a member has to offer that was away while its cluster got another lineage. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { isOfRecovery } from '../../resources/replacement/kept-aside.ts';
@@ -13,9 +13,11 @@ export interface EarlierData {
 /** `lineage`: that of the member's present data. If a failed restore has made them, no client has ever seen them. */
 export function findEarlierData({ status }: RaftCluster, member: string, lineage: number): EarlierData {
   const { keptAside = [], pastRestores = [] } = status ?? {};
-  const replaced = keptAside.findLast((one) => one.lineage <= lineage);
+  const replaced = keptAside.findLast((kept) => kept.lineage <= lineage);
   const isAttempt =
-    replaced?.lineage === lineage - 1 && !isOfRecovery(replaced) && !pastRestores.some((one) => one.lineage >= lineage);
+    replaced?.lineage === lineage - 1 &&
+    !isOfRecovery(replaced) &&
+    !pastRestores.some((restore) => restore.lineage >= lineage);
   if (!isAttempt || replaced.revision === undefined)
     return { words: `${member} has only data of lineage ${lineage}, from before a later restore or recovery` };
   return {

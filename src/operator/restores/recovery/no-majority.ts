@@ -1,4 +1,7 @@
-/** Why the members that are left may be no majority, although they seem to be one. None of this is proof, so a user has to decide. Pure. */
+/**
+ * Why the members that are left may be no majority, although they seem to be one. None of this is proof, so a user has
+ * to decide.
+ */
 
 import { quorumOf } from '../../../engines/engine.ts';
 import { runsUnready } from '../../resources/pods/pods.ts';

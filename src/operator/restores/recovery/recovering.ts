@@ -1,7 +1,7 @@
 /**
- * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in again. Each step is in the
- * status before it is taken. If that member does not start, all are asked again where their logs end. A step that does not end takes its
- * exit (operator/resources/replacement/deadlines.ts). Pure.
+ * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in
+ * again. Each step is in the status before it is taken. If that member does not start, all are asked again where their
+ * logs end. A step that does not end takes its exit (operator/resources/replacement/deadlines.ts).
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
@@ -91,14 +91,17 @@ export function beginRecovery(
     acknowledge: acknowledgementFor(cluster, left),
   };
   // A member that missed the failed restore has a later lineage by now, but older data.
-  const only = left.disarmed === undefined ? undefined : survivors.map((one) => one.member);
+  const only = left.disarmed === undefined ? undefined : survivors.map((survivor) => survivor.member);
   // A silent member may have no data, or those of an earlier lineage.
   return survivors.length === 1 && observed.answers.has(member) && unrecovered === undefined
     ? goOnWith(observed, cluster, member, before, now, facts)
     : askForLogEnds(observed, cluster, before, now, facts, '', { only });
 }
 
-/** The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only another one starts them. */
+/**
+ * The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only
+ * another one starts them.
+ */
 export function unrecoveredLineage({ pods }: RecoveryObserved, { status }: Live<RaftCluster>): number | undefined {
   const { lineage = 1, keptAside } = status ?? {};
   const lineages = pods.flatMap((pod) => {
@@ -106,7 +109,7 @@ export function unrecoveredLineage({ pods }: RecoveryObserved, { status }: Live<
     return words && 'logEnd' in words ? [words.logEnd.lineage] : [];
   });
   if (lineages.length === 0) return undefined;
-  const failed = keptAside?.find((one) => isOfRecovery(one) && lastLineageOf(one) === lineage - 1);
+  const failed = keptAside?.find((kept) => isOfRecovery(kept) && lastLineageOf(kept) === lineage - 1);
   return failed?.lineage ?? Math.max(...lineages);
 }
 
@@ -167,8 +170,8 @@ function askForLogEnds(
 }
 
 /**
- * An etcd first applies its whole log, as one that starts always does. Its data are renewed after that. The embedded engine does both in one
- * start.
+ * An etcd first applies its whole log, as one that starts always does. Its data are renewed after that. The embedded
+ * engine does both in one start.
  */
 function goOnWith(
   observed: RecoveryObserved,
@@ -243,7 +246,10 @@ function isOverdue({ replaced, cluster }: RecoveryObserved, replacement: Recover
   return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step] + moreMs;
 }
 
-/** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */
+/**
+ * The members start with their folders as they left them. So the cluster serves again by itself if a majority of them
+ * comes back.
+ */
 function revive(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
@@ -425,11 +431,11 @@ function leftWith(
 ): Pick<Left, 'survivors' | 'others'> {
   const left = ends.map(
     ({ member, index }): Survivor => ({
-      ...(survivors.find((one) => one.member === member) ?? { member }),
+      ...(survivors.find((survivor) => survivor.member === member) ?? { member }),
       index,
     }),
   );
-  const isLeft = (member: string) => left.some((one) => one.member === member);
+  const isLeft = (member: string) => left.some((survivor) => survivor.member === member);
   const gone = survivors.filter(({ member }) => !isLeft(member));
   return {
     survivors: left,
@@ -505,8 +511,9 @@ function troubleOf(pod: Live<Pod>): string | undefined {
 }
 
 /**
- * The log may have had more than the member had applied. So the data are those at the revision that it has now. The member compares its new
- * data with them itself, on its disk: clients would wait much longer while the operator reads all keys.
+ * The log may have had more than the member had applied. So the data are those at the revision that it has now. The
+ * member compares its new data with them itself, on its disk: clients would wait much longer while the operator reads
+ * all keys.
  */
 function renewSurvivor(
   observed: RecoveryObserved,

@@ -57,7 +57,8 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     concurrency: 4,
     wake,
   });
-  // A member says only once that it has put old data aside, and its pod may be deleted before the next reconcile. By recovery and member.
+  // A member says only once that it has put old data aside, and its pod may be deleted before the next reconcile. By
+  // recovery and member.
   const oldDataPods = new Map<Key, Map<string, Live<Pod>>>();
   const listen = (key: Key, pod: Live<Pod>) => {
     if (oldDataOf(pod)) oldDataPods.set(key, (oldDataPods.get(key) ?? new Map()).set(pod.metadata.name, pod));

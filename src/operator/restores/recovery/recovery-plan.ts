@@ -1,8 +1,8 @@
 /**
- * Plans what to do for a RaftRecovery. Pure.
+ * Plans what to do for a RaftRecovery.
  *
- * Nothing is changed until a user has acknowledged what may be lost. From then on there is no way back: whatever the operator finds after it
- * has restarted, it goes on from the step that the status has (recovering.ts).
+ * Nothing is changed until a user has acknowledged what may be lost. From then on there is no way back: whatever the
+ * operator finds after it has restarted, it goes on from the step that the status has (recovering.ts).
  */
 
 import { hibernates, isExternal, productOf, type RaftCluster } from '../../../api/cluster.ts';
@@ -53,7 +53,8 @@ export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPla
     return planStatus(observed, { state: 'Rejected', message }, now);
   }
   if (startTime === undefined) return planBeforeBegin(observed, now);
-  // A cluster that was created after the recovery began is another one. The recovery would hold up the deletion of its namespace.
+  // A cluster that was created after the recovery began is another one. The recovery would hold up the deletion of its
+  // namespace.
   const isGone =
     !cluster ||
     cluster.metadata.deletionTimestamp !== undefined ||
@@ -214,7 +215,10 @@ const seemsMajority = (
   survivors.length >= quorumOf(survivors.length + others.length) &&
   unrecoveredLineage(observed, cluster) === undefined;
 
-/** Why members that seem to be a majority need no recovery, or none yet. Undefined once a doubtful majority has had its time. */
+/**
+ * Why members that seem to be a majority need no recovery, or none yet. Undefined once a doubtful majority has had its
+ * time.
+ */
 function describeWait(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date) {
   const { survivors } = left;
   const { name } = cluster.metadata;

@@ -1,4 +1,4 @@
-/** The status of a recovery, and the event that goes with it. Pure. */
+/** The status of a recovery, and the event that goes with it. */
 
 import { findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, RecoveryState } from '../../../api/recovery.ts';

@@ -1,4 +1,4 @@
-/** The end of a recovery: the cluster serves with one member, and its own controller adds the others. Pure. */
+/** The end of a recovery: the cluster serves with one member, and its own controller adds the others. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -24,14 +24,14 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
   const name = `RaftCluster "${metadata.name}"`;
   const release = releaseLock(cluster, recovery);
   const returned = returnedIn(recovery.status!, [...pods, ...oldDataPods]);
-  const news = returned.filter(({ member }) => !recovery.status?.returned?.some((one) => one.member === member));
+  const news = returned.filter(({ member }) => !recovery.status?.returned?.some((known) => known.member === member));
   const events = news.map(
-    (one): RecoveryAction => ({
+    (comeback): RecoveryAction => ({
       kind: 'event',
-      event: warning('MemberReturned', 'Recover', returnedWords(one)),
+      event: warning('MemberReturned', 'Recover', returnedWords(comeback)),
     }),
   );
-  const kept = returned.map((one) => ` ${returnedWords(one)}.`).join('');
+  const kept = returned.map((comeback) => ` ${returnedWords(comeback)}.`).join('');
   const facts = returned.length > 0 ? { returned } : {};
   const isWhole =
     status?.operation === undefined &&
@@ -78,11 +78,13 @@ export function oldDataOf(pod: Live<Pod>): Extract<LastWords, { old: unknown }>[
   })[0];
 }
 
-/** The members that came back with their old data. Their pods say so, and the status keeps it when these pods are gone. */
+/**
+ * The members that came back with their old data. Their pods say so, and the status keeps it when these pods are gone.
+ */
 function returnedIn({ returned = [], replacement, best, survivors }: RaftRecoveryStatus, pods: readonly Live<Pod>[]) {
   // The survivor's revisions after its last answer were not known as committed. The others may have other writes there.
   const { revision: agreed = Number.POSITIVE_INFINITY } = survivors?.find(({ member }) => member === best) ?? {};
-  const found = new Map(returned.map((one) => [one.member, one]));
+  const found = new Map(returned.map((comeback) => [comeback.member, comeback]));
   for (const pod of pods) {
     const { name: member } = pod.metadata;
     const old = oldDataOf(pod);

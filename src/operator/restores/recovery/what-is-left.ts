@@ -1,4 +1,4 @@
-/** Which members are left when a majority is lost, and what may be lost if the cluster goes on with one of them. Pure. */
+/** Which members are left when a majority is lost, and what may be lost if the cluster goes on with one of them. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
@@ -62,7 +62,7 @@ export function whatIsLeft(
     const { name, answers, diverged } = recorded;
     const disk = disks.find(({ metadata }) => metadata.name === diskOf(name));
     const pod = pods.find(({ metadata }) => metadata.name === name);
-    const { state, message } = states.find((one) => one.name === name) ?? {};
+    const { state, message } = states.find((known) => known.name === name) ?? {};
     const { hasData = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
     const isUndecided = hasData && mayBeEmpty(pod!, disk, now);
     if (diverged && hasData) lastResort.push({ member: name });
@@ -115,8 +115,8 @@ function orDiverged(left: Left, diverged: readonly Survivor[]): Left {
 }
 
 /**
- * Members refuse to leave the data of a failed restore if a client has ended their alarm (settle-data.ts). If most members do, no later data
- * can have served, so these have the last writes. Fewer of them are the last resort.
+ * Members refuse to leave the data of a failed restore if a client has ended their alarm (settle-data.ts). If most
+ * members do, no later data can have served, so these have the last writes. Fewer of them are the last resort.
  */
 function preferDisarmed(left: Left, pods: readonly Live<Pod>[]): Left {
   const { survivors, others } = left;
@@ -127,7 +127,7 @@ function preferDisarmed(left: Left, pods: readonly Live<Pod>[]): Left {
   return {
     ...left,
     survivors: keepers.map(({ member }) => ({ member })),
-    others: [...others.filter((one) => !keepers.includes(one)), ...behind],
+    others: [...others.filter((other) => !keepers.includes(other)), ...behind],
     disarmed: Math.max(...keepers.flatMap(({ member }) => kept.get(member)!)),
   };
 }
@@ -165,7 +165,8 @@ export const saysEmpty = (words: LastWords | undefined): boolean =>
 /** What the kubelet has said of a member. */
 interface Seen {
   /**
-   * It runs and only waits for the others, or is restarted and has data. An etcd that has started without a majority does not answer.
+   * It runs and only waits for the others, or is restarted and has data. An etcd that has started without a majority
+   * does not answer.
    */
   readonly hasData: boolean;
   /** Its process has ended, or could not start for lack of data. */
@@ -173,8 +174,8 @@ interface Seen {
 }
 
 /**
- * When a node dies, its pods stay as the kubelet last reported them. So a report on a member that is unreachable proves neither that the
- * member waits nor that it has ended: the kubelet may have started it again.
+ * When a node dies, its pods stay as the kubelet last reported them. So a report on a member that is unreachable proves
+ * neither that the member waits nor that it has ended: the kubelet may have started it again.
  */
 function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = false): Seen {
   const { metadata, status } = pod;
@@ -195,7 +196,10 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
 /** What a value to acknowledge stands for. */
 export type Facts = Omit<Left, 'unseen' | 'starting' | 'unheard' | 'refused' | 'areDiverged'>;
 
-/** Between equal logs, a member whose data have differed comes last. The verdict is read as it is, since a recovery voids it. */
+/**
+ * Between equal logs, a member whose data have differed comes last. The verdict is read as it is, since a recovery
+ * voids it.
+ */
 export const rankOdd = (status: RaftCluster['status'], member: string): number =>
   Number(status?.comparison?.verdict?.oddMembers?.some(({ name }) => name === member) ?? false);
 
@@ -205,8 +209,8 @@ export function bestOf(survivors: readonly Survivor[]): Survivor | undefined {
 }
 
 /**
- * For how many seconds acknowledged writes may be lost at most. The member whose log ends last has all that any survivor has. Undefined:
- * unknown.
+ * For how many seconds acknowledged writes may be lost at most. The member whose log ends last has all that any
+ * survivor has. Undefined: unknown.
  */
 export function lossOf(survivors: readonly Survivor[], lostAt: string | undefined): number | undefined {
   const known = survivors.flatMap(({ hasAllUntil }) => (hasAllUntil === undefined ? [] : [Date.parse(hasAllUntil)]));
@@ -227,8 +231,8 @@ export function lossWords(seconds: number | undefined): { readonly mayLose: stri
 }
 
 /**
- * What a user has to acknowledge. It is another value as soon as any of these facts is another, so that one from yesterday accepts nothing
- * today.
+ * What a user has to acknowledge. It is another value as soon as any of these facts is another, so that one from
+ * yesterday accepts nothing today.
  */
 export function acknowledgementFor(cluster: Live<RaftCluster>, { survivors, others, lostAt }: Facts): string {
   const { short } = lossWords(lossOf(survivors, lostAt));

@@ -1,4 +1,4 @@
-/** Keeps the data of a restore or a recovery from getting the IDs of a history that the operator has forgotten. Pure. */
+/** Keeps the data of a restore or a recovery from getting the IDs of a history that the operator has forgotten. */
 import type { Replacement } from '../../../api/restore.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isFromVelero } from '../../resources/labels.ts';
@@ -8,8 +8,8 @@ type Step = Pick<Replacement, 'lineage' | 'before'>;
 type Replacer = Live & { readonly status?: { readonly replacement?: Step } };
 
 /**
- * A RaftCluster that went back in time counts lineages again from there. Members with later data correct it. But the disks may be empty, or
- * as old as Velero's backup. Then the UID of the restore or the recovery goes into the IDs.
+ * A RaftCluster that went back in time counts lineages again from there. Members with later data correct it. But the
+ * disks may be empty, or as old as Velero's backup. Then the UID of the restore or the recovery goes into the IDs.
  */
 export function withSalt<S extends Step>(next: S, record: Replacer, cluster: Live | undefined): S {
   const { lineage } = next;

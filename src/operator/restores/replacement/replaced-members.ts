@@ -1,6 +1,7 @@
 /**
- * The operator's calls to the members of a cluster whose data are replaced: it keeps clients out, reads hashes of the data, and lets clients
- * in again. Which of these is due, the status of the RaftRestore or RaftRecovery says. The calls run beside the reconciles.
+ * The operator's calls to the members of a cluster whose data are replaced: it keeps clients out, reads hashes of the
+ * data, and lets clients in again. Which of these is due, the status of the RaftRestore or RaftRecovery says. The calls
+ * run beside the reconciles.
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
@@ -217,7 +218,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         })),
       );
       const known = [...hashes.answers(key).values()].map(({ value }) => value);
-      const differ = isWhole || new Set([expectedHash, ...known].filter((one) => one !== undefined)).size > 1;
+      const differ = isWhole || new Set([expectedHash, ...known].filter((hash) => hash !== undefined)).size > 1;
       fingerprints.ask(
         key,
         (differ ? compares : []).map(({ id, of, endpoint }) => ({
@@ -281,8 +282,8 @@ function describeData(hash: PollAnswer<number> | undefined, content: string | un
 }
 
 /**
- * Kubernetes marks only pods that were ready, and members are not while clients are kept out. So a kubelet that does not
- * remove a pod tells too, and so does one that still reports a member as running long after its last answer.
+ * Kubernetes marks only pods that were ready, and members are not while clients are kept out. So a kubelet that does
+ * not remove a pod tells too, and so does one that still reports a member as running long after its last answer.
  */
 function isOnDeadNode(pod: Live<Pod>, silentMs: number, now: Date): boolean {
   const { restartCount = 0, state } = findOwn(pod.status?.containerStatuses) ?? {};
@@ -304,7 +305,9 @@ export async function readEndedKeys(
   return report?.endedKeys ?? 0;
 }
 
-/** Deleting the keys of the leases that end takes one revision, which is no write of a client. In doubt there is one. */
+/**
+ * Deleting the keys of the leases that end takes one revision, which is no write of a client. In doubt there is one.
+ */
 export const countOwnRevisions = ({ endedKeys }: ReplacedMember, lineage: RestoreRules | undefined): number =>
   leaseLimitOf(lineage) === undefined || endedKeys === 0 ? 0 : 1;
 
@@ -333,8 +336,9 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
 }
 
 /**
- * Rejects unless the member answers, and gives the options for reading its data. A status has a connection of its own. Once gRPC has found a
- * port closed a few times, it waits a second before it tries again, and clients would wait with it.
+ * Rejects unless the member answers, and gives the options for reading its data. A status has a connection of its own.
+ * Once gRPC has found a port closed a few times, it waits a second before it tries again, and clients would wait with
+ * it.
  */
 async function awaitAnswer(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
   await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
@@ -366,7 +370,10 @@ export function readCallFailure(answer: PollAnswer<unknown> | undefined): CallFa
   return { code: typeof code === 'string' ? code : undefined, error: messageOf(error) };
 }
 
-/** Whether clients are let in, and their writes are refused for lack of space. No time cures that, and the cure needs the cluster's lock. */
+/**
+ * Whether clients are let in, and their writes are refused for lack of space. No time cures that, and the cure needs
+ * the cluster's lock.
+ */
 export const isFull = ({ members }: ReplacedMembers): boolean =>
   members.some(({ status }) => status?.isFull && status.hasLeader && !status.isShut);
 

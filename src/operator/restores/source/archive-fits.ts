@@ -1,6 +1,6 @@
 /**
- * Whether the requested cluster can hold and run what is in the archive, checked before anything is created. A misfit is
- * refused only if it is certain, since this restore may be the only way back. Likely ones are reported. Pure.
+ * Whether the requested cluster can hold and run what is in the archive, checked before anything is created. A misfit
+ * is refused only if it is certain, since this restore may be the only way back. Likely ones are reported.
  */
 
 import type { AnyCluster, NewClusterSpec } from '../../../api/cluster.ts';
@@ -30,8 +30,8 @@ export interface ArchiveHoldings {
 }
 
 /**
- * The largest size of the frame around the state, which is the embedded engine's header (`member/mvcc/snapshot.ts`). It does not
- * count towards the quota.
+ * The largest size of the frame around the state, which is the embedded engine's header (`member/mvcc/snapshot.ts`). It
+ * does not count towards the quota.
  */
 const FRAME_BYTES = 1024 * 1024;
 /** Why members could not serve with what is in the archive, and what to request instead. */
@@ -98,7 +98,9 @@ function diskMisfit(target: RestoreTarget, { stateBytes = 0 }: ArchiveHoldings):
   return `${describeDisk(target)}, and the data in the archive take ${stateBytes} bytes (${formatSize(stateBytes)}): ${cure} to ${sizeMember(spec, { dataBytes: stateBytes }).disk.suggested} or more`;
 }
 
-/** What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster. */
+/**
+ * What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster.
+ */
 export function listRestoreWarnings(
   target: RestoreTarget,
   holdings: ArchiveHoldings,
@@ -140,13 +142,15 @@ function warnOfDisk(
 }
 
 /**
- * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored cluster.
+ * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored
+ * cluster.
  */
 function warnOfUsers(
   { name: cluster, spec: { tls, engine }, phrases }: RestoreTarget,
   { users }: ArchiveHoldings,
 ): string | undefined {
-  // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the cluster.
+  // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the
+  // cluster.
   if (!users?.enabled || tls.mode === 'Secrets') return undefined;
   const settings = engine.type === 'Etcd' ? 'etcd' : 'embedded';
   // Members then give root the present password.
@@ -175,7 +179,10 @@ function suggestQuota(bytes: number): number {
   return Math.ceil((1.5 * bytes) / FRAME_BYTES) * FRAME_BYTES;
 }
 
-/** A store also has the archives of deleted clusters with the same name. A user who has named no store does not mean these. */
+/**
+ * A store also has the archives of deleted clusters with the same name. A user who has named no store does not mean
+ * these.
+ */
 export function isOfEarlierCluster(
   { metadata, status }: Live<AnyCluster>,
   { clusterId, createdAt }: ArchiveResult,

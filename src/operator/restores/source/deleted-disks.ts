@@ -1,6 +1,6 @@
 /**
- * Frees a deleted disk of a member from the Jobs that read its kept data. Kubernetes keeps a claim while a pod names it, even a pod that
- * has ended. Until the claim is gone, the member gets no new pod. Pure.
+ * Frees a deleted disk of a member from the Jobs that read its kept data. Kubernetes keeps a claim while a pod names
+ * it, even a pod that has ended. Until the claim is gone, the member gets no new pod.
  */
 
 import type { Job } from '../../../kube/kinds.ts';

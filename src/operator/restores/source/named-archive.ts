@@ -1,4 +1,4 @@
-/** What a restore reads: which archive, and where it looks for a moment that the members lack. Pure. */
+/** What a restore reads: which archive, and where it looks for a moment that the members lack. */
 
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
@@ -86,7 +86,10 @@ export function nextSource(observed: WithVolumes, tried: 'members' | 'keptAside'
   return tried === 'members' && asideToRead(observed) ? 'keptAside' : turnToStore(observed, why);
 }
 
-/** What a restore records to go on in that store. `why`: the refusal of the members. Undefined if there is no such store. */
+/**
+ * What a restore records to go on in that store. `why`: the refusal of the members. Undefined if there is no such
+ * store.
+ */
 export function turnToStore({ restore, changesStoreName: storeName }: RestoreObserved, why: string) {
   if (storeName === undefined || restore.spec.source.moment === undefined) return undefined;
   const facts: RestoreFacts = { archive: { storeName }, notInMembers: upTo(2048, why) };
@@ -115,12 +118,15 @@ export function asideToRead(observed: WithVolumes): JobInput['aside'] {
 export function keepersOf({ disks, volumes }: WithVolumes, { lineage, since, members = [] }: KeptAside): string[] {
   return members.filter((member) => {
     const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
-    const isReported = volumes?.reports.get(member)?.aside.some((one) => one.lineage === lineage) ?? true;
+    const isReported = volumes?.reports.get(member)?.aside.some((kept) => kept.lineage === lineage) ?? true;
     return disk !== undefined && disk.metadata.creationTimestamp <= since && isReported;
   });
 }
 
-/** The record of an archive in `storeName`, with the key and the changes that a Job has read. See `archivedChanges` in api/restore.ts. */
+/**
+ * The record of an archive in `storeName`, with the key and the changes that a Job has read. See `archivedChanges` in
+ * api/restore.ts.
+ */
 export function withSource(
   { storeName = '', key: _, changes: __, ...facts }: Archive,
   { key, changes }: { readonly key: string; readonly changes?: AppliedChanges },

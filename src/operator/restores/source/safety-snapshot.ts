@@ -24,8 +24,10 @@ export interface SafetyFacts {
 export function observeSafety(views: Views, restore: Live<RaftRestore>): SafetyFacts {
   const { name, uid } = restore.metadata;
   const names = [safetyName(name), secondName(restore)];
-  const found = names.map((one) => views.snapshots.get(keyBeside(restore, one)));
-  const [first, second] = found.map((one) => (one?.metadata.annotations?.[RESTORE_UID] === uid ? one : undefined));
+  const found = names.map((snapshotName) => views.snapshots.get(keyBeside(restore, snapshotName)));
+  const [first, second] = found.map((snapshot) =>
+    snapshot?.metadata.annotations?.[RESTORE_UID] === uid ? snapshot : undefined,
+  );
   // Only its Job can tell that the store still has an archive of that name.
   const isRejected = findCondition(first?.status?.conditions, 'Complete')?.reason === 'Rejected';
   const safety = second ?? (isRejected ? undefined : first);

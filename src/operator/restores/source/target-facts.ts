@@ -1,4 +1,4 @@
-/** What a verified archive means for the cluster that gets it: its first revision, and whose users it has. Pure. */
+/** What a verified archive means for the cluster that gets it: its first revision, and whose users it has. */
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';

@@ -1,6 +1,6 @@
 /**
- * The first half of every restore of an archive: a Job reads all of it, and the result is compared with the request. Nothing is created
- * or changed yet. Pure.
+ * The first half of every restore of an archive: a Job reads all of it, and the result is compared with the request.
+ * Nothing is created or changed yet.
  */
 
 import { findCondition } from '../../../api/conditions.ts';
@@ -142,8 +142,8 @@ export function planVerification(
 }
 
 /**
- * A restore that names a RaftSnapshot reads a copy of it in another store, if the first store or archive fails. Undefined if there
- * is no other copy: the restore then waits or ends, as it would without copies.
+ * A restore that names a RaftSnapshot reads a copy of it in another store, if the first store or archive fails.
+ * Undefined if there is no other copy: the restore then waits or ends, as it would without copies.
  */
 export function readCopy(
   { restore, copies = [] }: RestoreObserved,
@@ -154,7 +154,7 @@ export function readCopy(
   const { passedOver = [] } = restore.status ?? {};
   const tried = [...passedOver, archive];
   const next = copies.find(
-    ({ storeName, key }) => !tried.some((one) => one.storeName === storeName && one.key === key),
+    ({ storeName, key }) => !tried.some((attempt) => attempt.storeName === storeName && attempt.key === key),
   );
   if (!next || passedOver.length >= MAX_COPIES) return undefined;
   const { storeName = '', key = '' } = archive;
@@ -175,8 +175,8 @@ export function readCopy(
 }
 
 /**
- * The names of the Job that reads the archive, and of the one that reads it again if the first result was lost. Each archive
- * has its own names. The first four are those of Jobs that have looked for the moment in the members.
+ * The names of the Job that reads the archive, and of the one that reads it again if the first result was lost. Each
+ * archive has its own names. The first four are those of Jobs that have looked for the moment in the members.
  */
 function namesOf({ metadata, status }: RestoreObserved['restore']): readonly [string, string] {
   const { verify, verifyAgain } = jobNames;

@@ -1,4 +1,7 @@
-/** Metrics of the changes that a policy archives. Nothing counts as at risk while it is suspended, or its cluster hibernates or is gone. */
+/**
+ * Metrics of the changes that a policy archives. Nothing counts as at risk while it is suspended, or its cluster
+ * hibernates or is gone.
+ */
 import type { ChangesRow } from '../../health/shown.ts';
 import { type Measure, secondsOf } from './measures.ts';
 

@@ -16,11 +16,12 @@ export type Labels = Readonly<Record<string, string>>;
 export type Subject<T> = readonly [labels: Labels, subject: T];
 
 /**
- * Names that end in `_total` become counters, all others gauges. A Gauge of the library would keep each value under a hash of its labels,
- * and write out the labels again for each metric: with fifty clusters that is most of the work.
+ * Names that end in `_total` become counters, all others gauges. A Gauge of the library would keep each value under a
+ * hash of its labels, and write out the labels again for each metric: with fifty clusters that is most of the work.
  */
 export function register<T>(registry: Registry, subjects: () => Iterable<Subject<T>>, measures: readonly Measure<T>[]) {
-  // The first metric finds the subjects for all, and the last lets them go. Scrapes may overlap: none gets subjects from before it began.
+  // The first metric finds the subjects for all, and the last lets them go. Scrapes may overlap: none gets subjects
+  // from before it began.
   let found: readonly Subject<T>[] | undefined;
   for (const [at, { name, help, of }] of measures.entries()) {
     const type = name.endsWith('_total') ? 'counter' : 'gauge';

@@ -1,6 +1,6 @@
 /**
- * Metrics of the objects that this operator manages. An operator that stands by reports none: two that report the same cluster would differ
- * for a moment, and add up to twice as many.
+ * Metrics of the objects that this operator manages. An operator that stands by reports none: two that report the same
+ * cluster would differ for a moment, and add up to twice as many.
  */
 
 import type { Registry } from '@prometheus-io/client';
@@ -148,7 +148,9 @@ function registerMembers(registry: Registry, source: MetricsSource): void {
       });
   register(registry, all, memberMeasures);
   const informed = () =>
-    all().flatMap(([labels, one]) => (one.answer ? [[{ ...labels, version: one.answer.version }, one] as const] : []));
+    all().flatMap(([labels, member]) =>
+      member.answer ? [[{ ...labels, version: member.answer.version }, member] as const] : [],
+    );
   register(registry, informed, memberInfo);
 }
 
@@ -161,7 +163,7 @@ function registerArchives(registry: Registry, source: MetricsSource): void {
   register(registry, stores, storeMeasures);
   const archives = () => {
     const all = own(source, source.views.snapshots).filter(isLasting);
-    return [...Map.groupBy(all, (one) => keyBeside(one, one.spec.clusterName)).values()].map(
+    return [...Map.groupBy(all, (snapshot) => keyBeside(snapshot, snapshot.spec.clusterName)).values()].map(
       (some) => [labelsOf(some[0]!, some[0]!.spec.clusterName), some.map(judgeArchive)] as const,
     );
   };
@@ -294,7 +296,10 @@ const restoreMeasures: readonly Measure<RaftRestore>[] = [
   },
 ];
 
-/** For each name of a target, the restore of all data that ended last. Keys that were put back must not hide its failure. */
+/**
+ * For each name of a target, the restore of all data that ended last. Keys that were put back must not hide its
+ * failure.
+ */
 function lastRestores(restores: readonly Live<RaftRestore>[]): readonly Live<RaftRestore>[] {
   const last = new Map<string, Live<RaftRestore>>();
   for (const restore of restores) {

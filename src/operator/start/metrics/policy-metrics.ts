@@ -146,7 +146,7 @@ export const verificationMeasures: readonly Measure<MeasuredVerifications>[] = [
   {
     name: 'raftsman_snapshot_policy_failed_proofs',
     help: 'How many archives of the policy have failed their last verification, or that of the changes before them.',
-    of: ({ snapshots }) => snapshots.filter((one) => describeFault(one) !== undefined).length,
+    of: ({ snapshots }) => snapshots.filter((snapshot) => describeFault(snapshot) !== undefined).length,
   },
   {
     name: 'raftsman_snapshot_policy_proof_due_timestamp_seconds',
@@ -162,8 +162,8 @@ function findVerificationDue({ policy, snapshots }: MeasuredVerifications): numb
   const last = status?.verification?.lastTime;
   // Without an archive there is nothing to prove. Other metrics report that.
   const ends = snapshots
-    .filter((one) => isProvable(policy, one))
-    .flatMap((one) => one.status?.completionTime ?? [])
+    .filter((snapshot) => isProvable(policy, snapshot))
+    .flatMap((snapshot) => snapshot.status?.completionTime ?? [])
     .sort();
   const [first] = ends;
   if (first === undefined) return undefined;

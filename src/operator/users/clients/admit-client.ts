@@ -1,4 +1,4 @@
-/** Whether a cluster gives a RaftClient what it asks for, and the name of its user. Pure. */
+/** Whether a cluster gives a RaftClient what it asks for, and the name of its user. */
 import { createHash } from 'node:crypto';
 import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
 import { allowedRights, grantedRights, type Right, refusedRights } from '../../../api/client-rights.ts';
@@ -25,7 +25,10 @@ function findExcess(client: RaftClient, cluster: RaftCluster): Explanation | und
   };
 }
 
-/** Why the client gets neither a user nor a certificate. `users`: the names of the cluster's users, as far as they are known. */
+/**
+ * Why the client gets neither a user nor a certificate. `users`: the names of the cluster's users, as far as they are
+ * known.
+ */
 export function findRefusal(
   client: RaftClient,
   cluster: AnyCluster,
@@ -63,7 +66,10 @@ export function findRefusal(
   return undefined;
 }
 
-/** A warning if a prefix looks like a glob or a regular expression. It is not refused, since keys may have such characters. */
+/**
+ * A warning if a prefix looks like a glob or a regular expression. It is not refused, since keys may have such
+ * characters.
+ */
 export function findPattern({ spec }: RaftClient): string | undefined {
   const found = spec.access.find(({ prefix }) => /\*|^\^|\$$|\.\+|\[.+\]|\{.+,.+\}/.test(prefix));
   return (
@@ -75,7 +81,10 @@ export function findPattern({ spec }: RaftClient): string | undefined {
 /** What becomes of a client's user and Secret. `stays`: it is neither created, changed nor removed. */
 export interface Treatment {
   readonly user: 'follows' | 'stays' | 'goes';
-  /** A certificate opens all keys while users are off. A password opens none without its user, and the application still has it later. */
+  /**
+   * A certificate opens all keys while users are off. A password opens none without its user, and the application still
+   * has it later.
+   */
   readonly secret: 'follows' | 'stays' | 'losesCertificate';
   /** Absent if both follow the spec. */
   readonly why?: Explanation;
@@ -93,7 +102,8 @@ export function treatClient(client: RaftClient, cluster: AnyCluster, users: read
   if (unknown === undefined) return refusal ? refused : follow(client, cluster);
   const stays = { user: 'stays', secret: 'stays', why: { reason: 'SpecNotKnown', message: unknown } } as const;
   if (cluster.metadata.unknownFields !== undefined || isExternal(cluster)) return stays;
-  // A tenant can write the managedFields of its RaftClient. That must not keep the cluster's owner from ending its rights.
+  // A tenant can write the managedFields of its RaftClient. That must not keep the cluster's owner from ending its
+  // rights.
   if (refusal?.reason === 'NotAllowed') return refused;
   const limit = allowedRights(client, cluster);
   const excess = findExcess(client, cluster);
@@ -109,7 +119,9 @@ function follow(client: RaftClient, cluster: AnyCluster): Treatment {
   if (isExternal(cluster)) return follows;
   const excess = findExcess(client, cluster);
   if (!excess) return follows;
-  const granted = grantedRights(client, cluster).map((one) => `${JSON.stringify(one.prefix)} (${one.permission})`);
+  const granted = grantedRights(client, cluster).map(
+    (right) => `${JSON.stringify(right.prefix)} (${right.permission})`,
+  );
   const message = `${excess.message}. Until then it gets only ${upTo(MAX_LIST_LENGTH, granted.join(', '))}`;
   return { ...follows, shortfall: { ...excess, message } };
 }
@@ -118,8 +130,8 @@ function follow(client: RaftClient, cluster: AnyCluster): Treatment {
 const READABLE_LENGTH = 34;
 
 /**
- * At most 64 characters, for a certificate. No name of a cluster, a member, root or the operator has a dot. Another RaftClient
- * or password gives another name, so a user that a restore brings back is either right or not wanted.
+ * At most 64 characters, for a certificate. No name of a cluster, a member, root or the operator has a dot. Another
+ * RaftClient or password gives another name, so a user that a restore brings back is either right or not wanted.
  */
 export function userNameOf(
   { metadata: { namespace, name, uid } }: Live<RaftClient>,

@@ -1,6 +1,7 @@
 /**
- * Reconciles RaftClients: writes the Secret once the members have the user. The controller of users changes the members, since it
- * knows when a restore allows that. It also removes the user of a deleted RaftClient, so no finalizer is needed.
+ * Reconciles RaftClients: writes the Secret once the members have the user. The controller of users changes the
+ * members, since it knows when a restore allows that. It also removes the user of a deleted RaftClient, so no finalizer
+ * is needed.
  */
 
 import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
@@ -102,7 +103,8 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       const message = `spec.cluster: RaftCluster "${key}" does not exist. Create it, or create this RaftClient again with the right name and namespace`;
       return { state: 'Reconciling', reason: 'ClusterNotFound', message };
     }
-    // The schema refuses the names of a cluster's other Secrets. A stored RaftClient may have this one, so an existing Secret stays.
+    // The schema refuses the names of a cluster's other Secrets. A stored RaftClient may have this one, so an existing
+    // Secret stays.
     if (!there && client.metadata.name.endsWith(SEED_SUFFIX)) {
       const message = `metadata.name must not end with ${SEED_SUFFIX}: a cluster keeps its CA in a Secret of such a name. Create the RaftClient with another name`;
       return { state: 'Stalled', reason: 'NameTaken', message };
@@ -187,7 +189,10 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
       .filter(({ spec }) => spec.restoreMarker)
       .map(keyOf);
 
-  /** An orphan gets its owner and its new data in one write: the operator trusts the password in a Secret that has an owner. */
+  /**
+   * An orphan gets its owner and its new data in one write: the operator trusts the password in a Secret that has an
+   * owner.
+   */
   async function createOrAdopt(client: Live<RaftClient>, wanted: Secret): Promise<void> {
     const found = views.secrets.get(keyOf(client));
     const owner = ownedBy(client);
@@ -243,7 +248,10 @@ const withShortfall = (outcome: Outcome, shortfall: Explanation | undefined): Ou
       }
     : outcome;
 
-/** Whether the status describes the rights that the client gets now. The cluster's owner changes them without a new generation of the client. */
+/**
+ * Whether the status describes the rights that the client gets now. The cluster's owner changes them without a new
+ * generation of the client.
+ */
 function saysServed({ metadata, status }: RaftClient, shortfall: Explanation | undefined): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   if (!ready || status?.observedGeneration !== metadata.generation) return false;

@@ -31,7 +31,10 @@ type Texts = Readonly<Record<string, string>>;
 
 const labels = { [MANAGED_BY]: 'raftsman' };
 
-/** Whether the Secret was a RaftClient's, and has lost its owner. The Secrets of a cluster that have no owner name their cluster. */
+/**
+ * Whether the Secret was a RaftClient's, and has lost its owner. The Secrets of a cluster that have no owner name their
+ * cluster.
+ */
 export const isClientOrphan = (secret: KubeObject): boolean =>
   isOrphan(secret, labels) && secret.metadata.labels?.[CLUSTER] === undefined;
 
@@ -120,8 +123,8 @@ export function clientSecret({ client, cluster, user: { name: username, password
 }
 
 /**
- * A stored Secret may lack `host`, `port` and `address`. A change of the data can restart the application, so these keys wait for
- * another change.
+ * A stored Secret may lack `host`, `port` and `address`. A change of the data can restart the application, so these
+ * keys wait for another change.
  */
 export function withoutNeedlessChange(wanted: Secret, there: Secret | undefined): Secret {
   const { host: _host, port: _port, address: _address, ...earlier } = wanted.data ?? {};

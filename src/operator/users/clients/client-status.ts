@@ -1,4 +1,4 @@
-/** The status of a RaftClient. Pure. */
+/** The status of a RaftClient. */
 import type { RaftClient, RaftClientStatus } from '../../../api/client.ts';
 import { type Explanation, setCondition, setUnfinished, upTo } from '../../../api/conditions.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The Secret of a RaftClient that a tool such as Velero has created again in another namespace. It still has the address and the valid
- * credentials of the original, so the copy of the application would write there. Pure.
+ * The Secret of a RaftClient that a tool such as Velero has created again in another namespace. It still has the
+ * address and the valid credentials of the original, so the copy of the application would write there.
  */
 import { clusterKeyOf, type RaftClient } from '../../../api/client.ts';
 import { commonNameOf } from '../../../engines/missing-rights.ts';
@@ -14,7 +14,10 @@ import { isClientOrphan } from './client-secret.ts';
 /** On a Secret that was emptied: the namespace that it came from. */
 const COPIED_FROM = 'raftsman.dev/copied-from';
 
-/** Reflector, kubernetes-replicator, kubed and Kyverno mark the copies that users order from them. kubectl marks one that a user has applied. */
+/**
+ * Reflector, kubernetes-replicator, kubed and Kyverno mark the copies that users order from them. kubectl marks one
+ * that a user has applied.
+ */
 const MIRROR_MARKS = [
   'reflector.v1.k8s.emberstack.com/reflects',
   'replicator.v1.mittwald.de/replicated-at',
@@ -24,8 +27,8 @@ const MIRROR_MARKS = [
 ];
 
 /**
- * The namespace that the Secret was issued for, if that is another one and the Secret is the operator's to change. `client`: the
- * RaftClient of its name. Velero creates that only after the pods that read the Secret.
+ * The namespace that the Secret was issued for, if that is another one and the Secret is the operator's to change.
+ * `client`: the RaftClient of its name. Velero creates that only after the pods that read the Secret.
  */
 export function findOrigin(secret: Live<Secret>, client: Live<RaftClient> | undefined): string | undefined {
   if (!isOurs(secret, client)) return undefined;

@@ -109,7 +109,8 @@ export class DeclaredUsers {
     const hadNamesake = known.names.includes(cluster.metadata.name);
     known.names = await users.names(endpoints, options);
     this.#byCluster.set(key, known);
-    if (hadNamesake !== known.names.includes(cluster.metadata.name)) for (const one of clients) this.#wake(keyOf(one));
+    if (hadNamesake !== known.names.includes(cluster.metadata.name))
+      for (const client of clients) this.#wake(keyOf(client));
     const wanted = this.#listWanted(cluster, clients, known.names);
     this.#reportDeleted(cluster, known, wanted);
     await removeOthers(target, known, wanted, mayChange);
@@ -162,7 +163,8 @@ export class DeclaredUsers {
     mayChange: () => void,
   ): Promise<void> {
     const present = new Set(known.names);
-    // A restore keeps clients out only for a while, and new passwords take time. Users that exist may have too many rights.
+    // A restore keeps clients out only for a while, and new passwords take time. Users that exist may have too many
+    // rights.
     const urgentFirst = wanted.users.toSorted(
       (a, b) => Number(present.has(b.user.name)) - Number(present.has(a.user.name)),
     );
@@ -202,13 +204,16 @@ async function removeOthers(
   for (const name of known.declared.keys()) if (!wanted.has(name) || !present.has(name)) known.declared.delete(name);
   for (const name of known.refused.keys()) if (!wanted.has(name)) known.refused.delete(name);
   const kept = new Set([...wanted, ...spared]);
-  for (const name of known.names.filter((one) => isDeclaredName(one) && !kept.has(one))) {
+  for (const name of known.names.filter((known) => isDeclaredName(known) && !kept.has(known))) {
     mayChange();
     await target.users.remove(target.endpoints, name, target.options);
   }
 }
 
-/** The members are asked for the present rights: the spec of such a client may have changed since its user last followed it. */
+/**
+ * The members are asked for the present rights: the spec of such a client may have changed since its user last followed
+ * it.
+ */
 async function enforceLimits(
   { users, endpoints, options }: UsersTarget,
   { limited }: Wanted,

@@ -1,8 +1,9 @@
 /**
- * The key in a RaftClient's Secret that tells an application of a restore. Pure.
+ * The key in a RaftClient's Secret that tells an application of a restore.
  *
- * Its value is the ID of the Raft cluster, and after a put-back `/` and the UID of that RaftRestore. Members get another ID with each
- * restore, undo and recovery, and keep it with their disks. A part that is unknown for now stays as the Secret has it.
+ * Its value is the ID of the Raft cluster, and after a put-back `/` and the UID of that RaftRestore. Members get
+ * another ID with each restore, undo and recovery, and keep it with their disks. A part that is unknown for now stays
+ * as the Secret has it.
  */
 import type { RaftClient } from '../../../api/client.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';

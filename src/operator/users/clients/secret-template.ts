@@ -1,4 +1,6 @@
-/** Keeps the labels and annotations of `spec.secretTemplate` on a RaftClient's Secret, and leaves those of others alone. Pure. */
+/**
+ * Keeps the labels and annotations of `spec.secretTemplate` on a RaftClient's Secret, and leaves those of others alone.
+ */
 import type { RaftClient } from '../../../api/client.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
 

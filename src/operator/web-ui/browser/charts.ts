@@ -9,7 +9,9 @@ import { remark, type Shown } from './parts.ts';
 const TOP = 20;
 const BOTTOM = 98;
 
-/** A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing. */
+/**
+ * A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing.
+ */
 const HARMLESS_LAG = 100;
 
 /** From one sample to the next, in percent of the drawing's width. */

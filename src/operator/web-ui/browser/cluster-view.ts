@@ -208,7 +208,10 @@ function notice({ title, message, command: line, steps = [] }: ShownFinding): Sh
   return section(title, html`<article class="notice warn">${parts}</article>`);
 }
 
-/** The picture explains the accident at once, so it stands in the notice. Accepting gives up the hold, so it does not stand among the safe commands. */
+/**
+ * The picture explains the accident at once, so it stands in the notice. Accepting gives up the hold, so it does not
+ * stand among the safe commands.
+ */
 function keyDropNotice(cluster: ClusterDetails, { choice, now }: Beside): Shown {
   const { reported } = traceKeys(cluster, now);
   const cards = cluster.keyDrops?.map(({ message, snapshotName, hold, missingKeys, steps, acceptCommand }, at) => {

@@ -1,4 +1,7 @@
-/** A command with its Copy button. Words in capitals, such as PREFIX, get a field, and nothing is copied until it is filled in. */
+/**
+ * A command with its Copy button. Words in capitals, such as PREFIX, get a field, and nothing is copied until it is
+ * filled in.
+ */
 import { html, type TemplateResult } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
 import { live } from 'lit-html/directives/live.js';

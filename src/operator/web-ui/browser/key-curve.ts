@@ -1,4 +1,7 @@
-/** What is known of the number of keys over time: from snapshots, from the drops that policies have dated, and from the count now. */
+/**
+ * What is known of the number of keys over time: from snapshots, from the drops that policies have dated, and from the
+ * count now.
+ */
 import type { ClusterDetails, DropRow } from '../../health/shown.ts';
 
 /** A count that lacks more than this share of the keys of the one before stands out. */

@@ -71,7 +71,9 @@ function splitBefore(dots: readonly Dot[], firsts: ReadonlySet<Dot>): Dot[][] {
   return parts;
 }
 
-/** Those that get a dot and a number: `notable` ones, and then others that lie so far apart that the curve stays calm. */
+/**
+ * Those that get a dot and a number: `notable` ones, and then others that lie so far apart that the curve stays calm.
+ */
 function listApart(dots: readonly Dot[], notable: readonly Dot[]): Dot[] {
   const chosen = [...new Set(notable)];
   for (const dot of dots.toReversed())

@@ -26,9 +26,9 @@ const overlap = (a: Label, b: Label) => Math.abs(a.y - b.y) < LINE_HEIGHT && Mat
 /** Of two that overlap, the earlier one stays. One that would leave the drawing moves into it. */
 export function keepApart<T extends Label>(wanted: readonly T[], width: number): T[] {
   const kept: T[] = [];
-  for (const one of wanted) {
-    const half = halfWidth(one.text);
-    const label = { ...one, x: Math.min(width - half, Math.max(half, one.x)) };
+  for (const candidate of wanted) {
+    const half = halfWidth(candidate.text);
+    const label = { ...candidate, x: Math.min(width - half, Math.max(half, candidate.x)) };
     if (!kept.some((other) => overlap(label, other))) kept.push(label);
   }
   return kept;

@@ -1,4 +1,4 @@
-/** A status has one line for a message, and times for machines. The page has room for more. Pure. */
+/** A status has one line for a message, and times for machines. The page has room for more. */
 import { formatUtc, fromNow } from '../../health/time-words.ts';
 
 /** Up to a semicolon outside of quotes and brackets. */

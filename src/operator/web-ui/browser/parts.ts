@@ -81,7 +81,10 @@ export const snapshotRemarks = ({ message, givenUpBy, isOfLostHistory }: Snapsho
 export interface TableColumn<T> {
   readonly title: string;
   readonly cell: (row: T) => Shown;
-  /** `wide`: left out where the screen is narrow. `roomy`: left out of a narrow table, but not of a phone's cards. `figure`: aligned to the right. `prose`: may have several lines. */
+  /**
+   * `wide`: left out where the screen is narrow. `roomy`: left out of a narrow table, but not of a phone's cards.
+   * `figure`: aligned to the right. `prose`: may have several lines.
+   */
   readonly is?: string;
 }
 
@@ -121,7 +124,7 @@ export function tellForbidden(forbidden: readonly string[], ...kinds: readonly s
 
 /** `RaftRestore` becomes `Restore`. */
 export const kindWord = (kind: string) =>
-  kind.replace(/^Raft/, '').replace(/(?<=[a-z])[A-Z]/g, (one) => ` ${one.toLowerCase()}`);
+  kind.replace(/^Raft/, '').replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 export function runCard(run: RunRow, now: number): Shown {
   const title = `${kindWord(run.kind)} ${run.name}`;
@@ -139,7 +142,7 @@ export function runCard(run: RunRow, now: number): Shown {
 }
 
 export function planOrMessage(run: RunRow | undefined, message: string, now: number): Shown {
-  if (!run?.plan) return html`${splitMessage(message, now).map((one) => html`<p>${capitalize(one)}</p>`)}`;
+  if (!run?.plan) return html`${splitMessage(message, now).map((statement) => html`<p>${capitalize(statement)}</p>`)}`;
   return html`<dl class="plan">${run.plan.map(([term, text]) => html`<dt>${term}</dt><dd>${text}</dd>`)}</dl>
     <p>To see the names, and to decide:</p>`;
 }

@@ -1,4 +1,4 @@
-/** The points that a reader can choose on the timeline: snapshots that restore, and seconds of archived changes. Pure. */
+/** The points that a reader can choose on the timeline: snapshots that restore, and seconds of archived changes. */
 import type { ClusterDetails } from '../../health/shown.ts';
 
 export interface Point {
@@ -39,7 +39,9 @@ export class RestorePoints {
   step(from: Point, milliseconds: number): Point {
     const all = this.#marksAnd(from.time + milliseconds).sort(compare);
     const next =
-      milliseconds > 0 ? all.find((one) => compare(one, from) > 0) : all.findLast((one) => compare(one, from) < 0);
+      milliseconds > 0
+        ? all.find((point) => compare(point, from) > 0)
+        : all.findLast((point) => compare(point, from) < 0);
     return next ?? from;
   }
 

@@ -8,7 +8,9 @@ const PERIODS = [60, 24, 1, 12, 7];
 const hasUnevenStep = (field: string, at: number) =>
   [...field.matchAll(/\/(\d+)/g)].some(([, step]) => PERIODS[at]! % Number(step) !== 0);
 
-/** A cron expression in words. Undefined if they would mislead, and for a wrong one, which the policy's state explains. */
+/**
+ * A cron expression in words. Undefined if they would mislead, and for a wrong one, which the policy's state explains.
+ */
 export function describeSchedule(schedule: string): string | undefined {
   try {
     const { expression } = parseSchedule(schedule);

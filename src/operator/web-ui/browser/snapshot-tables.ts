@@ -50,15 +50,17 @@ function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number)
   };
   const place = ({ store, archive }: Pick<SnapshotRow, 'store' | 'archive'>) =>
     archive === undefined || archive === 'Good' ? store : `${store} (${archive.toLowerCase()})`;
-  const copy = (one: SnapshotRow['copies'][number]) =>
-    one.outcome === 'Succeeded' ? place(one) : `${one.store} (${one.outcome === 'Failed' ? 'failed' : 'copying'})`;
+  const copy = (copied: SnapshotRow['copies'][number]) =>
+    copied.outcome === 'Succeeded'
+      ? place(copied)
+      : `${copied.store} (${copied.outcome === 'Failed' ? 'failed' : 'copying'})`;
   const absence = (row: SnapshotRow) =>
     describeAbsence(row) ? badge('Warning', `Archive ${describeAbsence(row)}`) : nothing;
   const result = ({ outcome, isWaiting }: SnapshotRow) =>
     outcome === 'Succeeded' ? nothing : isWaiting ? badge('Warning', 'Waiting') : badge(outcome);
   const stores = (row: SnapshotRow) =>
     [place(row), ...row.copies.map(copy)].map(
-      (one, at) => html`${at > 0 ? ', ' : ''}<span class="store">${one}</span>`,
+      (place, at) => html`${at > 0 ? ', ' : ''}<span class="store">${place}</span>`,
     );
   const restore = (row: SnapshotRow) =>
     row.restoreCommand === undefined

@@ -1,4 +1,4 @@
-/** Where a time lies on the timeline, and which round times its axis names. Pure. */
+/** Where a time lies on the timeline, and which round times its axis names. */
 import { DAY_MS, MINUTE_MS } from '../../../base/time-units.ts';
 
 const NOW_PERCENT = 88;

@@ -1,4 +1,7 @@
-/** The drawing of a cluster's past: its keys, snapshots, archived changes and restores, along one axis. Lengths are pixels. */
+/**
+ * The drawing of a cluster's past: its keys, snapshots, archived changes and restores, along one axis. Lengths are
+ * pixels.
+ */
 import { html, nothing, svg } from 'lit-html';
 import { formatMissing, isOverLimit } from '../../health/changes-words.ts';
 import type { ChangesRow, ClusterDetails, RunRow, SnapshotRow } from '../../health/shown.ts';
@@ -66,7 +69,10 @@ function listPeriods(changes: ChangesRow, now: number): Period[] {
   return periods;
 }
 
-/** The drawing is scaled to its place. So if this differs from what style.css leaves, only the size of the letters changes. */
+/**
+ * The drawing is scaled to its place. So if this differs from what style.css leaves, only the size of the letters
+ * changes.
+ */
 const estimateWidth = () => Math.min(1120, Math.max(240, document.documentElement.clientWidth - 64));
 
 export function timeline(cluster: ClusterDetails, choice: Choice, now: number): Shown {
@@ -123,7 +129,7 @@ const drawPeriod = ({ kind, title }: Period, left: number, right: number) =>
 
 const isBad = ({ outcome, restoresFrom }: SnapshotRow) => outcome !== 'Running' && restoresFrom.length === 0;
 const isVerified = (snapshot: SnapshotRow) => snapshot.verified?.outcome === 'Succeeded' && !isBad(snapshot);
-const isCopied = ({ store, restoresFrom }: SnapshotRow) => restoresFrom.some((one) => one !== store);
+const isCopied = ({ store, restoresFrom }: SnapshotRow) => restoresFrom.some((other) => other !== store);
 
 function drawSnapshot(snapshot: SnapshotRow, x: number, now: number): Shown {
   const { name, time, outcome } = snapshot;

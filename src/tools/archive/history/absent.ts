@@ -10,7 +10,7 @@ import { formatText } from './shown-value.ts';
 
 /** Throws for the first named key or object that is not among those that were found. */
 export async function expectNamed(past: ReadPast, selected: Selected, found: readonly string[], signal: AbortSignal) {
-  const name = selected.names.find((one) => !found.some(narrowTo(selected, one)));
+  const name = selected.names.find((name) => !found.some(narrowTo(selected, name)));
   if (name === undefined) return;
   const isWanted = narrowTo(selected, name);
   const absent = `${selected.of === 'keys' ? 'key ' : ''}${formatText(name)} does not exist at revision ${past.revision}`;
@@ -24,8 +24,8 @@ export async function expectNamed(past: ReadPast, selected: Selected, found: rea
 }
 
 /**
- * An empty list would say that the objects have not changed, although the history may have none of them. For one name, this throws with the
- * nearest ones. Kinds and namespaces may rightly have no objects, so for these it only tells.
+ * An empty list would say that the objects have not changed, although the history may have none of them. For one name,
+ * this throws with the nearest ones. Kinds and namespaces may rightly have no objects, so for these it only tells.
  */
 export async function expectKnownObjects(
   history: ChangeHistory,

@@ -1,4 +1,4 @@
-/** Names the program that has made a change, from the object's `managedFields`. No name is better than a wrong one. Pure. */
+/** Names the program that has made a change, from the object's `managedFields`. No name is better than a wrong one. */
 import { isDeepStrictEqual } from 'node:util';
 import {
   fieldAt,
@@ -12,8 +12,8 @@ import {
 const SLACK_MS = 5_000;
 
 /**
- * The manager of the only entry that has gained a changed field, or a later time. `before`: undefined for a new object. `madeAfter`: the
- * change is later than this time.
+ * The manager of the only entry that has gained a changed field, or a later time. `before`: undefined for a new object.
+ * `madeAfter`: the change is later than this time.
  */
 export function findAuthor(
   before: KubernetesObject | undefined,

@@ -1,4 +1,7 @@
-/** `--diff`: compares each listed change with the key's value before it. It holds one value for each key that exists and changes. */
+/**
+ * `--diff`: compares each listed change with the key's value before it. It holds one value for each key that exists and
+ * changes.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { listLostFields, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
@@ -44,7 +47,9 @@ export class ChangeDiffs {
     this.#options = options;
   }
 
-  /** For each change within the span, in a first reading. `key`: bytes as latin1. `version`: undefined for a deletion. */
+  /**
+   * For each change within the span, in a first reading. `key`: bytes as latin1. `version`: undefined for a deletion.
+   */
   plan(key: string, version: number | undefined): void {
     if (version === 1) this.#young.add(key);
     else if (!this.#young.has(key)) this.#old.add(key);
@@ -93,7 +98,10 @@ function isUpkeep({ before, after }: ObjectChange): boolean {
   return isWhole || !isDeepStrictEqual(before.object['status'], after.object['status']);
 }
 
-/** Also without the stored version, which follows a CRD, and the taints that follow a node's state, as after `kubectl cordon`. */
+/**
+ * Also without the stored version, which follows a CRD, and the taints that follow a node's state, as after
+ * `kubectl cordon`.
+ */
 function toUsersPart(stored: KubernetesObject): object {
   const { apiVersion, ...object } = withoutUpkeep(stored);
   if (apiVersion !== 'v1' || object.kind !== 'Node') return object;

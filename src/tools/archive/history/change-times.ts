@@ -1,6 +1,6 @@
 /**
- * Dates the changes of a list. People restore to before such a time, and that restore may have more exact samples than the list had. So
- * it is not enough that these samples lead to an earlier revision: the change must really be later. Pure.
+ * Dates the changes of a list. People restore to before such a time, and that restore may have more exact samples than
+ * the list had. So it is not enough that these samples lead to an earlier revision: the change must really be later.
  */
 import { revisionStep } from '../../../base/lineage.ts';
 import { POLL_MS, type RevisionTime, type RevisionTimes } from '../../../base/revision-times.ts';
@@ -49,12 +49,16 @@ export function makeRenewalLookup(times: RevisionTimes, renewals: RevisionTimes)
   };
 }
 
-/** A time at which the cluster had no later revision than this sample. A sample shows the last answer of a member, which has an age. */
+/**
+ * A time at which the cluster had no later revision than this sample. A sample shows the last answer of a member, which
+ * has an age.
+ */
 function findCurrentTime(times: RevisionTimes, at: number): number {
   const previous = times[at - 1];
   const sample = times[at]!;
   const next = times[at + 1]!;
-  // Only the operator, whose times are whole seconds, samples one answer repeatedly. Older samples are thinned, and hide whether it did.
+  // Only the operator, whose times are whole seconds, samples one answer repeatedly. Older samples are thinned, and
+  // hide whether it did.
   const mayBeRepeated = sample.time % 1000 === 0 && (previous === undefined || !followsPromptly(previous, sample));
   const ageMs = (next.time - sample.time) * (mayBeRepeated ? SAMPLES_A_POLL : 1);
   return sample.time - Math.min(Math.max(ageMs, POLL_MS), RAREST_POLL_MS) - SLACK_MS;
@@ -63,7 +67,10 @@ function findCurrentTime(times: RevisionTimes, at: number): number {
 const followsPromptly = (previous: RevisionTime, sample: RevisionTime): boolean =>
   previous.revision < sample.revision && sample.time - previous.time <= POLL_MS;
 
-/** The pod that archives changes dates them when it receives them. While it catches up after a pause, its samples are late. */
+/**
+ * The pod that archives changes dates them when it receives them. While it catches up after a pause, its samples are
+ * late.
+ */
 interface Backlog {
   /** The index of the sample before the pause. */
   readonly lastPrompt: number;

@@ -17,7 +17,10 @@ export interface Difference {
   readonly after: ListedKey | undefined;
 }
 
-/** In the order of keys. Revisions do not count: a restore changes them, and a key may have been written with the value that it had. */
+/**
+ * In the order of keys. Revisions do not count: a restore changes them, and a key may have been written with the value
+ * that it had.
+ */
 export async function compareMoments(from: Side, to: Side, signal?: AbortSignal): Promise<Difference[]> {
   const take = (listed: ListedKey, readValue: () => Buffer) => ({
     listed,

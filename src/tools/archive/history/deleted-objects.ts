@@ -68,5 +68,5 @@ export async function listDeletedObjects(
       return { ...nameObject(kubernetes, key, stored), key, resource, began, ended, ...ids, isBack: back.has(key) };
     })
     .sort((a, b) => a.began - b.began || compareObjectNames(a, b))
-    .map((one) => ({ ...one, time: lookUpTime(one.began) }));
+    .map((deleted) => ({ ...deleted, time: lookUpTime(deleted.began) }));
 }

@@ -1,4 +1,7 @@
-/** `raftsman archive diff`: the keys, or the objects of Kubernetes, that were added, changed and deleted between two moments. */
+/**
+ * `raftsman archive diff`: the keys, or the objects of Kubernetes, that were added, changed and deleted between two
+ * moments.
+ */
 
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
@@ -56,7 +59,7 @@ function mapValues<T>(
   { decode, signal }: Looking,
   take: (stored: StoredObject, key: string, value: Buffer) => T,
 ): Promise<Map<string, T>> {
-  const revisions = new Map(keys.flatMap((one) => (one ? [[one.key, one.modRevision]] : [])));
+  const revisions = new Map(keys.flatMap((key) => (key ? [[key.key, key.modRevision]] : [])));
   const takeLast = ({ key, modRevision }: ListedKey, readValue: () => Buffer) => {
     if (revisions.get(key) !== modRevision) return undefined;
     const value = Buffer.from(readValue());
@@ -75,7 +78,7 @@ async function describeDifferences(
   const noteAgain = ({ before, after }: Difference) =>
     before && after && after.createRevision > from.past.revision ? 'deleted, and created again' : '';
   if (from.selected.of === 'keys' || to.selected.of === 'keys')
-    return differences.map((one) => ({ ...one, note: noteAgain(one) }));
+    return differences.map((difference) => ({ ...difference, note: noteAgain(difference) }));
   const describe = (view: View, kubernetes: Parameters<typeof nameObject>[0], keys: (ListedKey | undefined)[]) =>
     mapValues(view, keys, looking, (stored, key) => ({
       object: nameObject(kubernetes, key, stored),
@@ -92,9 +95,9 @@ async function describeDifferences(
     differences.map(({ after }) => after),
   );
   return differences
-    .map((one) => {
-      const { object, state } = present.get(one.key) ?? deleted.get(one.key)!;
-      return { ...one, object, note: [noteAgain(one), state].filter(Boolean).join('; ') };
+    .map((difference) => {
+      const { object, state } = present.get(difference.key) ?? deleted.get(difference.key)!;
+      return { ...difference, object, note: [noteAgain(difference), state].filter(Boolean).join('; ') };
     })
     .sort((a, b) => compareObjectNames(a.object, b.object));
 }
@@ -102,7 +105,7 @@ async function describeDifferences(
 const formatCells = ({ what, key, object, before, after, note = '' }: Row): string[] => [
   what,
   ...(object ? formatObjectCells(object) : [formatKey(key)]),
-  ...[before, after].map((one) => String(one?.modRevision ?? '-')),
+  ...[before, after].map((side) => String(side?.modRevision ?? '-')),
   note,
 ];
 
@@ -118,7 +121,7 @@ async function printLines(looking: Looking, from: View, to: View, differences: r
   const read = (view: View, side: 'before' | 'after') =>
     mapValues(
       view,
-      differences.map((one) => one[side]),
+      differences.map((difference) => difference[side]),
       looking,
       (stored, _key, value): ComparedValue => ({ stored, plain: stored.kind === 'other' ? value : undefined }),
     );

@@ -112,9 +112,9 @@ async function listObjects(
 }
 
 function* toKeyEntries({ decode, note }: Looking, { names }: Selected, keys: readonly StoredKey[]): Generator<object> {
-  for (const one of keys) {
-    const { key, value, ...facts } = one;
-    const stored = decode(one);
+  for (const entry of keys) {
+    const { key, value, ...facts } = entry;
+    const stored = decode(entry);
     const lack = describeLack(stored);
     if (lack !== undefined) note(`${formatKey(key)} ${lack}`);
     yield {
@@ -133,9 +133,9 @@ function* toObjects(
   manifest: Printing['manifest'],
 ): Generator<KubernetesObject> {
   const isNamed = names.length > 0;
-  const convert = (one: StoredKey): KubernetesObject[] => {
-    const stored = decode(one);
-    const name = formatObjectName(nameObject(kubernetes, one.key, stored));
+  const convert = (key: StoredKey): KubernetesObject[] => {
+    const stored = decode(key);
+    const name = formatObjectName(nameObject(kubernetes, key.key, stored));
     const leaveOut = (why: string) => {
       if (isNamed) throw new Error(`${name} ${why}`);
       note(`left out: ${name} ${why}`);
@@ -162,5 +162,5 @@ function* toObjects(
       return [];
     }
   };
-  for (const one of keys) yield* convert(one);
+  for (const key of keys) yield* convert(key);
 }

@@ -1,4 +1,7 @@
-/** Finds the upgrade of Helm that has made a change. Helm keeps each revision of a release in a Secret, whose labels tell its state. */
+/**
+ * Finds the upgrade of Helm that has made a change. Helm keeps each revision of a release in a Secret, whose labels
+ * tell its state.
+ */
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { mapKeysAt } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
@@ -16,7 +19,9 @@ export interface HelmRelease {
   readonly isCertain: boolean;
 }
 
-/** Undefined unless Helm has made the change. `prefix`: of the object's Kubernetes. `at`: the revision of the change. */
+/**
+ * Undefined unless Helm has made the change. `prefix`: of the object's Kubernetes. `at`: the revision of the change.
+ */
 export async function findHelmRelease(
   history: ChangeHistory,
   { prefix, at }: { readonly prefix: string; readonly at: number },
@@ -38,7 +43,8 @@ export async function findHelmRelease(
     );
   const then = [...(await readRecords(at)).values()].sort((a, b) => b.number - a.number);
   const [newest] = then;
-  // Helm creates the Secret before its first change, and writes it again after its last. That shows without the keys too.
+  // Helm creates the Secret before its first change, and writes it again after its last. That shows without the keys
+  // too.
   const isUnderway = newest?.state === undefined ? newest?.version === 1 : newest.state.startsWith('pending-');
   // A change that only removes fields has no author.
   if (author === undefined && !isUnderway) return undefined;

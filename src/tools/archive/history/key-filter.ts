@@ -1,4 +1,7 @@
-/** Tells from the typed words alone which keys a question can be about. The history that would tell exactly is not read yet. Pure. */
+/**
+ * Tells from the typed words alone which keys a question can be about. The history that would tell exactly is not read
+ * yet.
+ */
 import { crdResource, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { TypedSelection } from '../history-flags.ts';

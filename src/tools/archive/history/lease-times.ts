@@ -1,6 +1,7 @@
 /**
- * Dates the revisions of a Kubernetes by its own Lease, for a source without samples of the operator. kube-controller-manager renews it every
- * two seconds. It reads its clock before it writes, and a write can stall. So a renewal is certain to have happened only by the next one's time.
+ * Dates the revisions of a Kubernetes by its own Lease, for a source without samples of the operator.
+ * kube-controller-manager renews it every two seconds. It reads its clock before it writes, and a write can stall. So a
+ * renewal is certain to have happened only by the next one's time.
  */
 
 import { fieldAt } from '../../../archives/kubernetes/object-json.ts';
@@ -40,7 +41,10 @@ export async function dateByLease(
   return { times: joinTimes([...reached, ...times], history.newest), renewals };
 }
 
-/** The renewals since the last change of the holder, or since its clock was last set back. Undefined unless the data hold one Kubernetes. */
+/**
+ * The renewals since the last change of the holder, or since its clock was last set back. Undefined unless the data
+ * hold one Kubernetes.
+ */
 async function readHolding(history: ChangeHistory, signal?: AbortSignal): Promise<Holding | undefined> {
   const landmarks = new Set<string>();
   const holdings = new Map<string, Holding>();

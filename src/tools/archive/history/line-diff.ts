@@ -1,4 +1,4 @@
-/** The lines in which two texts differ, in the unified form of `diff -u`. Pure. */
+/** The lines in which two texts differ, in the unified form of `diff -u`. */
 import library from '@jest/diff-sequences';
 
 // The package's types describe its CommonJS form, and an import gets the function itself.

@@ -1,4 +1,7 @@
-/** Selects the changes in a history, and says how to undo the last one: for `raftsman archive log` and the plugin's `changes`. */
+/**
+ * Selects the changes in a history, and says how to undo the last one: for `raftsman archive log` and the plugin's
+ * `changes`.
+ */
 
 import {
   findEtcdPrefixes,
@@ -77,7 +80,8 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   const isInSpan = (revision: number) => span.from <= revision && revision <= span.to;
   const isOfKind = (isDeletion: boolean) => wanted.what.includes(isDeletion ? 'delete' : 'put');
   const read = (onChange: OnChange) => runYielding(history.changes(onChange), signal);
-  // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the columns depend on all.
+  // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the
+  // columns depend on all.
   const deleted = new Map<string, number | undefined>();
   let longestKey = 0;
   let lastKey = '';
@@ -199,7 +203,7 @@ function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => Changed
   return (bytes) => {
     const key = bytes.toString('latin1');
     // The prefix of one Kubernetes may be below that of another, and is sorted after it.
-    const prefix = prefixes.findLast((one) => isBelowPrefix(one, key));
+    const prefix = prefixes.findLast((prefix) => isBelowPrefix(prefix, key));
     const parsed = prefix === undefined ? undefined : parseObjectKey(prefix, key);
     return (
       parsed && {
@@ -212,7 +216,9 @@ function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => Changed
   };
 }
 
-/** If the last change, at revision `last`, is a step of a deletion by Kubernetes, the way leads before its first step. */
+/**
+ * If the last change, at revision `last`, is a step of a deletion by Kubernetes, the way leads before its first step.
+ */
 function adviseWayBack(
   { oldest }: ChangeHistory,
   key: string,

@@ -31,7 +31,9 @@ export interface ReadView {
 export interface Looking {
   readonly io: Terminal;
   readonly signal: AbortSignal;
-  /** Tells the user the revision and the archive, unless the user has named both. `until`: later changes are needed too. */
+  /**
+   * Tells the user the revision and the archive, unless the user has named both. `until`: later changes are needed too.
+   */
   open(when: When, until?: Span['until']): Promise<View>;
   readonly decode: Decode;
   /** A line beside the output. */

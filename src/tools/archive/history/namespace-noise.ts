@@ -1,4 +1,4 @@
-/** Controllers write these kinds after each change of a workload. They would be half of a namespace's list. Pure. */
+/** Controllers write these kinds after each change of a workload. They would be half of a namespace's list. */
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { Selected } from './selection.ts';
 

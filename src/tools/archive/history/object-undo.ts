@@ -33,7 +33,10 @@ export interface Undoing {
   readonly signal: AbortSignal;
 }
 
-/** Undefined unless the list is of one object, which was changed or created again, and for a change its lines were shown. */
+/**
+ * Undefined unless the list is of one object, which was changed or created again, and for a change its lines were
+ * shown.
+ */
 export async function planUndo(undoing: Undoing): Promise<Undo | undefined> {
   const { history, way, change, where = '', signal } = undoing;
   const { object, what, lastRevision: at, deletedAt } = way;
@@ -160,6 +163,9 @@ async function readObjects(
   });
 }
 
-/** A list with changes of several objects has no last change that is surely the mistake. One of deletions has its ways back. */
+/**
+ * A list with changes of several objects has no last change that is surely the mistake. One of deletions has its ways
+ * back.
+ */
 export const isMixed = ({ object, keyCount, hasOnlyDeletions }: UndoAdvice): boolean =>
   object !== undefined && keyCount > 1 && !hasOnlyDeletions;

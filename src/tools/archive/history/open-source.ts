@@ -1,4 +1,7 @@
-/** Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a running cluster sends. */
+/**
+ * Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a
+ * running cluster sends.
+ */
 
 import { expectRevision, type Moment, momentMissing } from '../../../archives/format/moment.ts';
 import type { Keys } from '../../../archives/format/types.ts';
@@ -92,8 +95,8 @@ export class OpenedSource {
   }
 
   /**
-   * The newest history. Among the archives of a cluster, `span` chooses one that ends at its `until` and goes back to its `since`, as far as the
-   * archived changes are unbroken. Tells the user of a gap.
+   * The newest history. Among the archives of a cluster, `span` chooses one that ends at its `until` and goes back to
+   * its `since`, as far as the archived changes are unbroken. Tells the user of a gap.
    */
   async newest(span: Span = {}): Promise<HistoryAtMoment> {
     const opened = await this.#openNewest(span);

@@ -33,8 +33,8 @@ export function printTable(io: Terminal, head: readonly string[], rows: readonly
 
 /** JSON escapes only the first 32 control characters. */
 export const escapeInJson = (json: string): string =>
-  json.replace(/[^\P{C}\n]/gu, (one) =>
-    one
+  json.replace(/[^\P{C}\n]/gu, (character) =>
+    character
       .split('')
       .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
       .join(''),

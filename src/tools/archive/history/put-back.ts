@@ -1,4 +1,7 @@
-/** `raftsman archive put-back`: writes keys, or objects of Kubernetes, of a moment into running members, without the operator. */
+/**
+ * `raftsman archive put-back`: writes keys, or objects of Kubernetes, of a moment into running members, without the
+ * operator.
+ */
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { formatKindAndName, listChecked, listOutermost, listPlanned, listWritten } from '../../put-back/name-list.ts';
 import { openWay } from '../../put-back/open-way.ts';

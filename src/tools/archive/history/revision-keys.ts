@@ -1,4 +1,4 @@
-/** Selects all keys of one revision for a put-back: one request may have changed many. Pure. */
+/** Selects all keys of one revision for a put-back: one request may have changed many. */
 import { isText, type ListedChange } from '../change-lines.ts';
 
 /** A RaftRestore accepts at most this many names. */

@@ -67,7 +67,10 @@ export class HistorySelection {
   };
 }
 
-/** Without a flag that tells, words are keys if they begin with a slash, if the history has such a key, or if it has no Kubernetes. */
+/**
+ * Without a flag that tells, words are keys if they begin with a slash, if the history has such a key, or if it has no
+ * Kubernetes.
+ */
 async function select(typed: TypedSelection, history: ChangeHistory, signal: AbortSignal): Promise<Selected> {
   const { words, namespaces, etcdPrefix } = typed;
   const key = words.find((word) => word.startsWith('/'));
@@ -122,7 +125,7 @@ function selectObjects(
   const selector = { namespaces, kinds, names, etcdPrefix };
   const { prefix, customKinds } = kubernetes;
   // Most keys fail this test, which is quicker than parsing them.
-  const parts = (names.length > 0 ? names.map((one) => parseObjectName(one).name) : namespaces).map(toLatin1);
+  const parts = (names.length > 0 ? names.map((name) => parseObjectName(name).name) : namespaces).map(toLatin1);
   const isWanted: IsWanted = (key) => {
     if (parts.length > 0 && !parts.some((part) => key.includes(part))) return false;
     const parsed = parseObjectKey(prefix, key);

@@ -1,4 +1,4 @@
-/** What `get` and `diff` show of a key and its value. Pure. */
+/** What `get` and `diff` show of a key and its value. */
 import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { fieldAt, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { kindOfKey, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
@@ -61,8 +61,9 @@ const secretFields = ['data', 'stringData'];
 export const isSecret = ({ apiVersion, kind }: KubernetesObject): boolean => kind === 'Secret' && apiVersion === 'v1';
 
 /**
- * A Secret without its values, and any other object as it is. Values that differ from those in `earlier` are marked. The marks are not
- * Base64, so an API server refuses such a Secret. Tools keep copies of the values in annotations, in any form, so those are hidden too.
+ * A Secret without its values, and any other object as it is. Values that differ from those in `earlier` are marked.
+ * The marks are not Base64, so an API server refuses such a Secret. Tools keep copies of the values in annotations, in
+ * any form, so those are hidden too.
  */
 export function hideSecret(object: KubernetesObject, earlier?: KubernetesObject): KubernetesObject {
   if (!isSecret(object)) return object;

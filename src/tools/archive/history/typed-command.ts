@@ -1,4 +1,4 @@
-/** Commands that `raftsman archive` advises, as a person types them in a shell. Pure. */
+/** Commands that `raftsman archive` advises, as a person types them in a shell. */
 import type { HistoryCommand } from '../history-flags.ts';
 import type { MembersNamed } from '../source-flags.ts';
 
@@ -6,7 +6,7 @@ import type { MembersNamed } from '../source-flags.ts';
 export function quoteWord(word: string): string {
   if (/^[\w@%+=:,./-]+$/.test(word)) return word;
   if (!/\p{C}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
-  const toHex = (one: string) => Buffer.from(one).toString('hex').replace(/../g, '\\x$&');
+  const toHex = (characters: string) => Buffer.from(characters).toString('hex').replace(/../g, '\\x$&');
   return `$'${word.replace(/[\p{C}'\\]/gu, toHex)}'`;
 }
 

@@ -1,4 +1,7 @@
-/** The `kubectl patch` that undoes one change of an object. It fails if those fields have changed again, and leaves all others alone. Pure. */
+/**
+ * The `kubectl patch` that undoes one change of an object. It fails if those fields have changed again, and leaves all
+ * others alone.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { findCleaningObstacle, LAST_APPLIED, withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
 import { fieldAt, formatJson, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
@@ -43,7 +46,9 @@ interface UndoPatch {
   readonly lacksLastApplied: boolean;
 }
 
-/** `obstacle`: why there is no such command, as the beginning of a sentence. Undefined: the change has nothing to undo. */
+/**
+ * `obstacle`: why there is no such command, as the beginning of a sentence. Undefined: the change has nothing to undo.
+ */
 export function formatUndoPatch(
   key: ObjectKey,
   change: ObjectChange,
@@ -79,7 +84,10 @@ function findObstacle({ before, after }: ObjectChange, { isConverted }: Aftermat
   return isOfTwoVersions ? 'A webhook has converted the object to another version' : undefined;
 }
 
-/** The best comes first. One test of the object's version is shorter than those of long values, but any later write fails it. */
+/**
+ * The best comes first. One test of the object's version is shorter than those of long values, but any later write
+ * fails it.
+ */
 function listPatches(operations: readonly Operation[], change: ObjectChange, { newest, isLast }: Aftermath) {
   const [old, now, last] = [change.before.object, change.after.object, newest].map(
     (object) => object?.metadata.annotations?.[LAST_APPLIED],

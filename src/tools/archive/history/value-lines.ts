@@ -1,4 +1,4 @@
-/** A value as the lines that `diff` and `--diff` compare. Secrets are hidden. Pure. */
+/** A value as the lines that `diff` and `--diff` compare. Secrets are hidden. */
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';

@@ -1,4 +1,4 @@
-/** Completes a ClusterConfiguration with what users have added to a node's manifests by hand. Pure. */
+/** Completes a ClusterConfiguration with what users have added to a node's manifests by hand. */
 import { fieldAt, isJsonObject, type Json, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { flagsOfMachine, isOwnVolume, listDefaults } from './kubeadm-defaults.ts';
 import { hostOf } from './old-members.ts';
@@ -24,7 +24,10 @@ export interface Carried {
   readonly leftOut: readonly string[];
   /** Repeated flags in the node's order, which kubeadm 1.31 to 1.34 lose, since they sort them by value. In words. */
   readonly unsorted: readonly string[];
-  /** The backup finds a node by the mirror pod of its kube-apiserver. Without one, all that was added by hand is unknown. */
+  /**
+   * The backup finds a node by the mirror pod of its kube-apiserver. Without one, all that was added by hand is
+   * unknown.
+   */
   readonly hasMirror: boolean;
 }
 
@@ -32,7 +35,7 @@ export interface Carried {
 export function carrySettings(configuration: JsonObject | undefined, node: ControlPlaneNode | undefined): Carried {
   const parts = podNames.map((name) => ({ name, ...carryProgram(name, configuration, node) }));
   return {
-    configuration: configuration && parts.reduce((all, one) => withExtras(all, one.name, one.extra), configuration),
+    configuration: configuration && parts.reduce((all, part) => withExtras(all, part.name, part.extra), configuration),
     extras: Object.fromEntries(parts.map(({ name, extra }) => [name, extra])) as Carried['extras'],
     leftOut: parts.flatMap(({ leftOut }) => leftOut),
     unsorted: parts.flatMap(({ unsorted }) => unsorted),
@@ -48,12 +51,13 @@ function carryProgram(name: PodName, configuration: JsonObject | undefined, node
     : { flags: declared.flags, dropped: [] };
   // It would win over the address that kubeadm init is given.
   const isOldAddress = ([flag, value]: Flag) => flag === 'advertise-address' && value === node?.address;
-  const allFlags = chosen.flags.filter((one) => !ofOldMembers(one[0]) && !isOldAddress(one));
+  const allFlags = chosen.flags.filter((flag) => !ofOldMembers(flag[0]) && !isOldAddress(flag));
   const flags = new Map(allFlags);
   const overwritten = hasMapOfFlags(configuration) ? allFlags.filter(([flag, value]) => flags.get(flag) !== value) : [];
   const added =
-    ran?.mounts.filter((one) => !isOwnVolume(one.name) || declared.mounts.some((other) => other.name === one.name)) ??
-    declared.mounts;
+    ran?.mounts.filter(
+      (mount) => !isOwnVolume(mount.name) || declared.mounts.some((other) => other.name === mount.name),
+    ) ?? declared.mounts;
   // kubeadm has no extraVolumes for etcd.
   const [mounts, lost] = name === 'etcd' ? [[], added] : [added, []];
   const leftOut = [
@@ -84,15 +88,15 @@ function chooseFlags(
   declared: readonly Flag[],
 ): { flags: Flag[]; dropped: Flag[] } {
   const defaults = listDefaults(configuration)[name];
-  const isDeclared = ([flag, value]: Flag) => declared.some((one) => one[0] === flag && one[1] === value);
+  const isDeclared = ([flag, value]: Flag) => declared.some((other) => other[0] === flag && other[1] === value);
   // kubeadm drops its own value of a flag that extraArgs has, so a repeated flag needs all its values there.
-  const isUsual = ([flag]: Flag) => ran.allFlags.every((one) => one[0] !== flag || one[1] === defaults[flag]);
-  const isAdded = (one: Flag) => !isUsual(one) && !flagsOfMachine[name].includes(one[0]);
+  const isUsual = ([flag]: Flag) => ran.allFlags.every((other) => other[0] !== flag || other[1] === defaults[flag]);
+  const isAdded = (flag: Flag) => !isUsual(flag) && !flagsOfMachine[name].includes(flag[0]);
   const namesNode = ([flag, value]: Flag) =>
-    /(address|urls)$/.test(flag) && value.split(',').some((one) => (hostOf(one) || one) === address);
-  const flags = ran.allFlags.filter((one) => isDeclared(one) || (isAdded(one) && !namesNode(one)));
+    /(address|urls)$/.test(flag) && value.split(',').some((url) => (hostOf(url) || url) === address);
+  const flags = ran.allFlags.filter((flag) => isDeclared(flag) || (isAdded(flag) && !namesNode(flag)));
   const unused = declared.filter(([flag]) => !ran.flags.has(flag) && !ofOldMembers(flag));
-  return { flags, dropped: [...ran.allFlags.filter((one) => isAdded(one) && !flags.includes(one)), ...unused] };
+  return { flags, dropped: [...ran.allFlags.filter((flag) => isAdded(flag) && !flags.includes(flag)), ...unused] };
 }
 
 /** Such a map has only one value for each flag. */
@@ -107,12 +111,12 @@ function readDeclared(section: unknown): { flags: Flag[]; mounts: Mount[] } {
   // v1beta3 has a map, and v1beta4 a list.
   const pairs = isJsonObject(extra)
     ? Object.entries(extra)
-    : listAt(section, 'extraArgs').map((one) => [textAt(one, 'name'), textAt(one, 'value')]);
-  const mounts = listAt(section, 'extraVolumes').flatMap((one) => {
+    : listAt(section, 'extraArgs').map((item) => [textAt(item, 'name'), textAt(item, 'value')]);
+  const mounts = listAt(section, 'extraVolumes').flatMap((item) => {
     const [name = '', hostPath, mountPath, pathType] = ['name', 'hostPath', 'mountPath', 'pathType'].map((field) =>
-      textAt(one, field),
+      textAt(item, field),
     );
-    const readOnly = fieldAt(one, 'readOnly') === true;
+    const readOnly = fieldAt(item, 'readOnly') === true;
     return hostPath && mountPath ? [{ name, hostPath, mountPath, readOnly, pathType }] : [];
   });
   return { flags: pairs.map(([name, value]) => [String(name), String(value ?? '')]), mounts };
@@ -120,7 +124,7 @@ function readDeclared(section: unknown): { flags: Flag[]; mounts: Mount[] } {
 
 function withExtras(configuration: JsonObject, name: PodName, { allFlags, mounts }: Program): JsonObject {
   // A pod may mount one volume twice, but each of kubeadm's entries makes a volume.
-  const isRepeated = (at: number) => mounts.slice(0, at).some((one) => one.name === mounts[at]!.name);
+  const isRepeated = (at: number) => mounts.slice(0, at).some((mount) => mount.name === mounts[at]!.name);
   const extraVolumes = mounts.map(({ name, hostPath, mountPath, readOnly, pathType }, at) => ({
     ...{ name: isRepeated(at) ? `${name}-${at}` : name, hostPath, mountPath },
     ...(readOnly && { readOnly }),

@@ -53,12 +53,12 @@ export async function checkAuthority(
   const own = parseCertificates(text);
   if (own.length === 0) return refuse(`${file} ${text === undefined ? 'does not exist' : 'holds no certificate'}`);
   const key = await readIfThere(join(pkiFolder, 'ca.key'));
-  if (key !== undefined && !own.some((one) => isKeyOf(one, key)))
+  if (key !== undefined && !own.some((certificate) => isKeyOf(certificate, key)))
     return refuse(`the ca.key beside ${file} is not its key`);
   const known = parseCertificates(authorities);
   if (known.length === 0)
     return { label, result: 'Warning', message: `the backup's CA cannot be read, so ${file} was not compared with it` };
-  return own.some((one) => known.some(({ publicKey }) => publicKey.equals(one.publicKey)))
+  return own.some((certificate) => known.some(({ publicKey }) => publicKey.equals(certificate.publicKey)))
     ? { label, result: 'Good', message: `${file} is the backup's` }
     : refuse(`${file} is not the backup's CA`);
 }
@@ -104,8 +104,8 @@ async function readCertificates({ kubernetesFolder, pkiFolder }: CertificateFile
     const [certificate] = parseCertificates(pem);
     if (certificate) found.push({ name: relative(kubernetesFolder, file), certificate });
   };
-  for (const folder of [pkiFolder, join(pkiFolder, 'etcd')].filter((one) => existsSync(one)))
-    for (const name of (await readdir(folder)).filter((one) => one.endsWith('.crt')).sort())
+  for (const folder of [pkiFolder, join(pkiFolder, 'etcd')].filter((path) => existsSync(path)))
+    for (const name of (await readdir(folder)).filter((file) => file.endsWith('.crt')).sort())
       add(join(folder, name), await readIfThere(join(folder, name)));
   for (const file of kubeconfigs.map((name) => join(kubernetesFolder, name))) {
     const data = /client-certificate-data: *(\S+)/.exec((await readIfThere(file)) ?? '')?.[1];

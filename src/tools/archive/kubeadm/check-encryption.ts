@@ -39,7 +39,7 @@ export async function checkEncryption(
     signal,
   );
   const named = [...outcomes].map(([key, outcome]) => ({ name: key.slice(prefix.length), ...outcome }));
-  const ofKind = (kind: Outcome['kind']) => named.filter((one) => one.kind === kind);
+  const ofKind = (kind: Outcome['kind']) => named.filter((tried) => tried.kind === kind);
   const closed = ofKind('closed');
   const plainRefused = ofKind('plainRefused');
   const kms = ofKind('kms');
@@ -88,7 +88,8 @@ const describeSome = (objects: Named): string =>
 function listKeys(objects: Named): string {
   const all = [...new Set(objects.map(({ key }) => key ?? ''))].sort((a, b) => a.length - b.length);
   const keys: string[] = [];
-  for (const one of all) if (keys.length < MAX_NAMED && !keys.some((key) => isUnderKey(one, key))) keys.push(one);
+  for (const candidate of all)
+    if (keys.length < MAX_NAMED && !keys.some((key) => isUnderKey(candidate, key))) keys.push(candidate);
   return keys.join(' and ');
 }
 

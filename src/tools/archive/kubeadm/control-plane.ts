@@ -1,4 +1,7 @@
-/** Waits for the kubelet to stop and to start the static pods. The node may have neither crictl nor a working kubeconfig. */
+/**
+ * Waits for the kubelet to stop and to start the static pods. The node may have neither crictl nor a working
+ * kubeconfig.
+ */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir, readFile, readlink } from 'node:fs/promises';
@@ -59,7 +62,7 @@ type Started = Readonly<Partial<Record<PodName, Pick<StaticPod, 'flags'>>>>;
 /** The pods whose process runs. */
 export async function listRunning(pods: Started): Promise<PodName[]> {
   const running = await findProcesses(pods);
-  return podNames.filter((name) => running.some((one) => one.name === name));
+  return podNames.filter((name) => running.some((container) => container.name === name));
 }
 
 /** They hang without etcd, and have no data to lose. */
@@ -91,7 +94,10 @@ export const isKubeletConfigured = async (kubernetesFolder: string): Promise<boo
   (await hasKubeletCertificate(kubernetesFolder)) ||
   (await isKubeletRunning());
 
-/** Finds a stopped kubelet that has other folders. It writes this file outside of the Kubernetes folder, so a copy of that lacks it. */
+/**
+ * Finds a stopped kubelet that has other folders. It writes this file outside of the Kubernetes folder, so a copy of
+ * that lacks it.
+ */
 async function hasKubeletCertificate(kubernetesFolder: string): Promise<boolean> {
   const kubeconfig = (await readIfThere(join(kubernetesFolder, 'kubelet.conf'))) ?? '';
   const file = /client-certificate: *(\/.*\/kubelet-client-current\.pem)/.exec(kubeconfig)?.[1];
@@ -104,17 +110,17 @@ async function listProcesses<Name extends string>(names: readonly Name[]) {
   // A process may end while it is read.
   const readNetwork = (id: string) => readlink(`/proc/${id}/ns/net`).catch(() => '');
   const network = await readNetwork('self');
-  for (const id of (await readdir('/proc')).filter((one) => /^\d+$/.test(one))) {
+  for (const id of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
     const [program = '', ...words] = (await readFile(`/proc/${id}/cmdline`, 'utf8').catch(() => '')).split('\0');
-    const name = names.find((one) => one === basename(program));
+    const name = names.find((name) => name === basename(program));
     if (name && (await readNetwork(id)) === network) running.push({ name, id: Number(id), words });
   }
   return running;
 }
 
 /**
- * The kubelet delays a container that has ended repeatedly by up to five minutes, also after its manifest was away. Only a restart makes it
- * forget that. Other pods keep running. Resolves to false if it has failed.
+ * The kubelet delays a container that has ended repeatedly by up to five minutes, also after its manifest was away.
+ * Only a restart makes it forget that. Other pods keep running. Resolves to false if it has failed.
  */
 export const restartKubelet = (): Promise<boolean> =>
   new Promise((resolve) => {

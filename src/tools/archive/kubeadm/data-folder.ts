@@ -1,6 +1,6 @@
 /**
- * Replaces the data in etcd's folder, which may be a mount point, so all stays inside it. The new data carry the record of their restore, and
- * one rename puts both in place. So the record's place tells how far an interrupted run came.
+ * Replaces the data in etcd's folder, which may be a mount point, so all stays inside it. The new data carry the record
+ * of their restore, and one rename puts both in place. So the record's place tells how far an interrupted run came.
  */
 import { existsSync } from 'node:fs';
 import { chown, type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -107,8 +107,8 @@ export async function stageData(
   // `new` appears only when it is whole, since it also says that a run has not ended.
   const folder = stagingFolder(data);
   await dropStaged(data);
-  // With an ID of its own, the cluster ignores old members that return. A lone member keeps its ID: the restored operator, which may be
-  // an old one, would take it for another cluster, and stop its snapshots.
+  // With an ID of its own, the cluster ignores old members that return. A lone member keeps its ID: the restored
+  // operator, which may be an old one, would take it for another cluster, and stop its snapshots.
   const token = record.others.length > 0 ? `raftsman-${record.revision}` : USUAL_TOKEN;
   const member = { name, initialCluster: `${name}=${record.peerUrl}`, token, revision: record.revision };
   try {
@@ -124,7 +124,10 @@ export async function stageData(
   }
 }
 
-/** Deletes new data that are not in place. They are renamed first, so that a kill leaves no half of them under their name. */
+/**
+ * Deletes new data that are not in place. They are renamed first, so that a kill leaves no half of them under their
+ * name.
+ */
 export async function dropStaged(data: string): Promise<void> {
   const discard = () => rm(stagingFolder(data), { recursive: true, force: true });
   await discard();

@@ -87,10 +87,10 @@ export async function examine(
   const dataFolder = findDataFolder(command, pods, ranWith ?? textAt(backup.configuration, 'etcd', 'local', 'dataDir'));
   // On another machine, the folder is not this cluster's.
   const present = peerUrl === undefined ? undefined : await readPresentData(dataFolder);
-  const known = [...listed, ...(present?.servers ?? []).map((one) => one.address)];
+  const known = [...listed, ...(present?.servers ?? []).map((server) => server.address)];
   // The flag keeps the members of the day on which this node joined, so it is only the last resort.
   const initial = known.includes(peerUrl ?? '') ? [] : (pods.etcd?.flags.get('initial-cluster')?.split(',') ?? []);
-  const members = [...known, ...initial.map((one) => one.replace(/^[^=]*=/, ''))];
+  const members = [...known, ...initial.map((entry) => entry.replace(/^[^=]*=/, ''))];
   const addresses = chooseNodeAddresses(node, hostOf(peerUrl ?? ''));
   const verdicts = [
     ...(await checkEncryption(
@@ -157,7 +157,10 @@ function explainUnknownFile(pods: StaticPods, { configuration, extras, hasMirror
   return `${NO_MIRROR}, so a new one would get no encryption configuration. Choose another moment with --at`;
 }
 
-/** The check of the Secrets would pass with a file that kube-apiserver never sees. `isSealed`: only the given file has opened the backup's flags. */
+/**
+ * The check of the Secrets would pass with a file that kube-apiserver never sees. `isSealed`: only the given file has
+ * opened the backup's flags.
+ */
 function expectFileUsed(command: KubeadmCommand, pods: StaticPods, carried: Carried, isSealed: boolean): void {
   const { encryptionConfig: given, isConfirmed } = command;
   const used = findEncryptionFile(command, pods, carried);

@@ -1,4 +1,4 @@
-/** The file with which `kubeadm init` makes a new machine the backup's control plane node. Pure. */
+/** The file with which `kubeadm init` makes a new machine the backup's control plane node. */
 import { stringify } from 'yaml';
 import { fieldAt, isJsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { type Carried, toExtraArgs } from './carried-settings.ts';
@@ -9,7 +9,10 @@ import type { ControlPlaneNode, KubeadmBackup } from './read-backup.ts';
 export const findReplacedNode = ({ nodes }: KubeadmBackup, peerUrl: string): ControlPlaneNode | undefined =>
   nodes.find(({ address }) => address === hostOf(peerUrl)) ?? (nodes.length === 1 ? nodes[0] : undefined);
 
-/** Undefined if the backup's ClusterConfiguration cannot be read. Without the kubelet's, kubeadm would replace that with its defaults. */
+/**
+ * Undefined if the backup's ClusterConfiguration cannot be read. Without the kubelet's, kubeadm would replace that with
+ * its defaults.
+ */
 export function formatInitConfiguration(
   backup: KubeadmBackup,
   { configuration }: Carried,
@@ -36,5 +39,5 @@ export function formatInitConfiguration(
   const cluster = { ...configuration, etcd: { local: { ...(isJsonObject(local) && local), dataDir } } };
   const documents = [init, cluster, ...(kubeletConfiguration ? [kubeletConfiguration] : [])];
   // kubeadm reads YAML 1.1, in which a bare `on` is no text.
-  return documents.map((one) => stringify(one, { version: '1.1', lineWidth: 0 })).join('---\n');
+  return documents.map((object) => stringify(object, { version: '1.1', lineWidth: 0 })).join('---\n');
 }

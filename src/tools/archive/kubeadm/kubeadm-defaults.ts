@@ -1,4 +1,7 @@
-/** The flags and volumes that kubeadm 1.30 to 1.35 writes by itself. A flag of a later kubeadm is only carried over without need. Pure. */
+/**
+ * The flags and volumes that kubeadm 1.30 to 1.35 writes by itself. A flag of a later kubeadm is only carried over
+ * without need.
+ */
 import type { JsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
 import { type PodName, textAt } from './static-pods.ts';

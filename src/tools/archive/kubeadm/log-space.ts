@@ -1,4 +1,7 @@
-/** Whether etcd will have room for its log beside the restored data. It crashes without, although the restore itself needs none. */
+/**
+ * Whether etcd will have room for its log beside the restored data. It crashes without, although the restore itself
+ * needs none.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { readDiskSize } from '../../../member/storage/disk.ts';

@@ -52,7 +52,7 @@ export function listNeeds(
     .flatMap(listInputs)
     .filter((path) => !made.includes(path));
   const mounted = [
-    ...Object.values(extras).flatMap(({ mounts }) => mounts.filter((one) => isNeeded(one, named))),
+    ...Object.values(extras).flatMap(({ mounts }) => mounts.filter((mount) => isNeeded(mount, named))),
     ...others.flatMap(({ mounts }) => mounts.filter(isInput)),
   ]
     .map(({ hostPath }) => hostPath)
@@ -71,7 +71,10 @@ export function listNeeds(
 const holdsAny = (folder: string, paths: readonly (string | undefined)[]): boolean =>
   paths.some((path) => path?.startsWith(join(folder, '/')));
 
-/** The kubelet starts no pod without a mount of these types. And a file that a flag names may refer to others in its folder. */
+/**
+ * The kubelet starts no pod without a mount of these types. And a file that a flag names may refer to others in its
+ * folder.
+ */
 const isNeeded = ({ hostPath, pathType = '' }: Mount, named: readonly string[]): boolean =>
   /^(File|Directory)$/.test(pathType) || holdsAny(hostPath, named);
 

@@ -1,4 +1,4 @@
-/** What `restore-kubeadm` tells a person about a new machine. Pure. */
+/** What `restore-kubeadm` tells a person about a new machine. */
 import { formatCommand, quoteWord } from '../history/typed-command.ts';
 import { KUBERNETES_FOLDER, type KubeadmCommand } from '../kubeadm-flags.ts';
 import { initFile, type RestoreRecord } from './data-folder.ts';
@@ -79,8 +79,8 @@ export function describeStart({ command: { kubernetesFolder }, data, record, mis
 }
 
 /**
- * The addons are in the restored data, and kubeadm would reset them. But it uploads skipped addons as disabled, and no upgrade would update
- * them again. So the upload is a command of its own, which skips nothing.
+ * The addons are in the restored data, and kubeadm would reset them. But it uploads skipped addons as disabled, and no
+ * upgrade would update them again. So the upload is a command of its own, which skips nothing.
  */
 function describeInit(data: string, { initConfiguration, peerUrl }: RestoreRecord): string[] {
   const file = initConfiguration === undefined ? 'FILE' : quoteWord(initFile(data));

@@ -1,4 +1,7 @@
-/** The addresses of the Node on a new machine. Without `--node-ip`, the kubelet takes that of the default route, which may be a public one. */
+/**
+ * The addresses of the Node on a new machine. Without `--node-ip`, the kubelet takes that of the default route, which
+ * may be a public one.
+ */
 import { networkInterfaces } from 'node:os';
 import type { ControlPlaneNode } from './read-backup.ts';
 import type { Verdict } from './verdict.ts';
@@ -10,7 +13,10 @@ export interface NodeAddresses {
   readonly lacking: readonly string[];
 }
 
-/** `apiAddress`: that of this machine's API server. If the old Node had the address of its API server, the new one gets this. */
+/**
+ * `apiAddress`: that of this machine's API server. If the old Node had the address of its API server, the new one gets
+ * this.
+ */
 export function chooseNodeAddresses(old: ControlPlaneNode | undefined, apiAddress: string): NodeAddresses {
   // The kubelet accepts only the address of an interface.
   const ofInterfaces = Object.values(networkInterfaces()).flatMap((entries = []) =>

@@ -1,4 +1,4 @@
-/** The commands that a person types on the other control plane nodes. That person may have no manual. Pure. */
+/** The commands that a person types on the other control plane nodes. That person may have no manual. */
 import { quoteWord } from '../history/typed-command.ts';
 import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
 import { hostOf } from './old-members.ts';
@@ -26,8 +26,9 @@ const OTHER_PHASES =
   'preflight,control-plane-prepare,kubelet-start,kubelet-wait-bootstrap,control-plane-join,wait-control-plane';
 
 /**
- * Without the address, kubeadm takes that of the default route. Each node may have another kubeadm, so the lines try three ways. Before
- * 1.33, it has only the second. Early releases of 1.33 and 1.34 hide `etcd-join`, and run it only within a whole join.
+ * Without the address, kubeadm takes that of the default route. Each node may have another kubeadm, so the lines try
+ * three ways. Before 1.33, it has only the second. Early releases of 1.33 and 1.34 hide `etcd-join`, and run it only
+ * within a whole join.
  */
 export function describeJoin(others: readonly string[]): string[] {
   if (others.length === 0) return [];

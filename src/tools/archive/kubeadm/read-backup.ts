@@ -136,7 +136,7 @@ function readMirrors(node: string, all: readonly unknown[]): Pick<ControlPlaneNo
       .filter(({ name }) => !podNames.includes(name as PodName))
       .map(({ pod, name }) => ({
         name,
-        mounts: listAt(pod, 'spec', 'containers').flatMap((one) => readMounts(pod, one)),
+        mounts: listAt(pod, 'spec', 'containers').flatMap((item) => readMounts(pod, item)),
       })),
   };
 }

@@ -101,7 +101,10 @@ async function prepareInit(command: KubeadmCommand, data: string, record: Restor
   return [...(hasRun ? [moved] : []), ...describeStart({ command, data, record, missing, copied })];
 }
 
-/** At Ctrl-C, it takes back what this run has done. It does not know how far an earlier run, or a person, has come with a parked node. */
+/**
+ * At Ctrl-C, it takes back what this run has done. It does not know how far an earlier run, or a person, has come with
+ * a parked node.
+ */
 async function stopOrCancel(run: NodeRun, data: string, record: RestoreRecord): Promise<void> {
   const { command, pods, signal } = run;
   try {
@@ -148,7 +151,8 @@ async function stopControlPlane(
   const waiting = { limitMs, signal, onLong: (names: string) => say(`waiting for the kubelet to stop ${names}`) };
   let running = await waitUntilGone(() => findRunning(hangingPods), waiting);
   if (running === undefined) {
-    // Without etcd they hang for their whole grace period of 30 s. Clients would back off meanwhile, and return up to a minute late.
+    // Without etcd they hang for their whole grace period of 30 s. Clients would back off meanwhile, and return up to a
+    // minute late.
     if (await waitUntilGone(findRunning, { limitMs: HANGING_MS, signal })) await killHanging(pods);
     running = await waitUntilGone(findRunning, waiting);
   }

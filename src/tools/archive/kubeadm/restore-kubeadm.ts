@@ -1,4 +1,7 @@
-/** `raftsman archive restore-kubeadm`: brings the etcd of a kubeadm cluster back on one of its nodes, without Kubernetes. */
+/**
+ * `raftsman archive restore-kubeadm`: brings the etcd of a kubeadm cluster back on one of its nodes, without
+ * Kubernetes.
+ */
 import { hostname, tmpdir } from 'node:os';
 import { openNameless, withPlace } from '../../../archives/format/file.ts';
 import { chooseRaisedRevision } from '../../../archives/moments/raised-revision.ts';
@@ -36,7 +39,7 @@ export async function restoreKubeadm(
   signal: AbortSignal,
   limitMs = LIMIT_MS,
 ): Promise<void> {
-  const say = (...lines: readonly string[]) => io.stdout(lines.map((one) => `${escapeControls(one)}\n`).join(''));
+  const say = (...lines: readonly string[]) => io.stdout(lines.map((line) => `${escapeControls(line)}\n`).join(''));
   const run = { command, pods: await readStaticPods(command.kubernetesFolder), signal, limitMs, say };
   try {
     await rehearseOrRestore(run, io);

@@ -1,4 +1,4 @@
-/** What `restore-kubeadm` tells a person about a restore that it has begun. Pure. */
+/** What `restore-kubeadm` tells a person about a restore that it has begun. */
 import { formatCommand, quoteWord } from '../history/typed-command.ts';
 import { KUBERNETES_FOLDER, type KubeadmCommand, toRequestWords } from '../kubeadm-flags.ts';
 import { databaseOf, type RestoreRecord } from './data-folder.ts';
@@ -17,7 +17,10 @@ export function describeFinish(
   return [heading, formatRestore([...toRequestWords(request), ...flags])];
 }
 
-/** Moving the old folder back would lower the revision, and the nodes would miss all changes. So an undo is a restore too. */
+/**
+ * Moving the old folder back would lower the revision, and the nodes would miss all changes. So an undo is a restore
+ * too.
+ */
 export function describeUndo(
   { kubernetesFolder, allowsUnreadable, allowsOtherCa }: KubeadmCommand,
   kept: string,

@@ -1,4 +1,7 @@
-/** The four static pods of a kubeadm control plane: what their manifests say, and parking these so that the kubelet stops the pods. */
+/**
+ * The four static pods of a kubeadm control plane: what their manifests say, and parking these so that the kubelet
+ * stops the pods.
+ */
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename, rmdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
@@ -96,7 +99,7 @@ function parsePod(file: string, name: PodName, text: string): Omit<StaticPod, 'i
 
 /** `pod`: a manifest, or its mirror pod. Undefined if it has no container of this name. */
 export function readProgram(pod: unknown, name: PodName): Omit<StaticPod, 'isParked'> | undefined {
-  const container = listAt(pod, 'spec', 'containers').find((one) => textAt(one, 'name') === name);
+  const container = listAt(pod, 'spec', 'containers').find((item) => textAt(item, 'name') === name);
   if (container === undefined) return undefined;
   const allFlags = parseProgramFlags([...listAt(container, 'command'), ...listAt(container, 'args')].map(String));
   const image = textAt(container, 'image') ?? '';
@@ -106,7 +109,7 @@ export function readProgram(pod: unknown, name: PodName): Omit<StaticPod, 'isPar
 export const readMounts = (pod: unknown, container: unknown): Mount[] =>
   listAt(container, 'volumeMounts').flatMap((mount) => {
     const [name = '', mountPath, subPath] = ['name', 'mountPath', 'subPath'].map((field) => textAt(mount, field));
-    const volume = listAt(pod, 'spec', 'volumes').find((one) => textAt(one, 'name') === name);
+    const volume = listAt(pod, 'spec', 'volumes').find((item) => textAt(item, 'name') === name);
     const path = textAt(volume, 'hostPath', 'path');
     if (!path || !mountPath) return [];
     const pathType = subPath ? undefined : textAt(volume, 'hostPath', 'type');

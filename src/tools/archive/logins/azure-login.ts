@@ -47,7 +47,10 @@ function azLogin(tenantId: string | undefined): TokenSource {
     );
 }
 
-/** Outside of Azure nothing answers, so the wait is short. It gets no signal, because the library keeps its first client for all later calls. */
+/**
+ * Outside of Azure nothing answers, so the wait is short. It gets no signal, because the library keeps its first client
+ * for all later calls.
+ */
 function managedIdentity(clientId: string | undefined): TokenSource {
   const words = { field: 'that this machine runs in Azure', refusal: 'this machine gets no token' };
   return () =>

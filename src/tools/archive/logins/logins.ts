@@ -1,4 +1,7 @@
-/** The cloud logins of a person or a machine. Only `raftsman archive` uses them, and loads their libraries when it needs a token. */
+/**
+ * The cloud logins of a person or a machine. Only `raftsman archive` uses them, and loads their libraries when it needs
+ * a token.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { deniedError, type TokenSource } from '../../../archives/stores/access-token.ts';
@@ -33,7 +36,10 @@ export const findLogin: FindLogin = async (spec, env, note) => {
   };
 };
 
-/** A login opens far more than one bucket, and another person may have written the manifest. Undefined if the store may get its token. */
+/**
+ * A login opens far more than one bucket, and another person may have written the manifest. Undefined if the store may
+ * get its token.
+ */
 export function whyWithheld({ gcs, azure }: StoreSpec, env: Environment): string | undefined {
   const { endpoint } = gcs ?? azure ?? {};
   const url = URL.parse(endpoint ?? '');

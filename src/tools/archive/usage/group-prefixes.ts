@@ -1,4 +1,4 @@
-/** Chooses the prefixes that tell where the bytes are. Each key counts in exactly one. Pure. */
+/** Chooses the prefixes that tell where the bytes are. Each key counts in exactly one. */
 import { addUp, groupShares, measureBytes, pickHeaviest, type Share } from './shares.ts';
 
 /** Each takes a pass over the keys. */
@@ -12,12 +12,12 @@ export function groupByPrefix(keys: readonly Share[]): Share[] {
   const total = measureBytes(addUp(keys));
   let groups = split(keys);
   for (let splits = 0; splits < MAX_SPLITS; splits++) {
-    const largest = groups.find((one) => measureBytes(one) > total / 2);
+    const largest = groups.find((group) => measureBytes(group) > total / 2);
     if (largest === undefined) break;
     const parts = split(largest.members);
     // A folder for each of many IDs tells nothing.
     if (parts.length === 1 || measureBytes(pickHeaviest(parts, 1, measureBytes)[0]!) < total / 20) break;
-    groups = groups.filter((one) => one !== largest).concat(parts);
+    groups = groups.filter((group) => group !== largest).concat(parts);
   }
   return groups;
 }

@@ -51,7 +51,7 @@ export async function measureUsage(
   { revision = history.newest, prefix = '', signal }: UsageOptions = {},
 ): Promise<Usage> {
   const { keys, etcdPrefixes } = await countKeys(history, revision, toBytes(prefix), signal);
-  const selected = etcdPrefixes.filter((one) => keys.some(({ name }) => isBelowPrefix(one, name)));
+  const selected = etcdPrefixes.filter((candidate) => keys.some(({ name }) => isBelowPrefix(candidate, name)));
   const parse = (key: string) => (selected.length === 1 ? parseObjectKey(selected[0]!, key) : undefined);
   const byResource = groupShares(keys, (key) => parse(key)?.resource ?? '');
   const plain = byResource.get('') ?? [];
@@ -97,6 +97,6 @@ async function countKeys(history: ChangeHistory, until: number, prefix: string, 
 
 function breakDown(all: readonly Share[]): Breakdown {
   const largest = new Set(pickHeaviest(all, MAX_ROWS, measureBytes));
-  const others = all.filter((one) => !largest.has(one));
+  const others = all.filter((share) => !largest.has(share));
   return { largest: [...largest], others: { count: others.length, ...addUp(others) } };
 }

@@ -1,4 +1,6 @@
-/** What a key, or a group of keys, takes of a database. Pure. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
+/**
+ * What a key, or a group of keys, takes of a database. The plugin runs it on Node.js 20, which has no `Map.groupBy`.
+ */
 
 export interface Counts {
   /** Names and values of the keys that exist. */
@@ -22,33 +24,33 @@ export const measureBytes = ({ liveBytes, historyBytes }: Counts): number => liv
 
 export function addUp(all: Iterable<Counts>): Counts {
   const sum = { liveBytes: 0, historyBytes: 0, keys: 0, writes: 0 };
-  for (const one of all) {
-    sum.liveBytes += one.liveBytes;
-    sum.historyBytes += one.historyBytes;
-    sum.keys += one.keys;
-    sum.writes += one.writes;
+  for (const counts of all) {
+    sum.liveBytes += counts.liveBytes;
+    sum.historyBytes += counts.historyBytes;
+    sum.keys += counts.keys;
+    sum.writes += counts.writes;
   }
   return sum;
 }
 
 export function groupShares(all: readonly Share[], nameGroup: (name: string) => string): Map<string, Share[]> {
   const groups = new Map<string, Share[]>();
-  for (const one of all) {
-    const name = nameGroup(one.name);
+  for (const share of all) {
+    const name = nameGroup(share.name);
     const group = groups.get(name);
-    if (group) group.push(one);
-    else groups.set(name, [one]);
+    if (group) group.push(share);
+    else groups.set(name, [share]);
   }
   return groups;
 }
 
 /** The heaviest first, without sorting all. Leaves out those without weight. */
-export function pickHeaviest<T extends Share>(all: readonly T[], count: number, weigh: (one: T) => number): T[] {
+export function pickHeaviest<T extends Share>(all: readonly T[], count: number, weigh: (item: T) => number): T[] {
   const picked: T[] = [];
-  for (const one of all) {
-    const weight = weigh(one);
+  for (const item of all) {
+    const weight = weigh(item);
     if (weight <= (picked.length < count ? 0 : weigh(picked.at(-1)!))) continue;
-    picked.splice(picked.findLastIndex((other) => weigh(other) >= weight) + 1, 0, one);
+    picked.splice(picked.findLastIndex((other) => weigh(other) >= weight) + 1, 0, item);
     if (picked.length > count) picked.pop();
   }
   return picked;

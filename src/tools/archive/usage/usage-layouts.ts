@@ -1,4 +1,4 @@
-/** How both command lines print what fills a database: one screen for people, or data for programs. Pure. */
+/** How both command lines print what fills a database: one screen for people, or data for programs. */
 import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { isText, keyText } from '../change-lines.ts';
 import type { Breakdown, Usage } from './measure-usage.ts';
@@ -31,15 +31,15 @@ export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): 
   const labels = tables.flatMap(({ head, rows }) => [head, ...rows.map(([label]) => label)]);
   const width = Math.min(Math.max(...labels.map(({ length }) => length)), Math.max(20, columns - FIGURE_COLUMNS));
   const formatLine = (label: string, bar: string, ...figures: readonly (string | number)[]) =>
-    `${shorten(label, width).padEnd(width)}  ${bar.padEnd(BAR)}${figures.map((one, at) => ` ${one}`.padStart(at < 2 ? 12 : 9)).join('')}`;
-  const formatRow = ([label, one]: Row) =>
+    `${shorten(label, width).padEnd(width)}  ${bar.padEnd(BAR)}${figures.map((figure, at) => ` ${figure}`.padStart(at < 2 ? 12 : 9)).join('')}`;
+  const formatRow = ([label, counts]: Row) =>
     formatLine(
       label,
-      drawBar(one, total),
-      formatSize(one.liveBytes),
-      formatSize(one.historyBytes),
-      one.keys,
-      one.writes,
+      drawBar(counts, total),
+      formatSize(counts.liveBytes),
+      formatSize(counts.historyBytes),
+      counts.keys,
+      counts.writes,
     );
   const listKeys = (head: string, keys: readonly Share[], describe: (key: Share) => string) => {
     const formatKey = (key: Share) =>
@@ -64,7 +64,7 @@ export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): 
 }
 
 function listRows({ largest, others }: Breakdown, count: number): Row[] {
-  const rows = largest.map((one): Row => [formatName(one), one]);
+  const rows = largest.map((share): Row => [formatName(share), share]);
   if (rows.length <= count) return rows;
   const rest = largest.slice(count - 1);
   return [...rows.slice(0, count - 1), [`(${rest.length + others.count} others)`, addUp([...rest, others])]];

@@ -1,4 +1,7 @@
-/** Tells which moments of a folder can be restored, from the names of its objects and from the snapshots in the same store. Pure. */
+/**
+ * Tells which moments of a folder can be restored, from the names of its objects and from the snapshots in the same
+ * store.
+ */
 import { findRunFrom, findRuns, type Link, type Run } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
@@ -39,10 +42,13 @@ const toLink = ({ first, last, safeUntil }: Link): Link => ({ first, last, safeU
 
 /** The link with the earliest safe time. */
 function findOpening(run: Run): Link {
-  return run.objects.reduce((best, one) => (one.safeUntil > 0 && one.safeUntil < best.safeUntil ? one : best), run);
+  return run.objects.reduce((best, link) => (link.safeUntil > 0 && link.safeUntil < best.safeUntil ? link : best), run);
 }
 
-/** `folders`: the links of all folders of the cluster. `keptSince`: gaps that ended before it are past. `originTime`: see `selectBases`. */
+/**
+ * `folders`: the links of all folders of the cluster. `keptSince`: gaps that ended before it are past. `originTime`:
+ * see `selectBases`.
+ */
 export function assessFolder(
   folder: string,
   folders: ReadonlyMap<string, readonly Link[]>,
@@ -102,7 +108,10 @@ export function listEarlierPeriods(
     .sort((a, b) => a.from - b.from);
 }
 
-/** The gap before a snapshot that the follower has not caught up with, and whose history does not reach back to the changes. */
+/**
+ * The gap before a snapshot that the follower has not caught up with, and whose history does not reach back to the
+ * changes.
+ */
 function findOpenGap({ newest, until: from }: Span, lastRun: Run, bases: readonly Base[]): Assessment['gaps'] {
   if (newest >= lastRun.last) return [];
   const next = bases.filter(({ oldest }) => oldest > newest).reduce((a, b) => (b.oldest < a.oldest ? b : a));
@@ -110,7 +119,8 @@ function findOpenGap({ newest, until: from }: Span, lastRun: Run, bases: readonl
 }
 
 /**
- * The snapshots of the folder's history, without cold ones. An etcd that its owner restores may keep its ID, and use revisions again.
+ * The snapshots of the folder's history, without cold ones. An etcd that its owner restores may keep its ID, and use
+ * revisions again.
  * `originTime`: when such a further history began, if the store tells it.
  */
 export function selectBases(

@@ -1,4 +1,4 @@
-/** Tells whether the snapshots have what the changes lack: users, and the times of changes that came late. Pure. */
+/** Tells whether the snapshots have what the changes lack: users, and the times of changes that came late. */
 import type { ClusterReport } from '../../../archives/contract/follow-report.ts';
 import type { RevisionTimes } from '../../../base/revision-times.ts';
 import { type HistoryNotes, joinStretches, MAX_LATE_MS, type Stretch } from '../history-notes.ts';
@@ -31,7 +31,7 @@ export function assessNotes(
   const dated = sorted.flatMap(({ dated: own = [] }, at) =>
     own.map(({ from, until }) => ({ from: Math.max(from, sorted[at - 1]?.takenAt ?? 0), until })),
   );
-  const open = undated.flatMap((one) => subtract(one, dated)).filter(({ until }) => until > since);
+  const open = undated.flatMap((stretch) => subtract(stretch, dated)).filter(({ until }) => until > since);
   if (users !== undefined && users.since > newest) return { undated: open, wantsSnapshotFor: 'Users' };
   // If one snapshot after a stretch does not date it, no further one will.
   return { undated: open, ...(open.some(({ until }) => until > newest) && { wantsSnapshotFor: 'Times' }) };

@@ -159,7 +159,10 @@ export class CopyKeeper {
     this.#reached.set(folder, Math.max(last, this.#reached.get(folder) ?? 0));
   }
 
-  /** Beside the copying, which a long merge would hold up. It follows each comparison, so that it need not merge what was just copied. */
+  /**
+   * Beside the copying, which a long merge would hold up. It follows each comparison, so that it need not merge what
+   * was just copied.
+   */
   async #tidy(signal: AbortSignal): Promise<number> {
     if (this.#reached.size > 0) {
       const { objects } = await this.#keeper.list(signal);

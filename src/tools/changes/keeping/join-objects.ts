@@ -12,7 +12,9 @@ import { Spool } from '../../../archives/changes/spool.ts';
 import type { Packing } from '../../../archives/format/types.ts';
 import { joinTimes, type RevisionTime } from '../../../base/revision-times.ts';
 
-/** An object takes no further ones from this size on, unpacked. It has to fit on the disks of this pod and of restores. */
+/**
+ * An object takes no further ones from this size on, unpacked. It has to fit on the disks of this pod and of restores.
+ */
 const MAX_BYTES = 128 * 1024 * 1024;
 /** The same for samples of time, which are in memory. */
 const MAX_TIMES = 200_000;
@@ -33,8 +35,8 @@ export interface JoinOptions<T> {
 }
 
 /**
- * Joins the first of `objects`, which are in the order of their first revisions: up to a revision that none of the readable ones has, or until
- * the result is large. Undefined if none can be read.
+ * Joins the first of `objects`, which are in the order of their first revisions: up to a revision that none of the
+ * readable ones has, or until the result is large. Undefined if none can be read.
  */
 export async function joinObjects<T>(
   objects: readonly StoredChanges[],

@@ -51,7 +51,10 @@ export type KeepingReport = Pick<
 
 /** How often the store is listed while the cluster's data change. At rest, it is once an hour. */
 const BUSY_MS = 15 * MINUTE_MS;
-/** How often a snapshot is looked for while one is needed: a quarter of the time that it has been needed, within these limits. */
+/**
+ * How often a snapshot is looked for while one is needed: a quarter of the time that it has been needed, within these
+ * limits.
+ */
 const BASE_POLL = { minMs: 2_000, maxMs: 5 * MINUTE_MS } as const;
 
 export type KeyChange = 'added' | 'lost' | 'unknown';
@@ -85,7 +88,10 @@ export class Keeping {
   /** The first object that this pod has seen in that folder. */
   #beginning: (Link & { readonly folder: string | undefined }) | undefined;
   #listedAt: number | undefined;
-  /** The last list began before the follower had stored anything. It may lack the last objects of the pod that handed over. */
+  /**
+   * The last list began before the follower had stored anything. It may lack the last objects of the pod that handed
+   * over.
+   */
   #isListEarly = false;
   #hasChanged = false;
   /** A stored revision that the list behind the newest snapshot lacks. */
@@ -113,7 +119,10 @@ export class Keeping {
     this.#awaitingBase = new Rounds(clock);
   }
 
-  /** The follower calls it for each object and marker that it has stored. The folder of the last one is the present folder. */
+  /**
+   * The follower calls it for each object and marker that it has stored. The folder of the last one is the present
+   * folder.
+   */
   noteStored({ key, sizeBytes }: Pick<StoredObject, 'key' | 'sizeBytes'>): void {
     const name = parseChangeKey(key);
     if (name === undefined) throw new RangeError(`"${key}" is no key of changes`);
@@ -207,10 +216,10 @@ export class Keeping {
     [this.#listedAt, this.#isListEarly, this.#hasChanged] = [now, isEarly, false];
     this.#takeList(holdings);
     [this.#foreignFolder] = findForeignFolders(holdings.objects, this.#folder);
-    const unreadable = new Set(holdings.objects.filter((one) => isUnreadable(holdings, one)));
+    const unreadable = new Set(holdings.objects.filter((object) => isUnreadable(holdings, object)));
     const left = await this.#home.tidy(holdings.objects, this.#bases, signal);
     // Tidying reads objects, and may have found damaged ones.
-    if (holdings.objects.some((one) => unreadable.has(one) || isUnreadable(holdings, one)))
+    if (holdings.objects.some((object) => unreadable.has(object) || isUnreadable(holdings, object)))
       this.#takeList(await this.#home.list(signal));
     // Moments whose changes have just expired are no longer offered.
     else this.#takeList({ ...holdings, objects: left });
@@ -219,13 +228,15 @@ export class Keeping {
     return isFirst ? (0.5 + Math.random()) * BUSY_MS : BUSY_MS;
   }
 
-  /** Some servers end a list after a thousand deleted objects. Only a newer snapshot lets a restore begin behind those. */
+  /**
+   * Some servers end a list after a thousand deleted objects. Only a newer snapshot lets a restore begin behind those.
+   */
   async #listAsRestore(signal: AbortSignal): Promise<void> {
     const folder = this.#folder;
     const { home, log } = this.#options;
     if (folder === undefined || this.#ownBases.length === 0) return;
     const revision = Math.max(...this.#noted.map(({ last }) => last));
-    const base = Math.max(...this.#ownBases.map((one) => one.revision));
+    const base = Math.max(...this.#ownBases.map((base) => base.revision));
     const reach = await findReach(home.store, folder, base, { signal });
     const listed = (reach.beyond.at(-1) ?? reach).last;
     this.#unlisted = listed < revision ? { folder, revision } : undefined;
@@ -257,10 +268,11 @@ export class Keeping {
   async #findSealed({ objects, troubles }: ClusterHoldings, isKeyLost: boolean, signal: AbortSignal): Promise<void> {
     const opened = this.#bases.filter(({ opens }) => opens !== undefined);
     if (this.#options.home.keys === undefined && opened.every(({ opens }) => opens)) return;
-    const changes = objects.filter((one) => !isMarker(one)).sort((a, b) => a.safeUntil - b.safeUntil);
+    const changes = objects.filter((object) => !isMarker(object)).sort((a, b) => a.safeUntil - b.safeUntil);
     const samples = changes.filter(
-      (one) =>
-        one === changes.at(-1) || opened.some(({ revision }) => one.first <= revision + 1 && revision < one.last),
+      (object) =>
+        object === changes.at(-1) ||
+        opened.some(({ revision }) => object.first <= revision + 1 && revision < object.last),
     );
     if (isKeyLost || [...troubles.values()].includes('sealed') || (await this.#home.findSealed(samples, signal)))
       await this.#home.findSealed(objects, signal);
@@ -269,7 +281,7 @@ export class Keeping {
   /** Adds where the folder began and ended, so that the loss of its first or last objects shows as a gap too. */
   #takeList(holdings: ClusterHoldings): void {
     const { objects, troubles } = holdings;
-    const whole = objects.filter((one) => !isUnreadable(holdings, one));
+    const whole = objects.filter((object) => !isUnreadable(holdings, object));
     // Without an old key, or with old objects in cold storage, the moments only begin later.
     const beginsLater = objects.some(
       ({ key, folder }) => folder === this.#folder && ['sealed', 'cold'].includes(troubles.get(key) ?? ''),
@@ -353,7 +365,7 @@ const markEnd = ({ last, safeUntil }: Link): Link => ({ first: last + 1, last, s
 
 /** The first one stands for all that have no room. */
 const shorten = (all: readonly Stretch[]): Stretch[] =>
-  all.slice(-MAX_GAPS).map((one, at) => (at === 0 ? { ...one, from: all[0]!.from } : one));
+  all.slice(-MAX_GAPS).map((gap, at) => (at === 0 ? { ...gap, from: all[0]!.from } : gap));
 
 const isUnreadable = ({ troubles }: ClusterHoldings, { key }: StoredChanges): boolean =>
   troubles.has(key) && troubles.get(key) !== 'newer';

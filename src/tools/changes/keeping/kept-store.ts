@@ -1,4 +1,4 @@
-/** A store of changes, and the times that its rules set. Pure. */
+/** A store of changes, and the times that its rules set. */
 import type { Keys, Packing } from '../../../archives/format/types.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
@@ -6,7 +6,10 @@ import { DAY_MS } from '../../../base/time-units.ts';
 export interface KeepingRules {
   readonly keepDays: number;
   readonly lockDays?: number | undefined;
-  /** Objects that the store got before this time are not merged, and expire only in the pod's own folder. In milliseconds. */
+  /**
+   * Objects that the store got before this time are not merged, and expire only in the pod's own folder. In
+   * milliseconds.
+   */
   readonly keepsBefore?: number | undefined;
 }
 
@@ -18,7 +21,9 @@ export interface KeptStore extends KeepingRules {
   packing(): Promise<Packing>;
 }
 
-/** A merged object replaces the small ones, so these need no longer lock than it takes to merge them after an outage. */
+/**
+ * A merged object replaces the small ones, so these need no longer lock than it takes to merge them after an outage.
+ */
 const SMALL_LOCK_DAYS = 2;
 
 /** `lockUntil` for a merged object that is written at `now`. */

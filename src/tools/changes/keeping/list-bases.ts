@@ -22,7 +22,10 @@ export interface Base {
   readonly takenAt: number;
   /** By the store's clock. */
   readonly writtenAt: number;
-  /** No moment builds on it until it is thawed. If its facts are cold too, `clusterId` is empty and only its times are known. */
+  /**
+   * No moment builds on it until it is thawed. If its facts are cold too, `clusterId` is empty and only its times are
+   * known.
+   */
   readonly isCold?: boolean;
   /** Whether its beginning can be read with the present keys. Undefined if that was not tried. */
   readonly opens?: boolean;

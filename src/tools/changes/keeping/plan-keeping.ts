@@ -1,8 +1,8 @@
 /**
- * Decides which objects of a cluster's changes are merged, deleted and copied. Pure.
+ * Decides which objects of a cluster's changes are merged, deleted and copied.
  *
- * Two pods may carry out their plans at the same time. So an object that has not expired is deleted only in favour of one that replaces it,
- * and no chain of replacements leads back to where it began.
+ * Two pods may carry out their plans at the same time. So an object that has not expired is deleted only in favour of
+ * one that replaces it, and no chain of replacements leads back to where it began.
  */
 import { findRuns } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
@@ -12,7 +12,10 @@ import { type KeepingRules, lockMergedUntil, lockSmallUntil } from './kept-store
 import type { Base } from './list-bases.ts';
 import { isMerged, LAST_GENERATION, readGeneration } from './merged-names.ts';
 
-/** Why an object cannot be read. `sealed`: its encryption key is missing. `newer`: a later release has written it. `cold`: it has to be thawed. */
+/**
+ * Why an object cannot be read. `sealed`: its encryption key is missing. `newer`: a later release has written it.
+ * `cold`: it has to be thawed.
+ */
 export type UnreadableReason = 'damaged' | 'sealed' | 'newer' | 'cold';
 
 /** What a store has of one cluster. */
@@ -25,7 +28,9 @@ export interface ClusterHoldings {
 export interface ExpiryRules extends KeepingRules {
   /** A restore reads these folders. */
   readonly heldFolders?: readonly string[] | undefined;
-  /** The folder that this pod writes to. Any other may have another writer. Without it, all folders count as this pod's. */
+  /**
+   * The folder that this pod writes to. Any other may have another writer. Without it, all folders count as this pod's.
+   */
   readonly ownFolder?: string | undefined;
   /** Only for a full store: at least this long has passed since its last write, by a clock that cannot be set. */
   readonly fullForMs?: number | undefined;
@@ -51,17 +56,22 @@ const MERGE_AFTER_MS = 5 * MINUTE_MS;
 /** A restore that has listed the small objects before the merge gets this long to read them. */
 const REPLACE_AFTER_MS = 30 * MINUTE_MS;
 
-/** Less than `REPLACE_AFTER_MS`, so that a new pod notices another writer before it deletes any of that writer's objects. */
+/**
+ * Less than `REPLACE_AFTER_MS`, so that a new pod notices another writer before it deletes any of that writer's
+ * objects.
+ */
 const OVERLAP_MS = 15 * MINUTE_MS;
 
 /** The oldest first. A single object is merged too: that verifies it, and gives it the longer lock. */
 export function planMerges({ objects, troubles }: ClusterHoldings, rules: KeepingRules, now: number): Merge[] {
-  const open = objects.filter((one) => !isEarlier(one, rules) && (findHour(one) + 1) * HOUR_MS + MERGE_AFTER_MS <= now);
+  const open = objects.filter(
+    (object) => !isEarlier(object, rules) && (findHour(object) + 1) * HOUR_MS + MERGE_AFTER_MS <= now,
+  );
   return groupByHour(open).flatMap((hour) => {
     const readable = hour.filter(({ key }) => !troubles.has(key));
     const merged = readable.filter(isMerged);
-    const small = readable.filter((one) => !isMerged(one) && !merged.some((other) => includes(other, one)));
-    const unreadable = hour.filter((one) => isMerged(one) && troubles.has(one.key));
+    const small = readable.filter((object) => !isMerged(object) && !merged.some((other) => includes(other, object)));
+    const unreadable = hour.filter((object) => isMerged(object) && troubles.has(object.key));
     const generation = Math.max(-1, ...unreadable.map(readGeneration)) + 1;
     if (generation > LAST_GENERATION) return [];
     return findRuns(small).map((run) => ({ objects: run.objects, generation }));
@@ -74,14 +84,14 @@ export function planReplacements(
   rules: KeepingRules,
   now: number,
 ): Replacement[] {
-  const isFree = (one: StoredChanges) => troubles.get(one.key) !== 'newer' && mayDelete(one, rules, now);
+  const isFree = (object: StoredChanges) => troubles.get(object.key) !== 'newer' && mayDelete(object, rules, now);
   return groupByHour(objects)
     .flatMap((hour) => {
       const settled = hour.filter(
-        (one) => isMerged(one) && !troubles.has(one.key) && findWrittenAt(one) + REPLACE_AFTER_MS <= now,
+        (object) => isMerged(object) && !troubles.has(object.key) && findWrittenAt(object) + REPLACE_AFTER_MS <= now,
       );
-      const best = settled.filter((one) => !settled.some((other) => replaces(other, one)));
-      const replaced = Map.groupBy(hour.filter(isFree), (one) => best.find((merged) => replaces(merged, one)));
+      const best = settled.filter((object) => !settled.some((other) => replaces(other, object)));
+      const replaced = Map.groupBy(hour.filter(isFree), (object) => best.find((merged) => replaces(merged, object)));
       return best.flatMap((merged) => (replaced.has(merged) ? [{ merged, objects: replaced.get(merged)! }] : []));
     })
     .reverse();
@@ -110,14 +120,14 @@ export function planExpiry(
       const superseded = findSuperseded(all, bases);
       return [...new Set([...expired, ...since.filter(({ last }) => last <= superseded)])];
     })
-    .filter((one) => troubles.get(one.key) !== 'newer')
-    .filter((one) => mayDelete(one, one.folder === ownFolder ? ownRules : rules, now))
+    .filter((object) => troubles.get(object.key) !== 'newer')
+    .filter((object) => mayDelete(object, object.folder === ownFolder ? ownRules : rules, now))
     .sort((a, b) => a.safeUntil - b.safeUntil || a.last - b.last);
 }
 
 /** By the store's clock. */
 export const findLastWrite = (objects: readonly StoredChanges[]): number =>
-  objects.reduce((latest, one) => Math.max(latest, findWrittenAt(one)), 0);
+  objects.reduce((latest, object) => Math.max(latest, findWrittenAt(object)), 0);
 
 /** `all`: the objects of one folder. */
 function findExpired(
@@ -129,8 +139,9 @@ function findExpired(
   const { folder } = all[0]!;
   const { keepDays, ownFolder = folder } = rules;
   const horizon = present - keepDays * DAY_MS - SKEW_MS;
-  // A policy keeps one snapshot of each day. The base that it keeps can be a day older than the best one that exists now.
-  const old = all.filter((one) => Math.max(one.safeUntil, findWrittenAt(one)) < horizon - DAY_MS);
+  // A policy keeps one snapshot of each day. The base that it keeps can be a day older than the best one that exists
+  // now.
+  const old = all.filter((object) => Math.max(object.safeUntil, findWrittenAt(object)) < horizon - DAY_MS);
   if (old.length === all.length) return old;
   // Other folders expire only whole, so one that another writer continues never does.
   if (folder !== ownFolder) return [];
@@ -150,27 +161,29 @@ function findSuperseded(all: readonly StoredChanges[], bases: readonly Base[]): 
 
 /** A merge writes later than the follower did, and a pod's clock may be ahead. So the earlier of both times counts. */
 const findEnd = (objects: readonly StoredChanges[]): number =>
-  objects.reduce((latest, one) => Math.max(latest, Math.min(one.safeUntil, findWrittenAt(one))), 0);
+  objects.reduce((latest, object) => Math.max(latest, Math.min(object.safeUntil, findWrittenAt(object))), 0);
 
 /** The other folders that went on after this one had begun. The histories of a single cluster follow one another. */
 function findOverlapping(objects: readonly StoredChanges[], ownFolder: string | undefined) {
   const began = objects
     .filter(({ folder }) => folder === ownFolder)
-    .reduce((first, one) => Math.min(first, findWrittenAt(one)), Number.POSITIVE_INFINITY);
+    .reduce((first, object) => Math.min(first, findWrittenAt(object)), Number.POSITIVE_INFINITY);
   return [...Map.groupBy(objects, ({ folder }) => folder)]
     .map(([folder, all]) => ({ folder, end: findEnd(all) }))
     .filter(({ folder, end }) => folder !== ownFolder && end > began + OVERLAP_MS);
 }
 
-/** The folders that another writer still continues, such as a cluster of the same name in another Kubernetes cluster. */
+/**
+ * The folders that another writer still continues, such as a cluster of the same name in another Kubernetes cluster.
+ */
 export function findForeignFolders(objects: readonly StoredChanges[], ownFolder: string | undefined): string[] {
   const since = findEnd(objects) - SKEW_MS;
   return findOverlapping(objects, ownFolder).flatMap(({ folder, end }) => (end >= since ? [folder] : []));
 }
 
 /**
- * The revision of the base for the oldest moments that are kept. It is chosen by its time: a snapshot with a higher revision may be of an
- * earlier history under the same ID.
+ * The revision of the base for the oldest moments that are kept. It is chosen by its time: a snapshot with a higher
+ * revision may be of an earlier history under the same ID.
  */
 function findCut(all: readonly StoredChanges[], bases: readonly Base[], horizon: number): number {
   const clusterId = parseFolder(all[0]!.folder)?.clusterId;
@@ -181,40 +194,43 @@ function findCut(all: readonly StoredChanges[], bases: readonly Base[], horizon:
   // Changes that no snapshot comes before can never be restored.
   const first = Math.min(...own.map(({ revision }) => revision));
   // But a cold snapshot of an unknown revision may be thawed, and then needs the changes since its time.
-  const unknown = bases.filter((one) => one.clusterId === '').sort((a, b) => a.takenAt - b.takenAt);
+  const unknown = bases.filter((candidate) => candidate.clusterId === '').sort((a, b) => a.takenAt - b.takenAt);
   const cold = unknown.findLast(isBefore) ?? unknown[0];
   if (cold === undefined) return first;
-  const earlier = all.filter((one) => findWrittenAt(one) < cold.takenAt - SKEW_MS);
+  const earlier = all.filter((object) => findWrittenAt(object) < cold.takenAt - SKEW_MS);
   return Math.min(
     first,
     earlier.reduce((highest, { last }) => Math.max(highest, last), 0),
   );
 }
 
-/** The objects of `home` that a store for copies lacks, the oldest first. `bases` and `keepDays` are those of that store. */
+/**
+ * The objects of `home` that a store for copies lacks, the oldest first. `bases` and `keepDays` are those of that
+ * store.
+ */
 export function planCopies(
   home: ClusterHoldings,
   copy: ClusterHoldings & { readonly bases: readonly Base[]; readonly keepDays: number },
   now: number,
 ): StoredChanges[] {
   const isWhole = ({ troubles }: ClusterHoldings, { key }: StoredChanges) => troubles.get(key) !== 'damaged';
-  const copied = copy.objects.filter((one) => isWhole(copy, one));
+  const copied = copy.objects.filter((object) => isWhole(copy, object));
   const copiedKeys = new Set(copied.map(({ key }) => key));
   const copiedMerged = Map.groupBy(copied.filter(isMerged), nameHour);
   const expired = new Set(planExpiry({ ...home, troubles: new Map() }, copy.bases, { keepDays: copy.keepDays }, now));
-  return groupByHour(home.objects.filter((one) => isWhole(home, one))).flatMap((hour) => {
-    const merged = hour.filter((one) => isMerged(one) && !home.troubles.has(one.key));
-    const isNeedless = (one: StoredChanges) =>
-      copiedKeys.has(one.key) ||
-      expired.has(one) ||
-      merged.some((other) => replaces(other, one)) ||
-      copiedMerged.get(nameHour(one))?.some((other) => includes(other, one));
-    return hour.filter((one) => !isNeedless(one));
+  return groupByHour(home.objects.filter((object) => isWhole(home, object))).flatMap((hour) => {
+    const merged = hour.filter((object) => isMerged(object) && !home.troubles.has(object.key));
+    const isNeedless = (object: StoredChanges) =>
+      copiedKeys.has(object.key) ||
+      expired.has(object) ||
+      merged.some((other) => replaces(other, object)) ||
+      copiedMerged.get(nameHour(object))?.some((other) => includes(other, object));
+    return hour.filter((object) => !isNeedless(object));
   });
 }
 
 const findHour = ({ safeUntil }: StoredChanges): number => Math.floor(safeUntil / HOUR_MS);
-const nameHour = (one: StoredChanges): string => `${one.folder}${findHour(one)}`;
+const nameHour = (object: StoredChanges): string => `${object.folder}${findHour(object)}`;
 const findWrittenAt = ({ modifiedAt, safeUntil }: StoredChanges): number => modifiedAt?.getTime() ?? safeUntil;
 
 /** The objects of each hour in each folder, the oldest first. */
@@ -226,15 +242,18 @@ function groupByHour(objects: readonly StoredChanges[]): StoredChanges[][] {
 const includes = (outer: StoredChanges, inner: StoredChanges): boolean =>
   outer.first <= inner.first && outer.last >= inner.last && outer.safeUntil >= inner.safeUntil;
 
-/** Of two merged objects with the same content, the one with the greater key stays. That is also the later generation. */
+/**
+ * Of two merged objects with the same content, the one with the greater key stays. That is also the later generation.
+ */
 function replaces(merged: StoredChanges, other: StoredChanges): boolean {
   if (!includes(merged, other)) return false;
   return !isMerged(other) || !includes(other, merged) || merged.key > other.key;
 }
 
-const isEarlier = (one: StoredChanges, { keepsBefore = 0 }: KeepingRules): boolean => findWrittenAt(one) < keepsBefore;
+const isEarlier = (object: StoredChanges, { keepsBefore = 0 }: KeepingRules): boolean =>
+  findWrittenAt(object) < keepsBefore;
 
-function mayDelete(one: StoredChanges, rules: KeepingRules, now: number): boolean {
-  const lockEnd = (isMerged(one) ? lockMergedUntil : lockSmallUntil)(rules.lockDays, findWrittenAt(one));
-  return !isEarlier(one, rules) && (lockEnd === undefined || lockEnd.getTime() + SKEW_MS <= now);
+function mayDelete(object: StoredChanges, rules: KeepingRules, now: number): boolean {
+  const lockEnd = (isMerged(object) ? lockMergedUntil : lockSmallUntil)(rules.lockDays, findWrittenAt(object));
+  return !isEarlier(object, rules) && (lockEnd === undefined || lockEnd.getTime() + SKEW_MS <= now);
 }

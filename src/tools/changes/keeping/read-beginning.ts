@@ -1,4 +1,7 @@
-/** Reads the metadata of an object with ranges, since a server sends and bills much more than a reader takes before it stops. */
+/**
+ * Reads the metadata of an object with ranges, since a server sends and bills much more than a reader takes before it
+ * stops.
+ */
 import { buffer } from 'node:stream/consumers';
 import { chunkBytes } from '../../../archives/format/encryption.ts';
 import { readMeta } from '../../../archives/format/file.ts';

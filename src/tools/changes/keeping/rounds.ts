@@ -18,7 +18,9 @@ export class Rounds {
     this.#alarm.abort();
   }
 
-  /** Ends when the signal fires, and never throws. `round` resolves to the wait before the next one, in milliseconds. */
+  /**
+   * Ends when the signal fires, and never throws. `round` resolves to the wait before the next one, in milliseconds.
+   */
   async run(round: () => Promise<number>, onError: (error: unknown) => void, signal: AbortSignal): Promise<void> {
     const stop = () => this.wake();
     signal.addEventListener('abort', stop);

@@ -91,8 +91,8 @@ export class StoreKeeper {
   }
 
   /**
-   * Deletes first, since a full store can take no merged object. Only logs its errors: no change is at risk until the next round. Resolves to
-   * the listed objects that have not expired.
+   * Deletes first, since a full store can take no merged object. Only logs its errors: no change is at risk until the
+   * next round. Resolves to the listed objects that have not expired.
    */
   async tidy(listed: readonly StoredChanges[], bases: readonly Base[], signal: AbortSignal): Promise<StoredChanges[]> {
     const unexpired = new Set(listed);
@@ -165,7 +165,9 @@ export class StoreKeeper {
     return copied;
   }
 
-  /** An encryption key may have been added since, the object was thawed, or the damage was on the way from the store. */
+  /**
+   * An encryption key may have been added since, the object was thawed, or the damage was on the way from the store.
+   */
   async #lookAgain(objects: ReadonlySet<StoredChanges>, signal: AbortSignal): Promise<void> {
     for (const trouble of ['damaged', 'sealed', 'cold'] as const) {
       const troubled = [...objects].filter(({ key }) => this.troubles.get(key) === trouble);

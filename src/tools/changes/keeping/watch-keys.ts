@@ -12,7 +12,7 @@ export function watchKeys(keys: Keys, onChange: (change: KeyChange) => void, sig
   let known: ReadonlySet<string> | undefined;
   const look = async () => {
     const held = new Set([...((await keys.held()) ?? [])].map(([id, key]) => `${id} ${hash('sha256', key)}`));
-    if (known !== undefined && [...known].some((one) => !held.has(one))) onChange('lost');
+    if (known !== undefined && [...known].some((id) => !held.has(id))) onChange('lost');
     else if (known !== undefined && held.size > known.size) onChange('added');
     known = held;
     return EVERY_MS;

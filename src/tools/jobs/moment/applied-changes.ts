@@ -2,7 +2,9 @@ import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { OpenedHistory } from '../../../archives/state/open-history.ts';
 
-/** The archived changes that lead to a revision of an opened history. Undefined if the archive itself has that revision. */
+/**
+ * The archived changes that lead to a revision of an opened history. Undefined if the archive itself has that revision.
+ */
 export async function findApplied(
   { history, changes }: Pick<OpenedHistory, 'history' | 'changes'>,
   revision: number,

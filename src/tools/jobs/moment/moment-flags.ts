@@ -9,7 +9,9 @@ import { systemClock } from '../../../base/clock.ts';
 import { parseRestores } from '../../../base/given-up.ts';
 import type { JobFlags } from '../job-flags.ts';
 
-/** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
+/**
+ * The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future.
+ */
 export function parseMoment(
   { revision, time: timeText, 'before-deletion-of': key, 'no-older': noOlder }: JobFlags,
   now = systemClock.now(),

@@ -1,4 +1,7 @@
-/** Finds a moment in the past of a running cluster: in its members' history, or else in an earlier lineage that a member keeps aside. */
+/**
+ * Finds a moment in the past of a running cluster: in its members' history, or else in an earlier lineage that a member
+ * keeps aside.
+ */
 import { tmpdir } from 'node:os';
 import type { MomentResult } from '../../../archives/contract/job-result.ts';
 import { type Moment, momentMissing } from '../../../archives/format/moment.ts';

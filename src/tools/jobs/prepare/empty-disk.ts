@@ -1,6 +1,6 @@
 /**
- * A member with an empty disk never begins a lineage: it may have lost votes and writes of that very lineage. After the loss of all disks,
- * the operator allows it, until the members have started. No client can write before that.
+ * A member with an empty disk never begins a lineage: it may have lost votes and writes of that very lineage. After the
+ * loss of all disks, the operator allows it, until the members have started. No client can write before that.
  */
 import { emptyBeginVariable, wantedLineage } from '../../../base/lineage.ts';
 import type { Disk } from '../../../member/storage/disk.ts';

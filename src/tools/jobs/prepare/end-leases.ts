@@ -59,8 +59,8 @@ export async function endChangedLeases(
 }
 
 /**
- * Ends the leases of at most `limit` seconds before any client can read their keys. These are deleted in the revision after
- * `first`, so the data at `first` can still be compared with the archive. Resolves to their number.
+ * Ends the leases of at most `limit` seconds before any client can read their keys. These are deleted in the revision
+ * after `first`, so the data at `first` can still be compared with the archive. Resolves to their number.
  */
 export async function revokeLeases(file: FileHandle, first: number, limit: number): Promise<number> {
   const bolt = await openBolt(file);

@@ -1,7 +1,7 @@
 /**
- * Finds damage that etcd does not name when it ends. The system stops etcd where its database is cut off (SIGBUS). Some damaged pages, and
- * with etcd 3.7 an empty log, end it with an error of Go's runtime. Only damage with which no etcd can start counts here: a member that is
- * reported as damaged gets a new disk.
+ * Finds damage that etcd does not name when it ends. The system stops etcd where its database is cut off (SIGBUS). Some
+ * damaged pages, and with etcd 3.7 an empty log, end it with an error of Go's runtime. Only damage with which no etcd
+ * can start counts here: a member that is reported as damaged gets a new disk.
  */
 import { readSync } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
@@ -10,7 +10,10 @@ import { Bolt, CorruptBoltError, elementBytes, pageHeader } from '../../../archi
 import { readAt } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 
-/** What is wrong with a member's data: a text for people. Undefined where etcd itself names the damage, or where there is none. */
+/**
+ * What is wrong with a member's data: a text for people. Undefined where etcd itself names the damage, or where there
+ * is none.
+ */
 export async function damageIn(dataFolder: string): Promise<string | undefined> {
   const log = join(dataFolder, 'member', 'wal');
   if (await isEmptyLog(log)) return `the log in ${log} has no first record`;
@@ -48,8 +51,8 @@ async function faultIn(file: FileHandle, path: string): Promise<string | undefin
   }
   // Read after the database's own size (`endsAt`): the file may still grow.
   const { size, mtimeMs } = await file.stat();
-  // A start of etcd writes into this folder first, and into the database once that is open. So a start has failed where the folder is
-  // newer.
+  // A start of etcd writes into this folder first, and into the database once that is open. So a start has failed where
+  // the folder is newer.
   const hasFailed = (await stat(dirname(path))).mtimeMs > mtimeMs;
   if (size >= bolt.endsAt && !hasFailed) return undefined;
   try {
@@ -67,7 +70,9 @@ function readNow({ fd }: FileHandle, position: number, length: number): Uint8Arr
   return bytes.subarray(0, readSync(fd, bytes, 0, length, position));
 }
 
-/** Throws unless everything that belongs to the newest state is there, and within its pages. Free pages may be missing. */
+/**
+ * Throws unless everything that belongs to the newest state is there, and within its pages. Free pages may be missing.
+ */
 async function readTrees(bolt: Bolt, size: number): Promise<void> {
   const pages: number[] = [];
   for await (const { value, isBucket } of bolt.buckets())

@@ -1,6 +1,6 @@
 /**
- * Reads the write-ahead log of an etcd member as etcd itself does when it starts. Only the end of the last file may be torn: those bytes were
- * never acknowledged. All else that does not fit is damage, and is named with file and offset.
+ * Reads the write-ahead log of an etcd member as etcd itself does when it starts. Only the end of the last file may be
+ * torn: those bytes were never acknowledged. All else that does not fit is damage, and is named with file and offset.
  */
 
 import { open, readdir } from 'node:fs/promises';
@@ -285,7 +285,9 @@ function hasEmptySector(bytes: Buffer, from: number, to: number): boolean {
   return false;
 }
 
-/** Who is a member after all entries, besides this one. `known`: the members in its database. Ids are never used twice. */
+/**
+ * Who is a member after all entries, besides this one. `known`: the members in its database. Ids are never used twice.
+ */
 export function othersIn({ member, members, changes }: EtcdLog, known: readonly bigint[]): bigint[] {
   const others = new Set([...known, ...members.keys()]);
   for (const each of changes) {

@@ -1,6 +1,7 @@
 /**
- * The log and the first snapshot of an etcd member that begins with data, in etcd's own form: byte for byte what `etcdutl snapshot restore`
- * writes. The log holds the members, but not the data: a member that joins later gets those as a snapshot. Pure.
+ * The log and the first snapshot of an etcd member that begins with data, in etcd's own form: byte for byte what
+ * `etcdutl snapshot restore` writes. The log holds the members, but not the data: a member that joins later gets those
+ * as a snapshot.
  */
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { change, changeOf, encodeMessage, entry, entryOf, type Field, LogRecords, record } from './log-records.ts';

@@ -1,4 +1,4 @@
-/** The records of etcd's write-ahead log, as etcd writes them. Pure. */
+/** The records of etcd's write-ahead log, as etcd writes them. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { crc32c } from '../../../base/crc/crc32c.ts';
 
@@ -46,7 +46,8 @@ export class LogRecords {
     this.#checksum = crc32c(this.#checksum, content ?? new Uint8Array(0));
     const fields: Field[] = content === undefined ? [] : [[3, content]];
     const bytes = encodeMessage([1, kind], [2, this.#checksum], ...fields);
-    // Records begin at multiples of 8, so that a length is never written in part. Its last byte tells how much padding there is.
+    // Records begin at multiples of 8, so that a length is never written in part. Its last byte tells how much padding
+    // there is.
     const padding = -bytes.length & 7;
     const length = Buffer.alloc(8);
     length.writeUInt32LE(bytes.length);

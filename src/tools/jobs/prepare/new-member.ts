@@ -1,6 +1,7 @@
 /**
- * Makes the data folder of an etcd member from a snapshot, as `etcdutl snapshot restore --bump-revision --mark-compacted` does: with the
- * members of the new cluster in place of the old ones. The snapshot is changed in place, so that nothing is copied.
+ * Makes the data folder of an etcd member from a snapshot, as
+ * `etcdutl snapshot restore --bump-revision --mark-compacted` does: with the members of the new cluster in place of the
+ * old ones. The snapshot is changed in place, so that nothing is copied.
  */
 
 import { createHash } from 'node:crypto';
@@ -55,7 +56,10 @@ export interface NewMember {
   readonly rootHash?: string | undefined;
 }
 
-/** Calls `fill` to write a snapshot into the empty file that becomes the member's database. Nothing is synced to the disk yet. */
+/**
+ * Calls `fill` to write a snapshot into the empty file that becomes the member's database. Nothing is synced to the
+ * disk yet.
+ */
 export async function makeMember<T>(
   folder: string,
   member: NewMember,

@@ -1,4 +1,7 @@
-/** `raftsman job fetch --if-older`: runs before a member of the embedded engine whose cluster gets the data of an archive. */
+/**
+ * `raftsman job fetch --if-older`: runs before a member of the embedded engine whose cluster gets the data of an
+ * archive.
+ */
 import { keepAsideIn, keepAsideListVariable, wantedLineage } from '../../../base/lineage.ts';
 import { describeFailure, embeddedFolders, isRenewalDue } from '../../../member/storage/lineage-folders.ts';
 import { freeDiskSpace, type StartPlace } from '../../../member/storage/settle-data.ts';
@@ -6,8 +9,9 @@ import type { Env } from '../command-io.ts';
 import { admitEmptyDisk } from './empty-disk.ts';
 
 /**
- * Calls `fetch` if the member in `root` needs the archive. If that fails, this resolves to the container's last words: the member's own
- * verdict. So each restart tries again, until the operator adds the member again. It then joins the others, and needs no archive.
+ * Calls `fetch` if the member in `root` needs the archive. If that fails, this resolves to the container's last words:
+ * the member's own verdict. So each restart tries again, until the operator adds the member again. It then joins the
+ * others, and needs no archive.
  */
 export async function fetchIfDue(
   root: string,

@@ -1,7 +1,7 @@
 /**
- * Runs before a member whose engine would start on an empty disk as if it were new. Such a member would have its old ID, but
- * would not remember what it has acknowledged and how it has voted, and could undo both. This also reports damage that would
- * make the engine exit without a message.
+ * Runs before a member whose engine would start on an empty disk as if it were new. Such a member would have its old
+ * ID, but would not remember what it has acknowledged and how it has voted, and could undo both. This also reports
+ * damage that would make the engine exit without a message.
  */
 import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
@@ -17,7 +17,9 @@ import { type Settled, type StartOrder, settleData } from '../../../member/stora
 import type { PrepareMachine } from './prepare-machine.ts';
 
 export interface Preparation extends StartOrder {
-  /** A restored data folder. It becomes the member's if that has no data. It must exist until the cluster has formed. */
+  /**
+   * A restored data folder. It becomes the member's if that has no data. It must exist until the cluster has formed.
+   */
   readonly adopt?: string;
   /** A file that is no longer needed once there are data. */
   readonly remove?: string;
@@ -33,8 +35,8 @@ export interface Preparation extends StartOrder {
 class PrepareError extends Error {
   override readonly name = 'PrepareError';
   /**
-   * ETCD_DATA_LOST: the member has taken part, and has no data of its cluster's lineage. ETCD_DATA_DAMAGED: no etcd can start with its data.
-   * ETCD_RESTORE_MISSING: nothing was restored.
+   * ETCD_DATA_LOST: the member has taken part, and has no data of its cluster's lineage. ETCD_DATA_DAMAGED: no etcd can
+   * start with its data. ETCD_RESTORE_MISSING: nothing was restored.
    */
   readonly code: 'ETCD_DATA_LOST' | 'ETCD_DATA_DAMAGED' | 'ETCD_RESTORE_MISSING';
   constructor(code: PrepareError['code'], message: string) {
@@ -90,7 +92,6 @@ export async function prepare(preparation: Preparation, machine: PrepareMachine,
   return { done };
 }
 
-/** Pure. */
 function decide(
   { adopt, restore, clusterState, isJoining }: Preparation,
   { state }: Settled,

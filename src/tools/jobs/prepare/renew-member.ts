@@ -16,8 +16,9 @@ import { damageIn, databaseIn } from './etcd-damage.ts';
 import { makeMember, type NewMember } from './new-member.ts';
 
 /**
- * `from` and `into` are data folders; the old one stays as it is. `until`: the revision whose state the new data have. Resolves to why the
- * old ones do not lead there, if they do not. Only files are written that have to be synced to the disk afterwards.
+ * `from` and `into` are data folders; the old one stays as it is. `until`: the revision whose state the new data have.
+ * Resolves to why the old ones do not lead there, if they do not. Only files are written that have to be synced to the
+ * disk afterwards.
  */
 export async function renewMember(
   into: string,
@@ -62,7 +63,10 @@ export async function hashRecords(path: string, until: number): Promise<number> 
   return sum;
 }
 
-/** Throws unless a new database has the records whose checksum this is. The member then keeps its old data, and does not start. */
+/**
+ * Throws unless a new database has the records whose checksum this is. The member then keeps its old data, and does not
+ * start.
+ */
 export async function expectRecords(path: string, until: number, sum: number): Promise<void> {
   if ((await hashRecords(path, until)) !== sum)
     throw new Error(
@@ -81,9 +85,9 @@ export async function isShut(dataFolder: string): Promise<boolean> {
 }
 
 /**
- * Changes of users and roles pass the alarm of a shut cluster. So members that end one after the other may differ in them, and each change
- * raises the auth revision. Versions, downgrades and checkpoints of leases pass it too. So do alarms and changes of members, but `makeMember`
- * replaces those.
+ * Changes of users and roles pass the alarm of a shut cluster. So members that end one after the other may differ in
+ * them, and each change raises the auth revision. Versions, downgrades and checkpoints of leases pass it too. So do
+ * alarms and changes of members, but `makeMember` replaces those.
  */
 export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'lineage'>> {
   await using file = await open(databaseIn(dataFolder));
@@ -107,9 +111,9 @@ async function hasAlarm(read: ReadAt): Promise<boolean> {
 }
 
 /**
- * The newest revision in a database, or why it does not lead to `until`. etcd writes what it has applied into its database within a tenth of
- * a second, and all at once. So a database that has the alarm of a shut cluster has every change before it. The log is not read: etcd would
- * refuse its changes because of that same alarm.
+ * The newest revision in a database, or why it does not lead to `until`. etcd writes what it has applied into its
+ * database within a tenth of a second, and all at once. So a database that has the alarm of a shut cluster has every
+ * change before it. The log is not read: etcd would refuse its changes because of that same alarm.
  */
 async function newestIn(path: string, until: number): Promise<number | string> {
   const file = await open(path);

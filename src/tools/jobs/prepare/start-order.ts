@@ -1,7 +1,7 @@
 /**
- * When a member that joins an etcd cluster may start. Before etcd serves, it asks every other member for its version, and waits
- * seven seconds for each whose port is open but which does not serve yet: two members that start side by side would wait for
- * each other. So members start in the order of their ordinals.
+ * When a member that joins an etcd cluster may start. Before etcd serves, it asks every other member for its version,
+ * and waits seven seconds for each whose port is open but which does not serve yet: two members that start side by side
+ * would wait for each other. So members start in the order of their ordinals.
  */
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -13,7 +13,10 @@ export interface StartOrder {
   readonly name: string;
   /** The names of all members that join, this one among them. */
   readonly joining: readonly string[];
-  /** Host and port of this member's metrics, which answer once it serves. Those of another member differ only in its name. */
+  /**
+   * Host and port of this member's metrics, which answer once it serves. Those of another member differ only in its
+   * name.
+   */
   readonly metrics: string;
   /** How long this member waits for the others. After that it starts anyway: it may be the only one that can. */
   readonly withinMs: number;
@@ -28,8 +31,8 @@ export async function awaitEarlier({ name, joining, metrics, withinMs }: StartOr
 }
 
 /** Names of one cluster differ in their ordinals alone. */
-function isBefore(one: string, other: string): boolean {
-  return one.length < other.length || (one.length === other.length && one < other);
+function isBefore(first: string, other: string): boolean {
+  return first.length < other.length || (first.length === other.length && first < other);
 }
 
 async function untilServes(address: string, end: number): Promise<boolean> {

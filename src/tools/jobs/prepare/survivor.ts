@@ -1,7 +1,8 @@
 /**
- * Lets an etcd member start alone, with all that is on its disk, when a majority of its cluster is lost. etcd's `--force-new-cluster` drops
- * the end of the log that it does not know as committed, and with it writes that clients were told of. Here the log itself says what is to be
- * done: all its entries are committed, the other members leave, and clients are kept out. So etcd starts as always.
+ * Lets an etcd member start alone, with all that is on its disk, when a majority of its cluster is lost. etcd's
+ * `--force-new-cluster` drops the end of the log that it does not know as committed, and with it writes that clients
+ * were told of. Here the log itself says what is to be done: all its entries are committed, the other members leave,
+ * and clients are kept out. So etcd starts as always.
  */
 import { constants, copyFile, type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -43,7 +44,10 @@ async function readDatabase(dataFolder: string): Promise<BackendFacts> {
   }
 }
 
-/** Repeating it after an interruption changes nothing. No byte that is there changes, but for a torn end, which is cut off. */
+/**
+ * Repeating it after an interruption changes nothing. No byte that is there changes, but for a torn end, which is cut
+ * off.
+ */
 export async function continueAlone({ log, database }: EtcdSurvivor): Promise<void> {
   const { end, last, state } = log;
   if (log.isShut && state.commit === last.index) return;

@@ -1,4 +1,7 @@
-/** Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes behind them, or the members' own. */
+/**
+ * Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes
+ * behind them, or the members' own.
+ */
 
 import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import { expectArchive } from '../../../archives/format/check.ts';
@@ -104,11 +107,11 @@ async function openAmongArchives(request: SourceRequest, work: ArchiveWork, pref
     if (!longer || source instanceof Error) return source;
     // Each history takes as much temporary space as the cluster has data.
     await source.close();
-    const reopen = async (one: MomentPlan, ...notes: string[]) => {
+    const reopen = async (tried: MomentPlan, ...notes: string[]) => {
       const opened = await openPlan(
         request,
         work,
-        one,
+        tried,
         { kind: 'revision', revision: source.revision },
         'time' in end ? { kind: 'time', ...end } : undefined,
       );
@@ -179,10 +182,10 @@ async function isDeletedSince(
   signal: AbortSignal,
 ): Promise<boolean> {
   const key = Buffer.from(text).toString('latin1');
-  const isAlive = (one: { readonly value: Buffer } | undefined) =>
-    one !== undefined && classifyValue(one.value) !== 'terminating';
+  const isAlive = (record: { readonly value: Buffer } | undefined) =>
+    record !== undefined && classifyValue(record.value) !== 'terminating';
   for await (const now of live.read({ key })) if (isAlive(now)) return false;
-  return isAlive((await readKeysAt(history, history.newest, (one) => one === key, signal)).get(key));
+  return isAlive((await readKeysAt(history, history.newest, (candidate) => candidate === key, signal)).get(key));
 }
 
 const fields = { etcdPrefix: 'spec.target.objects.etcdPrefix', namespace: 'spec.target.objects.namespaces' };
@@ -229,7 +232,7 @@ async function expectDeleted(
 ): Promise<void> {
   const { names, etcdPrefix } = selection.objects!;
   if (resource === namespaceResource || resource === crdResource || names?.join() !== typed) return;
-  if ((await findDeletions(history, 0, (one) => one === key, signal)).size > 0) return;
+  if ((await findDeletions(history, 0, (candidate) => candidate === key, signal)).size > 0) return;
   for await (const { value, version, modRevision } of live.read({ key })) {
     if (classifyValue(value) === 'terminating') return;
     const isInMembers = version > 1 && modRevision > history.oldest;

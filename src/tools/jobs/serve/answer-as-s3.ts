@@ -1,6 +1,6 @@
 /**
- * Answers the two requests of S3 that a restoring member makes: for an object, and for the list of a folder. It gives out the bytes of one
- * restore as they are stored, and has no request that writes.
+ * Answers the two requests of S3 that a restoring member makes: for an object, and for the list of a folder. It gives
+ * out the bytes of one restore as they are stored, and has no request that writes.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';

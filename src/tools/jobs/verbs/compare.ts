@@ -79,7 +79,7 @@ function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 
 }
 
 function compareKeyrings({ kms, keyIds, isInKeystore }: Keyring, present: Keyring | undefined): KeyringComparison {
-  const lacked = kms.filter((one) => !present?.kms.includes(one));
+  const lacked = kms.filter((provider) => !present?.kms.includes(provider));
   return {
     ...(kms.length > 0 && { kms: describeKms(kms) }),
     ...(lacked.length > 0 && { lackedKms: describeKms(lacked) }),
@@ -112,7 +112,7 @@ function findDifferences(
 async function awaitFollowers(servers: Servers, url: string, index: number, end: number, signal: AbortSignal) {
   for (; ; await sleep(LOOK_MS, undefined, { signal })) {
     const all = (await servers.autopilot(url, signal))?.servers ?? [];
-    const behind = all.filter((one) => !one.isLeader && (one.index ?? 0) < index).map(({ name }) => name);
+    const behind = all.filter((server) => !server.isLeader && (server.index ?? 0) < index).map(({ name }) => name);
     if (behind.length === 0 || performance.now() >= end) return behind;
   }
 }

@@ -1,4 +1,7 @@
-/** `raftsman job copy`: copies an archive from one store to another. The copy is there whole and verified, or not at all. */
+/**
+ * `raftsman job copy`: copies an archive from one store to another. The copy is there whole and verified, or not at
+ * all.
+ */
 import { createHash, type Hash } from 'node:crypto';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
@@ -72,7 +75,9 @@ async function* passThroughHash(chunks: AsyncIterable<Uint8Array>, hash: Hash): 
   }
 }
 
-/** The original archive, verified on its way. Unless it is good, the stream fails before its end, and so does the write. */
+/**
+ * The original archive, verified on its way. Unless it is good, the stream fails before its end, and so does the write.
+ */
 async function* readVerified(work: CopyWork, verdict: { result?: ArchiveResult }): AsyncGenerator<Uint8Array> {
   const { source, from, key, sourceKeys: keys, expected, tracker, signal } = work;
   const { sizeBytes, chunks } = await source.get(from, { signal });

@@ -1,4 +1,6 @@
-/** `raftsman job delete`: deletes an archive, and the facts beside it. If the Job is repeated, both are gone in the end. */
+/**
+ * `raftsman job delete`: deletes an archive, and the facts beside it. If the Job is repeated, both are gone in the end.
+ */
 import { deleteFacts, readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
 import { type RunVerb, withStore } from '../job.ts';
 

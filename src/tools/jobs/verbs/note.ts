@@ -1,4 +1,7 @@
-/** `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. Or it records where a history began. */
+/**
+ * `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. Or it records where a
+ * history began.
+ */
 import { toChangesPrefix } from '../../../archives/changes/change-keys.ts';
 import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';

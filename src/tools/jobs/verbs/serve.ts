@@ -15,7 +15,8 @@ export const run: RunVerb = (job) =>
     const token = (await read(accessFiles.token)).trim();
     if (token === '') throw new UsageError(`--access-dir: the file ${accessFiles.token} is empty`);
     const changes = given.changes === undefined ? undefined : { folder: given.changes, until: Number(given.until) };
-    // The open port makes the pod ready, and the operator may then shut clients out. So the archive has to be readable first.
+    // The open port makes the pod ready, and the operator may then shut clients out. So the archive has to be readable
+    // first.
     for await (const _ of (await store.get(key, { signal })).chunks) break;
     const tls = { cert: await read(accessFiles.certificate), key: await read(accessFiles.key) };
     const server = createServer(tls, (request, response) =>

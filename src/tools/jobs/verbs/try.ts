@@ -1,4 +1,6 @@
-/** `raftsman job try`: starts a server of Vault, Nomad or Consul, restores an archive into it, and compares its data. */
+/**
+ * `raftsman job try`: starts a server of Vault, Nomad or Consul, restores an archive into it, and compares its data.
+ */
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -69,7 +71,10 @@ async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Pro
 
 const SECRET = 'the Secret of spec.external.verification.unsealSecretName';
 
-/** What decrypts this archive. The Secret may have unseal keys and a seal block, for the archives before and after a migration. */
+/**
+ * What decrypts this archive. The Secret may have unseal keys and a seal block, for the archives before and after a
+ * migration.
+ */
 async function findKeys(product: Product, contents: Contents | undefined, folder?: string): Promise<Trial['unseal']> {
   const sealFile = folder === undefined ? undefined : join(folder, 'seal.hcl');
   const block = sealFile !== undefined && existsSync(sealFile) ? { sealFile } : undefined;
@@ -94,7 +99,9 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
   );
 }
 
-/** Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex. */
+/**
+ * Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex.
+ */
 function parseUnsealKeys(text: string): readonly string[] {
   const words = text.replaceAll('\0', '').split(/[\s",:[\]\ufeff]+/);
   const keys = words.flatMap((word) => {

@@ -1,4 +1,4 @@
-/** When did the members last have the same data? Pure. */
+/** When did the members last have the same data? */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { DAY_MS } from '../../../base/time-units.ts';

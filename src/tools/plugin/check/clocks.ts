@@ -1,4 +1,4 @@
-/** Do the clocks that date revisions and changes agree with the API server's? Pure. */
+/** Do the clocks that date revisions and changes agree with the API server's? */
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { describeLead } from '../../../base/clock-difference.ts';
@@ -8,7 +8,7 @@ import type { CheckFacts, CheckFinding } from './finding.ts';
 export function checkClocks({ cluster, around }: CheckFacts): CheckFinding | undefined {
   const wrong = around.policies
     .map(({ status }) => findCondition(status?.conditions, CHANGES_ARCHIVED))
-    .find((one) => one?.reason === 'ClockDiffers');
+    .find((condition) => condition?.reason === 'ClockDiffers');
   if (wrong) return { result: 'Problem', message: wrong.message };
   const seconds = cluster.status?.operatorClockAheadSeconds;
   if (seconds === undefined) return undefined;

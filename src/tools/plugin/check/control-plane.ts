@@ -1,4 +1,4 @@
-/** What else has to be kept if the cluster holds the data of a Kubernetes? Pure. */
+/** What else has to be kept if the cluster holds the data of a Kubernetes? */
 import { isExternal } from '../../../api/cluster.ts';
 import { areOfKubernetes } from '../../../operator/health/put-back-words.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';

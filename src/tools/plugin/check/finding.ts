@@ -49,7 +49,10 @@ export interface CheckFinding {
   readonly stores?: readonly string[];
 }
 
-/** The cluster's findings that one line reports, the worst first. Repeats count, since each line answers its own question. */
+/**
+ * The cluster's findings that one line reports, the worst first. Repeats count, since each line answers its own
+ * question.
+ */
 export const findingsFor = ({ details }: Pick<CheckFacts, 'details'>, line: ShownFinding['check']): ShownFinding[] =>
   details.findings.filter(({ check }) => check === line);
 
@@ -57,12 +60,15 @@ export const findingsFor = ({ details }: Pick<CheckFacts, 'details'>, line: Show
 export const isBriefInStatus = ({ details }: Pick<CheckFacts, 'details'>, { title }: ShownFinding): boolean =>
   details.troubles.slice(1).some((trouble) => trouble.title === title && !trouble.needsWords);
 
-/** For a line with several troubles. Its arrow has the command of only one, so a message must not seem to lead up to that. */
+/**
+ * For a line with several troubles. Its arrow has the command of only one, so a message must not seem to lead up to
+ * that.
+ */
 export const describeWithCommand = ({ title, message, command }: ShownFinding): string =>
   `${title}. ${message.replace(/:$/, '')} (${command})`;
 
 export const pickWorst = (findings: readonly CheckFinding[]): CheckFinding | undefined =>
-  checkResults.map((result) => findings.find((one) => one.result === result)).find(Boolean);
+  checkResults.map((result) => findings.find((finding) => finding.result === result)).find(Boolean);
 
 export function findMissingRight(
   { hidden }: CheckFacts,

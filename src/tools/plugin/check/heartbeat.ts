@@ -1,4 +1,4 @@
-/** Does a service outside this Kubernetes hear that backups work? Pure. */
+/** Does a service outside this Kubernetes hear that backups work? */
 import { HEARTBEAT_WITHHELD } from '../../../operator/resources/backups/cluster-backups.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 

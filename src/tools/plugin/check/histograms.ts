@@ -1,6 +1,8 @@
-/** Histograms in Prometheus' text format. Pure. */
+/** Histograms in Prometheus' text format. */
 
-/** For each upper limit in seconds, how many samples were at most that long. The limits rise, and the last is infinite. */
+/**
+ * For each upper limit in seconds, how many samples were at most that long. The limits rise, and the last is infinite.
+ */
 export type Buckets = readonly (readonly [limit: number, count: number])[];
 
 /** One histogram for each value of `label`. Without that label, the value is empty. */

@@ -1,4 +1,4 @@
-/** Archives under the cluster's name that no retention will delete. Pure. */
+/** Archives under the cluster's name that no retention will delete. */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';

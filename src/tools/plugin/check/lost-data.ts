@@ -1,4 +1,4 @@
-/** Which data come back after the loss of all disks, the namespace, Kubernetes or the bucket? Pure. */
+/** Which data come back after the loss of all disks, the namespace, Kubernetes or the bucket? */
 
 import { hibernates, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -34,17 +34,17 @@ interface Holder {
 /** The stores of policies come first, since they get the next backups too. */
 function listHolders({ details, around }: CheckFacts): Holder[] {
   const held = details.snapshots
-    .filter((one) => !one.isOfLostHistory)
-    .flatMap((one) =>
-      one.restoresFrom.map((store) => {
-        const { archive } = [one, ...one.copies].find((each) => each.store === store)!;
-        return { store, time: one.time, isConfirmed: archive === 'Good' };
+    .filter((snapshot) => !snapshot.isOfLostHistory)
+    .flatMap((snapshot) =>
+      snapshot.restoresFrom.map((store) => {
+        const { archive } = [snapshot, ...snapshot.copies].find((each) => each.store === store)!;
+        return { store, time: snapshot.time, isConfirmed: archive === 'Good' };
       }),
     );
   const names = new Set([details.changes?.store, ...listFedStores(details), ...held.map(({ store }) => store)]);
   return [...names].flatMap((name) => {
     const store = around.stores.find(({ metadata }) => metadata.name === name);
-    const newest = held.find((one) => one.store === name);
+    const newest = held.find((snapshot) => snapshot.store === name);
     return store && newest ? [{ ...newest, store }] : [];
   });
 }
@@ -52,7 +52,8 @@ function listHolders({ details, around }: CheckFacts): Holder[] {
 const listFedStores = ({ policies }: CheckFacts['details']) =>
   policies.flatMap(({ isSuspended, stores }) => (isSuspended ? [] : stores));
 
-const listPolicies = ({ around }: CheckFacts) => around.policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+const listPolicies = ({ around }: CheckFacts) =>
+  around.policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy');
 
 /** Whether new backups arrive in the store. A policy that names it may be failing. */
 function getsBackups(facts: CheckFacts, { metadata: { name } }: RaftSnapshotStore): boolean {
@@ -247,6 +248,6 @@ export const checkBucketLoss = (facts: CheckFacts): CheckFinding =>
         message: `${message}, but newer backups are in doubt`,
         command: pluginCommand('status', facts.details),
       };
-    const suspended = listPolicies(facts).find((one) => listStoreNames(one).includes(name));
+    const suspended = listPolicies(facts).find((policy) => listStoreNames(policy).includes(name));
     return { result: 'Note', message, ...(suspended ? adviseResuming(suspended) : { advice }) };
   });

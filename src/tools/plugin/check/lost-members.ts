@@ -1,4 +1,4 @@
-/** Do clients keep writing after the loss of a member, a node or a zone? Pure. */
+/** Do clients keep writing after the loss of a member, a node or a zone? */
 
 import { hibernates, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kinds.ts';

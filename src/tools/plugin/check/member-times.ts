@@ -107,8 +107,8 @@ function listUnreached(earlier: string, later: string): string[] {
 
 /** Throws if the text is not a member's. */
 function parseMemberTimes(name: string, earlier: string, later: string): MeasuredTimes {
-  const [before, syncs] = [earlier, later].map((one) =>
-    parseHistograms(one, 'etcd_disk_wal_fsync_duration_seconds').get(''),
+  const [before, syncs] = [earlier, later].map((page) =>
+    parseHistograms(page, 'etcd_disk_wal_fsync_duration_seconds').get(''),
   );
   const startedAt = 1000 * Number(/^process_start_time_seconds (\S+)/m.exec(later)?.[1]);
   if (!before || !syncs || !startedAt) throw new Error(`the answer of ${name} has no times`);
@@ -120,7 +120,7 @@ function parseMemberTimes(name: string, earlier: string, later: string): Measure
     startedAt,
     syncs,
     newSyncs: subtractBuckets(syncs, before),
-    hasWaitingWrites: [earlier, later].every((one) => /^etcd_server_proposals_pending [1-9]/m.test(one)),
+    hasWaitingWrites: [earlier, later].every((page) => /^etcd_server_proposals_pending [1-9]/m.test(page)),
     roundTrips,
     newRoundTrips: new Map([...roundTrips].map(([id, trips]) => [id, subtractBuckets(trips, oldTrips.get(id) ?? [])])),
     unreached: listUnreached(earlier, later),

@@ -1,4 +1,4 @@
-/** The Secrets that a user has to create again before a rebuild in an empty namespace: docs/recover/prepare.md. Pure. */
+/** The Secrets that a user has to create again before a rebuild in an empty namespace: docs/recover/prepare.md. */
 import { type AnyCluster, isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
@@ -16,11 +16,11 @@ import type { CaSecrets } from './read-ca.ts';
 
 /** `around`: the objects of the cluster's namespace. Those of other clusters do not count. */
 export function listNeededSecrets(cluster: AnyCluster, around: Surroundings, ca: CaSecrets | undefined): string[] {
-  const own = selectOwn(cluster, around).policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const own = selectOwn(cluster, around).policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy');
   // Only a policy for many clusters has the heartbeat of its parts.
   const names = new Set(own.flatMap(({ metadata }) => [metadata.name, metadata.labels?.[FLEET]]));
   const beating = around.policies
-    .filter((one) => one.kind === 'RaftSnapshotPolicy')
+    .filter((policy) => policy.kind === 'RaftSnapshotPolicy')
     .filter(({ metadata }) => names.has(metadata.name));
   const needed = [
     ...listUsedStores(cluster, around).flatMap(listOfStore),
@@ -34,7 +34,7 @@ export function listNeededSecrets(cluster: AnyCluster, around: Surroundings, ca:
 /** The store with the newest data comes first: that of continuous backup, or else a policy's own. */
 export function listUsedStores(cluster: AnyCluster, around: Surroundings): RaftSnapshotStore[] {
   const { runs, policies } = selectOwn(cluster, around);
-  const own = policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+  const own = policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy');
   const names = new Set([
     ...own.flatMap(({ spec }) => (spec.changes ? spec.storeName : [])),
     ...own.flatMap(listStoreNames),
@@ -91,5 +91,5 @@ function listOfPods({ imagePullSecrets = [], env = [], envFrom = [], volumes = [
       csi?.nodePublishSecretRef,
     ]),
   ];
-  return references.map((one) => (one?.optional ? undefined : one?.name));
+  return references.map((reference) => (reference?.optional ? undefined : reference?.name));
 }

@@ -1,10 +1,13 @@
-/** What is wrong already, by the cluster's findings. The other lines say what would happen. Pure. */
+/** What is wrong already, by the cluster's findings. The other lines say what would happen. */
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { isVerificationTrouble } from '../../../operator/health/findings/proof-findings.ts';
 import { describeState, type ShownFinding } from '../../../operator/health/shown.ts';
 import { type CheckFacts, type CheckFinding, describeWithCommand, findingsFor, isBriefInStatus } from './finding.ts';
 
-/** `lines`: the answers of the other lines. A trouble that one of them reports as a problem is not counted again, unless it is an outage. */
+/**
+ * `lines`: the answers of the other lines. A trouble that one of them reports as a problem is not counted again, unless
+ * it is an outage.
+ */
 export function checkHealth(
   { details }: Pick<CheckFacts, 'details'>,
   lines: Readonly<Record<string, CheckFinding | undefined>>,
@@ -29,7 +32,9 @@ export function checkHealth(
   return { result: 'Problem', message, advice: introduceCommand(troubles[0]), command };
 }
 
-/** A command such as `recover` is right only if the members cannot come back, so it never stands without those words. */
+/**
+ * A command such as `recover` is right only if the members cannot come back, so it never stands without those words.
+ */
 function introduceCommand({ health, message, command, steps = [], needsWords }: ShownFinding): string | undefined {
   const at = steps.findIndex((step) => step.command === command);
   if (at < 0) return needsWords || (health === 'Down' && message.endsWith(':')) ? message : undefined;

@@ -19,8 +19,8 @@ export async function readCaSecrets({ client, signal }: Session, cluster: AnyClu
   if (!isOwn(cluster) || cluster.spec.tls.mode !== 'Managed') return undefined;
   const { name, namespace } = cluster.metadata;
   const names = [secretNames.authority(name), cluster.spec.tls.managed.seedSecret, secretNames.seed(name)];
-  const find = (one: string | undefined) =>
-    one === undefined ? undefined : client.find<Secret>(secrets, { namespace, name: one }, { signal });
+  const find = (secretName: string | undefined) =>
+    secretName === undefined ? undefined : client.find<Secret>(secrets, { namespace, name: secretName }, { signal });
   try {
     const [authority, given, copy] = await Promise.all(names.map(find));
     return { authority, given, copy };

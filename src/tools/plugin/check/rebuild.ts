@@ -1,4 +1,4 @@
-/** What `spec.autoRestore` would do if the cluster were lost now, and its files applied again. Pure. */
+/** What `spec.autoRestore` would do if the cluster were lost now, and its files applied again. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
@@ -31,7 +31,7 @@ export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts
     ? []
     : listSearchedStores(
         cluster,
-        policies.filter((one) => one.kind === 'RaftSnapshotPolicy'),
+        policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy'),
       );
 
 export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
@@ -109,14 +109,14 @@ function listRecorded({ cluster, around }: CheckFacts, storeName: string, asRest
       (run): run is RaftSnapshot =>
         run.kind === 'RaftSnapshot' && run.spec.storeName === storeName && usesWithKey(run).restores,
     )
-    .map((one) => ({ ...one.status, time: takenAt(one) }));
-  const changes = around.policies.flatMap((one) => {
+    .map((snapshot) => ({ ...snapshot.status, time: takenAt(snapshot) }));
+  const changes = around.policies.flatMap((policy) => {
     const {
       anyMomentSince,
       clusterId,
       archivedRevision: revision,
       safeUntil = '',
-    } = (one.kind === 'RaftSnapshotPolicy' && one.spec.storeName === storeName && one.status?.changes) || {};
+    } = (policy.kind === 'RaftSnapshotPolicy' && policy.spec.storeName === storeName && policy.status?.changes) || {};
     return anyMomentSince ? [{ clusterId, revision, time: Date.parse(safeUntil) }] : [];
   });
   const descent = { createdAt: Date.parse(cluster.metadata.creationTimestamp ?? ''), isRestored: asRestored };
@@ -168,7 +168,10 @@ function describeRestore(
   const { now, details } = facts;
   const [newest] = facts.around.runs
     .filter((run) => run.kind === 'RaftSnapshot')
-    .filter((one) => one.spec.clusterName === details.name && one.spec.storeName === storeName && judgeArchive(one))
+    .filter(
+      (snapshot) =>
+        snapshot.spec.clusterName === details.name && snapshot.spec.storeName === storeName && judgeArchive(snapshot),
+    )
     .sort(newestFirst);
   if (newest && lacksKey(newest))
     return {

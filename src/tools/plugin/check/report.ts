@@ -1,4 +1,4 @@
-/** All lines of `check` for one cluster, as data and as a screen. Pure. */
+/** All lines of `check` for one cluster, as data and as a screen. */
 import { isOwn, type RaftCluster } from '../../../api/cluster.ts';
 import type { Named } from '../../../operator/health/shown.ts';
 import { counted } from '../../../operator/resources/words/units.ts';

@@ -1,4 +1,4 @@
-/** Tells of a `maxAgeDays` that no snapshot lives to reach. People take that field for "keep so many days". Pure. */
+/** Tells of a `maxAgeDays` that no snapshot lives to reach. People take that field for "keep so many days". */
 
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { retentionOf } from '../../../api/copies.ts';

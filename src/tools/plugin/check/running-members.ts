@@ -1,4 +1,4 @@
-/** What the members run with. It differs from the spec while a change waits, or cannot be made. Pure. */
+/** What the members run with. It differs from the spec while a change waits, or cannot be made. */
 import { hibernates } from '../../../api/cluster.ts';
 import { type PersistentVolumeClaim, pods as podKind } from '../../../kube/kinds.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';

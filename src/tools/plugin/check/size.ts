@@ -1,4 +1,4 @@
-/** Could the members' memory and volumes hold a full quota? Pure. */
+/** Could the members' memory and volumes hold a full quota? */
 import { quotaOf, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { persistentVolumeClaims } from '../../../kube/kinds.ts';
@@ -10,7 +10,7 @@ import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from 
 import { advisePending, findUnseenPod, listRunning, type RunningMember, readFlag } from './running-members.ts';
 
 const findSmallest = (members: readonly RunningMember[], by: 'capacity' | 'memoryLimit') =>
-  members.filter((one) => one[by]).sort((a, b) => (quantity(a[by]) ?? 0) - (quantity(b[by]) ?? 0))[0];
+  members.filter((member) => member[by]).sort((a, b) => (quantity(a[by]) ?? 0) - (quantity(b[by]) ?? 0))[0];
 
 function readQuota(member: RunningMember, { spec: { engine } }: RaftCluster): number {
   const quotaBytes = Number(readFlag(member, 'quota-backend-bytes')) || undefined;
@@ -39,7 +39,7 @@ export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding
   const size = smallest?.capacity ?? spec.storage.size;
   const givenLimit = spec.podTemplate?.resources?.limits?.['memory'];
   const limit = findSmallest(members, 'memoryLimit')?.memoryLimit ?? givenLimit;
-  const dataBytes = Math.max(quotaOf(cluster), ...members.map((one) => readQuota(one, cluster)));
+  const dataBytes = Math.max(quotaOf(cluster), ...members.map((member) => readQuota(member, cluster)));
   const limitTo = (memory: typeof limit): RaftCluster['spec'] => ({
     ...spec,
     podTemplate: { resources: { limits: memory ? { memory } : {} } },

@@ -1,4 +1,4 @@
-/** Are the members' disks and network fast enough? Pure. */
+/** Are the members' disks and network fast enough? */
 import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { spanWords } from '../../../operator/health/time-words.ts';
@@ -22,14 +22,14 @@ const MIN_SLOW_SYNCS = 5;
 const formatMs = (ms: number) => (ms < 1 ? 'under 1 ms' : `${Math.round(ms)} ms`);
 const formatPeriod = ({ startedAt }: MeasuredTimes, now: number) =>
   `in the last ${spanWords(Math.max(2_000, now - startedAt))}`;
-const listMeasured = ({ times }: CheckFacts) => times.filter((one) => 'syncs' in one);
+const listMeasured = ({ times }: CheckFacts) => times.filter((measured) => 'syncs' in measured);
 
 function findUnmeasured({ cluster, times }: CheckFacts): CheckFinding | undefined {
   const message = hibernates(cluster)
     ? 'the cluster hibernates'
     : times.length === 0
       ? 'its status names no member yet'
-      : times.find((one) => 'whyUnknown' in one)?.whyUnknown;
+      : times.find((measured) => 'whyUnknown' in measured)?.whyUnknown;
   return message === undefined ? undefined : { result: 'Unknown', message };
 }
 
@@ -77,7 +77,9 @@ export function checkDisks(facts: CheckFacts): CheckFinding {
   const [worst, ...rest] = rated;
   if (worst && worst.ms > GOOD_SYNC_MS) {
     const isBad = isTooSlow(worst);
-    const others = rest.filter((one) => (isBad ? isTooSlow(one) : one.ms > GOOD_SYNC_MS)).map(({ name }) => name);
+    const others = rest
+      .filter((rating) => (isBad ? isTooSlow(rating) : rating.ms > GOOD_SYNC_MS))
+      .map(({ name }) => name);
     const also = others.length === 0 ? '' : `. ${joinNames(others)} ${others.length === 1 ? 'is' : 'are'} slow too`;
     const isAlone = isBad && others.length === 0 && rest.length > 0;
     return {
@@ -90,7 +92,7 @@ export function checkDisks(facts: CheckFacts): CheckFinding {
   const unmeasured = findUnmeasured(facts);
   if (unmeasured) return unmeasured;
   // A sync is counted only when it ends, so a disk that hangs has nothing but its old, quick ones.
-  const isWritten = measured.some((one) => one.hasWaitingWrites || countSamples(one.newSyncs) >= MIN_SAMPLES);
+  const isWritten = measured.some((times) => times.hasWaitingWrites || countSamples(times.newSyncs) >= MIN_SAMPLES);
   const silent = isWritten && measured.find(({ newSyncs }) => countSamples(newSyncs) === 0);
   if (silent)
     return {
@@ -98,7 +100,7 @@ export function checkDisks(facts: CheckFacts): CheckFinding {
       message: `${silent.name} finished no sync just now, although clients write`,
       command: pluginCommand('status', facts.details),
     };
-  const idle = measured.find(({ name }) => !rated.some((one) => one.name === name));
+  const idle = measured.find(({ name }) => !rated.some((rating) => rating.name === name));
   return idle
     ? {
         result: 'Unknown',
@@ -116,7 +118,8 @@ export function checkNetwork(facts: CheckFacts, { spec: { engine }, status }: Ra
   const { members = [] } = status ?? {};
   if (members.length === 1) return undefined;
   // A member keeps the times of members that were removed.
-  const findName = (id: string) => members.find((one) => one.id?.padStart(16, '0') === id.padStart(16, '0'))?.name;
+  const findName = (id: string) =>
+    members.find((member) => member.id?.padStart(16, '0') === id.padStart(16, '0'))?.name;
   const listLinks = (by: 'roundTrips' | 'newRoundTrips') =>
     listMeasured(facts)
       .flatMap((member) =>
@@ -134,7 +137,9 @@ export function checkNetwork(facts: CheckFacts, { spec: { engine }, status }: Ra
   const usual = links.filter(({ isUsual }) => isUsual);
   const field = engine.type === 'Etcd' ? 'etcd' : 'embedded';
   const givenMs = engine[field].electionMilliseconds;
-  const timeoutMs = Math.min(...listRunning(facts).map((one) => Number(readFlag(one, 'election-timeout')) || givenMs));
+  const timeoutMs = Math.min(
+    ...listRunning(facts).map((member) => Number(readFlag(member, 'election-timeout')) || givenMs),
+  );
   // etcd's guide to tuning asks for an election timeout of ten round trips.
   const slow = [...usual, ...listLinks('newRoundTrips')].filter(({ ms }) => 10 * ms > timeoutMs);
   const worst = slow.find(({ isUsual }) => isUsual) ?? slow[0];

@@ -1,4 +1,4 @@
-/** Where a store keeps its archives, as far as its address says. Pure. */
+/** Where a store keeps its archives, as far as its address says. */
 
 import { isIP } from 'node:net';
 import { byPlace, placeOf, type RaftSnapshotStore } from '../../../api/store.ts';
@@ -47,8 +47,8 @@ const nameBucket = ({ spec }: RaftSnapshotStore): string =>
 /** `Unclear`: the buckets have the same name, and their two addresses may lead to one server. */
 export function compareBuckets(a: RaftSnapshotStore, b: RaftSnapshotStore): 'Same' | 'Unclear' | 'Different' {
   if (nameBucket(a) !== nameBucket(b)) return 'Different';
-  const one = locateStore(a);
+  const server = locateStore(a);
   const other = locateStore(b);
-  if (one.id === other.id) return 'Same';
-  return one.site === 'Cloud' && other.site === 'Cloud' ? 'Different' : 'Unclear';
+  if (server.id === other.id) return 'Same';
+  return server.site === 'Cloud' && other.site === 'Cloud' ? 'Different' : 'Unclear';
 }

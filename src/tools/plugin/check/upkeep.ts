@@ -1,4 +1,4 @@
-/** Do compaction and stores keep the cluster running? Pure. */
+/** Do compaction and stores keep the cluster running? */
 
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { isExternal, productOf } from '../../../api/cluster.ts';
@@ -48,7 +48,7 @@ const MAX_LATE_MS = 3_600_000;
 export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   const { cluster, around, details, now } = facts;
   if (productOf(cluster)) return undefined;
-  const all = around.policies.filter((one) => one.kind === 'RaftCompactionPolicy');
+  const all = around.policies.filter((policy) => policy.kind === 'RaftCompactionPolicy');
   const policies = all.filter(({ spec }) => !spec.suspend);
   const failing = policies.map(policyRow).find(({ problem }) => problem !== undefined);
   if (failing)
@@ -81,10 +81,10 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
     };
   }
   const ways = [
-    ...policies.filter(({ spec }) => deletesHistory(spec)).map((one) => checkPolicy(one, now)),
+    ...policies.filter(({ spec }) => deletesHistory(spec)).map((policy) => checkPolicy(policy, now)),
     checkRetentionFlag(facts),
   ];
-  const best = ways.find((one) => one?.result === 'Good') ?? ways[0];
+  const best = ways.find((finding) => finding?.result === 'Good') ?? ways[0];
   if (best) return best;
   const advice = `unless ${isExternal(cluster) ? 'its members or ' : ''}clients compact, add a RaftCompactionPolicy with keepSeconds`;
   return {
@@ -132,16 +132,16 @@ function checkRetentionFlag(facts: CheckFacts): CheckFinding | undefined {
   const unseen = findUnseenPod(facts);
   if (unseen) return unseen;
   const members = listRunning(facts);
-  const without = members.find((one) => !isRetentionOn(readFlag(one, RETENTION_FLAG)));
+  const without = members.find((member) => !isRetentionOn(readFlag(member, RETENTION_FLAG)));
   if (without)
     return { result: 'Note', message: `${without.name} runs without ${RETENTION_FLAG}`, ...advisePending(facts) };
-  const kept = new Set(members.map((one) => readFlag(one, RETENTION_FLAG)));
+  const kept = new Set(members.map((member) => readFlag(member, RETENTION_FLAG)));
   return { result: 'Good', message: `members keep ${[...kept].join(' or ')}, by ${RETENTION_FLAG}` };
 }
 
 export function checkStores(facts: CheckFacts): CheckFinding | undefined {
   const { policies, stores } = facts.details;
-  const names = [...new Set([...policies.flatMap((one) => one.stores), ...stores.map(({ name }) => name)])];
+  const names = [...new Set([...policies.flatMap((policy) => policy.stores), ...stores.map(({ name }) => name)])];
   const findings = names.map((name) => {
     const store = facts.around.stores.find(({ metadata }) => metadata.name === name);
     return {
@@ -152,9 +152,13 @@ export function checkStores(facts: CheckFacts): CheckFinding | undefined {
     };
   });
   const worst = pickWorst(
-    findings.map(({ name: _, ...one }) => {
-      const alike = findings.filter(({ message }) => message === one.message).map(({ name }) => name);
-      return { ...one, message: `${joinNames(alike)}: ${one.message}`, ...(one.stores && { stores: alike }) };
+    findings.map(({ name: _, ...finding }) => {
+      const alike = findings.filter(({ message }) => message === finding.message).map(({ name }) => name);
+      return {
+        ...finding,
+        message: `${joinNames(alike)}: ${finding.message}`,
+        ...(finding.stores && { stores: alike }),
+      };
     }),
   );
   return findMissingRight(facts, raftSnapshotPolicy, raftSnapshotStore) ?? worst;
@@ -175,7 +179,9 @@ function adviseOnFullStore(
   if (status?.trial?.keepsVersions) return { advice: FULL_WITH_VERSIONS };
   const orChanges = status?.archives?.changesBytes ? ", or lower the policy's spec.changes.keepDays" : '';
   const older = own.filter(isSound).slice(1) as Live<RaftSnapshot>[];
-  const oldest = older.findLast((one) => isSpare(one) && ownsArchive(one, store as Live<RaftSnapshotStore>));
+  const oldest = older.findLast(
+    (snapshot) => isSpare(snapshot) && ownsArchive(snapshot, store as Live<RaftSnapshotStore>),
+  );
   if (!oldest) return { advice: `enlarge it${orChanges}` };
   const { namespace, name } = oldest.metadata;
   return {
@@ -197,7 +203,9 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
     .filter((run) => run.kind === 'RaftSnapshot')
     .filter(({ spec }) => spec.storeName === name && spec.clusterName === details.name)
     .sort(newestFirst);
-  const [missing, cold] = ['Missing', 'Cold'].map((state) => own.filter((one) => judgeArchive(one) === state).length);
+  const [missing, cold] = ['Missing', 'Cold'].map(
+    (state) => own.filter((snapshot) => judgeArchive(snapshot) === state).length,
+  );
   const command = pluginCommand('snapshots', details);
   const findings: CheckFinding[] = [];
   if (own[0]?.status?.failureCode === 'STORE_FULL') {
@@ -227,7 +235,7 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
 function hasJobWritten({ around }: CheckFacts, { metadata }: RaftSnapshotStore): boolean {
   return around.runs
     .filter((run) => run.kind === 'RaftSnapshot')
-    .filter((one) => one.spec.storeName === metadata.name && judgeArchive(one) !== undefined)
+    .filter((snapshot) => snapshot.spec.storeName === metadata.name && judgeArchive(snapshot) !== undefined)
     .some(({ status }) => (status?.completionTime ?? '') >= (metadata.creationTimestamp ?? ''));
 }
 

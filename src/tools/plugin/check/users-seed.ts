@@ -1,4 +1,6 @@
-/** Whether a seed that the user provides would give a rebuilt cluster its present CA. The operator sees to its own copy. Pure. */
+/**
+ * Whether a seed that the user provides would give a rebuilt cluster its present CA. The operator sees to its own copy.
+ */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { kubectlCommand } from '../../../operator/health/cluster-state.ts';
 import { isOwnSeed, isSeedCurrent, seedNameOf } from '../../../operator/resources/tls/ca-seed.ts';

@@ -1,4 +1,6 @@
-/** Reads a moment as people say it. It never guesses: a wrong guess would drop writes. Pure, but for the zone of this machine. */
+/**
+ * Reads a moment as people say it. It never guesses: a wrong guess would drop writes. It uses the zone of this machine.
+ */
 
 import { nearest } from '../../../base/did-you-mean.ts';
 import { counted } from '../../../operator/resources/words/units.ts';

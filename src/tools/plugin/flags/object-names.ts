@@ -1,4 +1,4 @@
-/** Reads `raftcluster/demo` and the other ways in which kubectl names an object. Pure. */
+/** Reads `raftcluster/demo` and the other ways in which kubectl names an object. */
 import { UsageError } from './flag.ts';
 
 /** A kind, as the API server lists it. */
@@ -12,7 +12,10 @@ export interface Spelled {
 
 export const podKind: Spelled = { kind: 'Pod', plural: 'pods', shortNames: ['po'], group: '', version: 'v1' };
 
-/** As kubectl: the kind, its plural or a short name, in any case. Version and group may follow, and the group may be cut short. */
+/**
+ * As kubectl: the kind, its plural or a short name, in any case. Version and group may follow, and the group may be cut
+ * short.
+ */
 export function spellsKind(word: string, { kind, plural, shortNames, group, version }: Spelled): boolean {
   const [resource = '', rest = ''] = word.toLowerCase().split(/\.(.*)/s);
   const isOfGroup = group.startsWith(rest) || rest === `${version}.${group}`;

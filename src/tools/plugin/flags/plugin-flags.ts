@@ -1,4 +1,4 @@
-/** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
+/** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. */
 
 import { parseArgs } from 'node:util';
 import {

@@ -1,4 +1,4 @@
-/** Reads what follows `undelete CLUSTER`. Pure, but for the zone of this machine. */
+/** Reads what follows `undelete CLUSTER`. It uses the zone of this machine. */
 
 import type { ObjectsTarget } from '../../../api/put-back.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -17,7 +17,10 @@ export interface Undeletion {
 
 const isNamespace = (kind: string) => matchesKind(kind, { resource: namespaceResource });
 
-/** Undefined if nothing is selected, so that the user gets a list. `snapshots`: the names of the RaftSnapshots. Throws UsageError. */
+/**
+ * Undefined if nothing is selected, so that the user gets a list. `snapshots`: the names of the RaftSnapshots. Throws
+ * UsageError.
+ */
 export function parseUndeletion(
   words: readonly string[],
   flags: PluginFlags,
@@ -45,7 +48,7 @@ export function parseUndeletion(
   if (whole.length > 0 && (whole.length < objects.length || whole.some((name) => name !== (namespace ?? name))))
     throw new UsageError('a namespace comes back with all that was in it: name no other object, and leave out --in');
   const namespaces = whole.length > 0 || namespace === undefined ? whole : [namespace];
-  const names = whole.length > 0 ? [] : objects.map((one) => one.join('/'));
+  const names = whole.length > 0 ? [] : objects.map((object) => object.join('/'));
   const selectors = Object.entries({ namespaces, kinds, names }).filter(([, list]) => list.length > 0);
   // An end selects the deletions of a period. The API also asks for one selector at least.
   const isPeriod = since !== undefined || selectors.length === 0;
@@ -57,7 +60,10 @@ export function parseUndeletion(
   return { selection, moment };
 }
 
-/** As kubectl takes them: `deployment/web service/web`, `deployment web api`, or kinds alone, as in `configmaps,secrets`. */
+/**
+ * As kubectl takes them: `deployment/web service/web`, `deployment web api`, or kinds alone, as in
+ * `configmaps,secrets`.
+ */
 function parseObjects(words: readonly string[]): { kinds: string[]; objects: [kind: string, name: string][] } {
   const [first, ...names] = words;
   if (first === undefined) return { kinds: [], objects: [] };
@@ -95,7 +101,8 @@ function parseMoment({ since, at = '' }: PluginFlags, now: number, snapshots: re
 }
 
 function untilTime(time: number, now: number): Selection {
-  // The operator's sample for this second has the revision of its last poll, which may be older than the last deletions.
+  // The operator's sample for this second has the revision of its last poll, which may be older than the last
+  // deletions.
   const end = time < now ? time : time + POLL_MS;
   return { deletedUntil: timestamp(new Date(Math.ceil(end / 1000) * 1000)) };
 }

@@ -1,4 +1,4 @@
-/** How `changes` prints its list: for programs, for a wide terminal and for a narrow one. Pure. */
+/** How `changes` prints its list: for programs, for a wide terminal and for a narrow one. */
 import {
   type ChangedObject,
   type ChangeLayout,

@@ -1,4 +1,7 @@
-/** `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. Only `--diff` prints values. */
+/**
+ * `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. Only
+ * `--diff` prints values.
+ */
 
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
@@ -187,7 +190,7 @@ function adviseWayBack(
   }
   if (keys) {
     const { names, prefix = '', mode } = keys;
-    const some = names?.map((one) => ` --key=${quoteWord(one)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
+    const some = names?.map((key) => ` --key=${quoteWord(key)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
     screen.tell(
       'To undo the last change, and leave other keys as they are:',
       restore(some + (mode ? ` --mode ${mode}` : '')),

@@ -1,4 +1,7 @@
-/** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, or with archived changes in the last day, with the command for each. */
+/**
+ * `undelete` without an object: lists what Kubernetes has deleted since the last compaction, or with archived changes
+ * in the last day, with the command for each.
+ */
 
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
@@ -48,14 +51,14 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     await opened.close();
   }
   const listed = chooseListed(all, namespace !== undefined);
-  const rows = listed.map((one) => ({
-    time: timeText(one.time),
-    revision: one.began,
-    kind: one.kind,
-    namespace: one.namespace,
-    name: one.name,
-    state: one.ended === undefined ? 'Terminating' : one.isBack ? 'exists again' : 'deleted',
-    command: screen.formatCommand(formatUndelete(ref, { ...one, etcdPrefix }) + ofHistory),
+  const rows = listed.map((object) => ({
+    time: timeText(object.time),
+    revision: object.began,
+    kind: object.kind,
+    namespace: object.namespace,
+    name: object.name,
+    state: object.ended === undefined ? 'Terminating' : object.isBack ? 'exists again' : 'deleted',
+    command: screen.formatCommand(formatUndelete(ref, { ...object, etcdPrefix }) + ofHistory),
   }));
   if (output) return screen.data(rows, output);
   const cells = rows.map((row) => [
@@ -106,22 +109,25 @@ export function findBursts(all: readonly Pick<DeletedObject, 'began' | 'time'>[]
   return bursts;
 }
 
-/** Leaves out what comes back with its owner, its CRD or its namespace. `--in` lists what was in a deleted namespace too. */
+/**
+ * Leaves out what comes back with its owner, its CRD or its namespace. `--in` lists what was in a deleted namespace
+ * too.
+ */
 function chooseListed(all: readonly DeletedObject[], isInside: boolean): DeletedObject[] {
   const beginnings = (resource: string) =>
-    new Map(all.filter((one) => one.resource === resource).map((one) => [one.name, one]));
+    new Map(all.filter((object) => object.resource === resource).map((object) => [object.name, object]));
   const namespaces = beginnings(namespaceResource);
   const definitions = beginnings(crdResource);
   const wentWith = ({ began }: DeletedObject, whole: DeletedObject | undefined) =>
     whole !== undefined && whole.began <= began && began <= (whole.ended ?? began);
-  const byUid = new Map(all.map((one) => [one.uid, one]));
+  const byUid = new Map(all.map((object) => [object.uid, object]));
   return all.filter(
-    (one) =>
-      !one.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= one.began) &&
-      !PASSING.test(one.resource) &&
-      !openShiftTokens.includes(one.resource) &&
-      !one.name.startsWith(COLLECTOR_PROBE) &&
-      !wentWith(one, definitions.get(crdKeyOf(one)?.name ?? '')) &&
-      (isInside || !wentWith(one, namespaces.get(one.namespace ?? ''))),
+    (object) =>
+      !object.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= object.began) &&
+      !PASSING.test(object.resource) &&
+      !openShiftTokens.includes(object.resource) &&
+      !object.name.startsWith(COLLECTOR_PROBE) &&
+      !wentWith(object, definitions.get(crdKeyOf(object)?.name ?? '')) &&
+      (isInside || !wentWith(object, namespaces.get(object.namespace ?? ''))),
   );
 }

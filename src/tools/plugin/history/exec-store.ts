@@ -1,4 +1,6 @@
-/** Reads a store that only pods reach, by `kubectl exec` in its Job for changes. That needs only the user's own rights. */
+/**
+ * Reads a store that only pods reach, by `kubectl exec` in its Job for changes. That needs only the user's own rights.
+ */
 import { spawn } from 'node:child_process';
 import { openPipedStore } from '../../../archives/stores/piped/piped-store.ts';
 import { type Store, StoreError } from '../../../archives/stores/store.ts';

@@ -50,7 +50,10 @@ export async function findListedDrop(
   return undefined;
 }
 
-/** The revision until which the archived changes go on from the snapshot before a drop. Infinite if they are unbroken at the drop's time. */
+/**
+ * The revision until which the archived changes go on from the snapshot before a drop. Infinite if they are unbroken at
+ * the drop's time.
+ */
 function findLastArchived(
   changes: ChangesStatus | undefined,
   before: RaftSnapshot['status'],

@@ -93,7 +93,10 @@ function describeLoss({ revision, current, older, lacking }: Loss): string {
 const formatSelection = ({ names, prefix = '' }: KeySelection): string =>
   names?.map((name) => ` --key=${quoteWord(name)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
 
-/** A snapshot lacks the last values, so it comes only after all that may have them. A put-back leaves existing keys alone. */
+/**
+ * A snapshot lacks the last values, so it comes only after all that may have them. A put-back leaves existing keys
+ * alone.
+ */
 function adviseOnUnlisted(session: Session, facts: LossFacts, drop: ListedDrop): void {
   const { screen } = session;
   const named = session.ref(facts.cluster.metadata.name);

@@ -1,4 +1,7 @@
-/** Finds the keys that are gone after some deletions, and the revision from which a put-back brings most of them back. It needs no times. */
+/**
+ * Finds the keys that are gone after some deletions, and the revision from which a put-back brings most of them back.
+ * It needs no times.
+ */
 import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 
@@ -73,7 +76,10 @@ async function listLostKeys(history: ChangeHistory, { prefix, from, to }: Deleti
   return [...values.values()].filter((value): value is LostKey => Number.isFinite(value?.last));
 }
 
-/** The revision at which most keys have their last values. Among equals, the one whose keys have lived longest: a queue's keys do not. */
+/**
+ * The revision at which most keys have their last values. Among equals, the one whose keys have lived longest: a
+ * queue's keys do not.
+ */
 function findBestRevision(lost: readonly LostKey[]): number {
   const byFirst = lost.toSorted((a, b) => a.first - b.first);
   const measureLife = ({ created, last }: LostKey) => last - created;
@@ -106,7 +112,10 @@ async function selectPresent(history: ChangeHistory, keys: ReadonlySet<string>, 
   return present;
 }
 
-/** How many keys without a lease, of those that existed at `revision`, are left at the later revision where the history begins. */
+/**
+ * How many keys without a lease, of those that existed at `revision`, are left at the later revision where the history
+ * begins.
+ */
 export async function countSurvivors(history: ChangeHistory, revision: number, signal?: AbortSignal): Promise<number> {
   let count = 0;
   const changes = history.changes((_, record, changedAt, isDeletion) => {

@@ -1,4 +1,7 @@
-/** Gets the history of a cluster from a member, with the user's own rights: for `changes`, `usage` and the list of `undelete`. */
+/**
+ * Gets the history of a cluster from a member, with the user's own rights: for `changes`, `usage` and the list of
+ * `undelete`.
+ */
 import {
   type AnyCluster,
   type ExternalCluster,
@@ -35,7 +38,10 @@ export interface MemberHistory {
   close(): Promise<void>;
 }
 
-/** `verb`: the command that needs it. The snapshot is in a temporary file without a name, so nothing of it stays on this machine. */
+/**
+ * `verb`: the command that needs it. The snapshot is in a temporary file without a name, so nothing of it stays on this
+ * machine.
+ */
 export async function fetchHistory(
   session: Session,
   cluster: Live<AnyCluster>,
@@ -56,7 +62,8 @@ export async function fetchHistory(
   const { history, reached, close } = await (isExternal(cluster)
     ? fetchExternalState(session, cluster, verb)
     : fetchState(session, cluster as RaftCluster, verb));
-  // The samples are by the clock of Kubernetes, and so is this one. It is rounded up like them: by then the revision was reached.
+  // The samples are by the clock of Kubernetes, and so is this one. It is rounded up like them: by then the revision
+  // was reached.
   const newest = { ...reached, time: Math.ceil((reached.time + session.now - Date.now()) / 1000) * 1000 };
   const times = joinTimes([...(samples ?? []), newest], history.newest);
   return { history, times, lastDated: samples && (samples.at(-1)?.revision ?? 0), close };
@@ -70,7 +77,10 @@ export function explainUndated({ screen }: Session, { lastDated }: MemberHistory
     );
 }
 
-/** An external etcd has no pod to forward a port to. So this machine connects to its endpoints, with the Secrets that the operator uses. */
+/**
+ * An external etcd has no pod to forward a port to. So this machine connects to its endpoints, with the Secrets that
+ * the operator uses.
+ */
 async function fetchExternalState(session: Session, cluster: ExternalCluster, verb: string): Promise<MemberState> {
   const { client, screen, signal, flags } = session;
   const { name } = cluster.metadata;
@@ -82,15 +92,15 @@ async function fetchExternalState(session: Session, cluster: ExternalCluster, ve
       `${why}. On a machine that reaches the members, the program raftsman can do this. For https, add --tls-dir with your certificates:`,
       `raftsman archive ${verb === 'usage' ? `usage ${source}` : `log ${source} --what delete`}`,
     );
-  const given = await Promise.all(secretNames.map((one) => client.find(secrets, session.ref(one), { signal }))).catch(
-    (error) => {
-      if (!isForbidden(error)) throw error;
-      throw refuse(`to connect to ${name}, you need the right to read the Secret ${secretNames.join(' and ')}`);
-    },
-  );
+  const given = await Promise.all(
+    secretNames.map((secretName) => client.find(secrets, session.ref(secretName), { signal })),
+  ).catch((error) => {
+    if (!isForbidden(error)) throw error;
+    throw refuse(`to connect to ${name}, you need the right to read the Secret ${secretNames.join(' and ')}`);
+  });
   const found = findExternalAccess(
     cluster,
-    given.flatMap((one) => one ?? []),
+    given.flatMap((secret) => secret ?? []),
   );
   if ('obstacle' in found) throw new Failure(found.obstacle.message);
   const engine = openEngine(engineTypeOf(cluster)!);
@@ -141,7 +151,10 @@ async function fetchState(session: Session, cluster: RaftCluster, verb: string):
   }
 }
 
-/** With users on, only the role root gets a snapshot. This is what the operator's Jobs use: its certificate, or without TLS root's password. */
+/**
+ * With users on, only the role root gets a snapshot. This is what the operator's Jobs use: its certificate, or without
+ * TLS root's password.
+ */
 async function readRootAccess(session: Session, cluster: RaftCluster): Promise<Access> {
   const { name } = cluster.metadata;
   const hasTls = schemeOf(cluster) === 'https';

@@ -1,4 +1,4 @@
-/** An object of Kubernetes, in the words that `undelete` takes. Pure. */
+/** An object of Kubernetes, in the words that `undelete` takes. */
 import { kindOfKey, matchesKind, type ObjectKey, qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { quoteWord } from '../../../operator/health/context-flag.ts';

@@ -1,4 +1,7 @@
-/** Chooses the `--prefix` or `--key` of one or more put-backs, so that they cover some keys and each stays within the limit. */
+/**
+ * Chooses the `--prefix` or `--key` of one or more put-backs, so that they cover some keys and each stays within the
+ * limit.
+ */
 import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { selectionLimits } from '../../put-back/keys/key-state.ts';
@@ -71,7 +74,10 @@ function splitGroup(group: readonly Typable[], prefix: string): Typable[][] {
   return [...parts.values()];
 }
 
-/** A put-back reads all keys with its prefix, not only the lost ones, and holds them while it goes through the history up to its revision. */
+/**
+ * A put-back reads all keys with its prefix, not only the lost ones, and holds them while it goes through the history
+ * up to its revision.
+ */
 async function measure(history: ChangeHistory, at: number, selections: readonly KeySelection[], signal?: AbortSignal) {
   const sizes = selections.map(({ prefix }) => ({
     beginning: prefix ? Buffer.from(prefix) : undefined,

@@ -1,4 +1,6 @@
-/** `usage`: what fills a cluster's database, from a snapshot that a member sends, or from a store. It prints no values. */
+/**
+ * `usage`: what fills a cluster's database, from a snapshot that a member sends, or from a store. It prints no values.
+ */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { formatSize } from '../../../operator/resources/words/units.ts';

@@ -122,7 +122,8 @@ const refuse = (why: string) => new StoreError('STORE_ACCESS_DENIED', why);
 async function findStore(session: Session, name: string): Promise<RaftSnapshotStore> {
   const ref = session.ref(name);
   const live = await session.client.find(raftSnapshotStore, ref, { signal: session.signal });
-  // The operator checks that a store may name its Secret. Otherwise the author of a store could have any Secret sent to a server.
+  // The operator checks that a store may name its Secret. Otherwise the author of a store could have any Secret sent to
+  // a server.
   const found = storeFor('read', live && asChecked(live), ref, await session.visible(raftSnapshotStore));
   if (found.reason !== undefined) throw new Failure(found.message);
   // That version also brought the list of trusted CAs, to which a private one is added.

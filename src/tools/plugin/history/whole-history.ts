@@ -1,4 +1,7 @@
-/** The history that `changes` and `undelete` list: that of the members, and the archived changes for what they have compacted. */
+/**
+ * The history that `changes` and `undelete` list: that of the members, and the archived changes for what they have
+ * compacted.
+ */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../../api/kinds.ts';
@@ -35,7 +38,10 @@ export interface DropArchive {
   /** The revisions of the snapshot before the drop, and of this one. */
   readonly after: number;
   readonly until: number;
-  /** When the drop was noticed, in milliseconds since 1970. If retention has deleted the snapshot of that time, this one is later. */
+  /**
+   * When the drop was noticed, in milliseconds since 1970. If retention has deleted the snapshot of that time, this one
+   * is later.
+   */
   readonly time: number;
 }
 

@@ -1,4 +1,4 @@
-/** Removes from a support bundle what may be a password. In doubt it removes too much. Pure. */
+/** Removes from a support bundle what may be a password. In doubt it removes too much. */
 import type { KubeObject } from '../../../kube/objects.ts';
 
 const REMOVED = '(removed)';

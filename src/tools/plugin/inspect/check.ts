@@ -1,4 +1,7 @@
-/** `check`: what a cluster would survive. It reads objects, the members' metrics and the lists of stores, and changes nothing. */
+/**
+ * `check`: what a cluster would survive. It reads objects, the members' metrics and the lists of stores, and changes
+ * nothing.
+ */
 import { Readable } from 'node:stream';
 import { type AnyCluster, hibernates, isOwn } from '../../../api/cluster.ts';
 import { storageClasses as classKind, nodes as nodeKind, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
@@ -35,7 +38,10 @@ export async function checkClusters(session: Session, { words: [name] }: PluginC
   return reports.some(({ problems }) => problems > 0) ? 1 : 0;
 }
 
-/** Lists each kind once, however many clusters there are. The cluster with the most problems comes first. `reads`: what needs Secrets. */
+/**
+ * Lists each kind once, however many clusters there are. The cluster with the most problems comes first. `reads`: what
+ * needs Secrets.
+ */
 export async function gatherReports(
   session: Session,
   clusters: readonly AnyCluster[],
@@ -106,14 +112,17 @@ function formatRows(session: Session, reports: readonly CheckReport[]): string[]
   const formatName = ({ namespace, name }: CheckReport) => (flags['all-namespaces'] ? `${namespace}/${name}` : name);
   const listWith = ({ lines }: CheckReport, result: CheckFinding['result']) =>
     checkLines.flatMap(({ id, label }) => (lines[id]?.result === result ? label : [])).join('; ') || 'none';
-  const rows = reports.map((one) => [formatName(one), ...RESULT_COLUMNS.map(([, result]) => listWith(one, result))]);
+  const rows = reports.map((report) => [
+    formatName(report),
+    ...RESULT_COLUMNS.map(([, result]) => listWith(report, result)),
+  ]);
   const table = formatTable([['NAME', ...RESULT_COLUMNS.map(([head]) => head)], ...rows], Number.POSITIVE_INFINITY);
   if (!screen.isTerminal || table.every(({ length }) => length <= screen.columns)) return table;
-  return reports.flatMap((one, at) => {
-    const cells = RESULT_COLUMNS.map(([head, result]) => [head, listWith(one, result)]);
+  return reports.flatMap((report, at) => {
+    const cells = RESULT_COLUMNS.map(([head, result]) => [head, listWith(report, result)]);
     return [
       ...(at === 0 ? [] : ['']),
-      screen.toned('bold', formatName(one)),
+      screen.toned('bold', formatName(report)),
       ...explained(cells, screen.columns, '  '),
     ];
   });

@@ -1,4 +1,4 @@
-/** One cluster as lines for a terminal. Pure. */
+/** One cluster as lines for a terminal. */
 
 import { raftSnapshot } from '../../../api/kinds.ts';
 import {
@@ -253,7 +253,7 @@ function runSections(cluster: Shown, { part, text, toType, remarks }: Layout): S
   const waiting = runs.filter(({ problem, isWaiting }) => problem ?? isWaiting);
   const working = runs.filter((run) => !waiting.includes(run));
   const hasRow = ({ kind, name, step }: RunRow) =>
-    kind === raftSnapshot.kind && step === 'Running' && listNewest(cluster).some((one) => one.name === name);
+    kind === raftSnapshot.kind && step === 'Running' && listNewest(cluster).some((snapshot) => snapshot.name === name);
   return [
     // A run that waits says what for, and what to type.
     { lines: part('Waiting', waiting.flatMap(linesOf)), isAdvice: true },
@@ -265,7 +265,7 @@ function memberLines(cluster: Shown, { screen, part, table, remarks }: Layout): 
   const { members = '', memberRows, troubles, unformed, leader } = cluster;
   if (unformed?.pods === 0) return [];
   const title = `Members ${plain(members)}`;
-  const areWell = memberRows.every((one) => describeMember(one) === 'Serving') && remarks('members').length === 0;
+  const areWell = memberRows.every((member) => describeMember(member) === 'Serving') && remarks('members').length === 0;
   // The trouble is elsewhere, and needs the room.
   if (troubles.length > 0 && leader !== undefined && areWell)
     return ['', `${screen.toned('bold', title)}, ${plain(leader)} leads`];
@@ -277,7 +277,9 @@ function clientLines({ clients }: Shown, { part, table, text }: Layout): string[
   if (clients === undefined) return [];
   return part(`Clients ${clients.ready}/${clients.total}`, [
     ...table(
-      clients.listed.slice(0, MAX_CLIENTS).map((one) => [`${one.namespace}/${one.name}`, one.reason ?? 'Ready']),
+      clients.listed
+        .slice(0, MAX_CLIENTS)
+        .map((client) => [`${client.namespace}/${client.name}`, client.reason ?? 'Ready']),
     ),
     ...(clients.total > MAX_CLIENTS ? text(`and ${clients.total - MAX_CLIENTS} more`) : []),
     ...(clients.message === undefined ? [] : text(clients.message)),
@@ -295,15 +297,15 @@ function snapshotLines(
 ): string[] {
   const { snapshotCount, restoreTest, heartbeat, runs, lastSnapshotName, lastSnapshotNote } = cluster;
   const shown = listNewest(cluster);
-  const rows = shown.map((one) => {
-    const { percent } = runs.find(({ kind, name }) => kind === raftSnapshot.kind && name === one.name) ?? {};
-    const note = one.name === lastSnapshotName && lastSnapshotNote ? `, ${lastSnapshotNote}` : '';
+  const rows = shown.map((snapshot) => {
+    const { percent } = runs.find(({ kind, name }) => kind === raftSnapshot.kind && name === snapshot.name) ?? {};
+    const note = snapshot.name === lastSnapshotName && lastSnapshotNote ? `, ${lastSnapshotNote}` : '';
     return [
-      one.name,
-      one.outcome === 'Running' ? 'not taken yet' : `${fromNow(one.time, now)}${note}`,
-      `${describeOutcome(one)}${percent === undefined ? '' : `, ${percent}%`}`,
-      one.keys === undefined ? '' : counted(one.keys, 'key'),
-      describeKept(one),
+      snapshot.name,
+      snapshot.outcome === 'Running' ? 'not taken yet' : `${fromNow(snapshot.time, now)}${note}`,
+      `${describeOutcome(snapshot)}${percent === undefined ? '' : `, ${percent}%`}`,
+      snapshot.keys === undefined ? '' : counted(snapshot.keys, 'key'),
+      describeKept(snapshot),
     ];
   });
   const isNoted = lastSnapshotNote === undefined || shown.some(({ name }) => name === lastSnapshotName);

@@ -1,16 +1,22 @@
-/** Makes the lines of a log readable for people. Pure. */
+/** Makes the lines of a log readable for people. */
 
 import { timestamp } from '../../../api/timestamp.ts';
 import { isObject } from '../../../base/is-object.ts';
 import { plain, type Screen, wrapped } from '../screen.ts';
 import type { LogLine } from './log-sources.ts';
 
-/** The time is printed before each line, and the source says what the component is. Only etcd's authors need its lines of code. */
+/**
+ * The time is printed before each line, and the source says what the component is. Only etcd's authors need its lines
+ * of code.
+ */
 const LEFT_OUT = ['time', 'ts', 'level', 'message', 'msg', 'component', 'caller', 'stacktrace'];
 
 const INDENT = '  ';
 
-/** `LEVEL message key=value`, from the JSON of Raftsman or etcd. Any other text stays as it is, without a time at its start. */
+/**
+ * `LEVEL message key=value`, from the JSON of Raftsman or etcd. Any other text stays as it is, without a time at its
+ * start.
+ */
 export function formatLogText(text: string): string {
   const fields = parseObject(text);
   const message = fields?.['message'] ?? fields?.['msg'];
@@ -38,7 +44,7 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
 /** An object, such as an error with its cause, gives a pair for each of its fields. */
 function formatPairs(key: string, value: unknown): string[] {
   const inner = isObject(value) ? Object.entries(value) : [];
-  if (inner.length > 0) return inner.flatMap(([name, one]) => formatPairs(`${key}.${name}`, one));
+  if (inner.length > 0) return inner.flatMap(([name, part]) => formatPairs(`${key}.${name}`, part));
   return [`${key}=${typeof value === 'string' && /^[^\s"=]+$/.test(value) ? value : JSON.stringify(value)}`];
 }
 
@@ -54,5 +60,5 @@ export function formatLogLine(
   const fits = !screen.isTerminal || line.length <= screen.columns;
   const [first = '', ...rest] = fits ? [line] : wrapped(line, screen.columns - INDENT.length);
   const after = first.slice(when.length).replace(source, () => screen.toned('cyan', source));
-  return [screen.toned('dim', when) + after, ...rest.map((one) => INDENT + one)];
+  return [screen.toned('dim', when) + after, ...rest.map((more) => INDENT + more)];
 }

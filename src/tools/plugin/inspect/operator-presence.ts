@@ -1,6 +1,6 @@
 /**
- * Whether an operator stands behind the status of a cluster. After a rollback of Kubernetes, every status comes from the backup, and stays
- * as it is until an operator works again.
+ * Whether an operator stands behind the status of a cluster. After a rollback of Kubernetes, every status comes from
+ * the backup, and stays as it is until an operator works again.
  */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../api/operator-leases.ts';
@@ -57,7 +57,7 @@ export function askForOperators(session: Session): (cluster: AnyCluster) => Prom
     const ownRef = { namespace, name: NAMESPACE_LEASE };
     const own = await readLease(ownRef);
     // The operator for all namespaces keeps off one whose own Lease has not expired.
-    const held = (own && !own.hasExpired ? [own] : [own, everywhere]).filter((one) => one !== undefined);
+    const held = (own && !own.hasExpired ? [own] : [own, everywhere]).filter((candidate) => candidate !== undefined);
     const isKnown = held.some(({ holder }) => holder === (status?.operator ?? holder));
     if (!isKnown) return { isLeaseHidden: [EVERYWHERE_LEASE, ownRef].some((ref) => refused.has(keyOf(ref))) };
     if (held.some(({ works }) => works)) return {};

@@ -1,4 +1,4 @@
-/** Messages quote each other, and several objects may have the same one. A screen says each sentence once. Pure. */
+/** Messages quote each other, and several objects may have the same one. A screen says each sentence once. */
 
 /** Shorter phrases are quicker to read again than to look up. */
 const MIN_WORDS = 7;

@@ -1,4 +1,4 @@
-/** What `snapshots` says below its table about snapshots that need a person. Pure. */
+/** What `snapshots` says below its table about snapshots that need a person. */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
@@ -21,7 +21,7 @@ export function adviseOnSnapshots(
 }
 
 function adviseOnMissing(snapshots: readonly RaftSnapshot[]): Advice[] {
-  const missing = snapshots.filter((one) => judgeArchive(one) === 'Missing');
+  const missing = snapshots.filter((snapshot) => judgeArchive(snapshot) === 'Missing');
   return [...new Set(missing.map(({ spec }) => spec.storeName))].map((store) => {
     const own = missing.filter(({ spec }) => spec.storeName === store);
     const name = own.map(({ metadata }) => metadata.name).join(' ');
@@ -33,9 +33,9 @@ function adviseOnMissing(snapshots: readonly RaftSnapshot[]): Advice[] {
 }
 
 function adviseOnOrphans(snapshots: readonly RaftSnapshot[], policies: readonly RaftSnapshotPolicy[]): Advice[] {
-  const existing = new Set(policies.map((one) => keyOf(one)));
+  const existing = new Set(policies.map((policy) => keyOf(policy)));
   // `keptFor` shows a policy that the user may not list.
-  const unkept = snapshots.filter((one) => isSound(one) && one.status?.keptFor === undefined);
+  const unkept = snapshots.filter((snapshot) => isSound(snapshot) && snapshot.status?.keptFor === undefined);
   // Copies can outlive all their originals. They have no `keptFor`, so they count only if policies are visible.
   const marks = policies.length === 0 ? [POLICY] : [POLICY, COPIED_BY];
   const formers = marks.flatMap((label) => unkept.flatMap(({ metadata }) => metadata.labels?.[label] ?? []));
@@ -50,7 +50,7 @@ function adviseOnOrphans(snapshots: readonly RaftSnapshot[], policies: readonly 
       ({ metadata, spec }) =>
         metadata.namespace === first.metadata.namespace &&
         spec.clusterName === clusterName &&
-        (copyOf === undefined ? [spec] : (spec.copies ?? [])).some((one) => one.storeName === storeName),
+        (copyOf === undefined ? [spec] : (spec.copies ?? [])).some((place) => place.storeName === storeName),
     )?.metadata.name;
     const labels = [POLICY, COPIED_BY].filter((label) =>
       snapshots.some(({ metadata }) => metadata.labels?.[label] === former),

@@ -1,4 +1,7 @@
-/** `snapshots`: all RaftSnapshots of a cluster, or of all clusters, the newest first. They outlive their cluster, so it need not exist. */
+/**
+ * `snapshots`: all RaftSnapshots of a cluster, or of all clusters, the newest first. They outlive their cluster, so it
+ * need not exist.
+ */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { raftCluster, raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
@@ -33,7 +36,9 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
       throw error;
     },
   );
-  const taken = items.filter((one) => isLasting(one) && (name === undefined || one.spec.clusterName === name));
+  const taken = items.filter(
+    (snapshot) => isLasting(snapshot) && (name === undefined || snapshot.spec.clusterName === name),
+  );
   const clusters = await listSelected(session, ({ namespace }) => session.visible(raftCluster, { namespace }));
   const rows = listRows(taken, clusters);
   // Tells a mistyped name from a cluster without snapshots.
@@ -45,7 +50,7 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   const example = { namespace: flags['all-namespaces'] ? 'NAMESPACE' : session.namespace, name: name ?? 'CLUSTER' };
   const changes = name === undefined || flags['all-namespaces'] ? undefined : await findArchivedChanges(session, name);
   const lost = clusters.flatMap((cluster) => {
-    const own = taken.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster));
+    const own = taken.filter((snapshot) => keyBeside(snapshot, snapshot.spec.clusterName) === keyOf(cluster));
     return listLostHistories(cluster, own, changes?.store);
   });
   for (const { message, command } of lost) screen.tell(message, command);
@@ -70,16 +75,16 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
 
 function groupByCluster(all: readonly RaftSnapshot[]): Map<string, RaftSnapshot[]> {
   const byCluster = new Map<string, RaftSnapshot[]>();
-  for (const one of all) {
-    const key = keyBeside(one, one.spec.clusterName);
+  for (const snapshot of all) {
+    const key = keyBeside(snapshot, snapshot.spec.clusterName);
     if (!byCluster.has(key)) byCluster.set(key, []);
-    byCluster.get(key)!.push(one);
+    byCluster.get(key)!.push(snapshot);
   }
   return byCluster;
 }
 
 function listRows(all: readonly RaftSnapshot[], clusters: readonly AnyCluster[]): Row[] {
-  const living = new Map(clusters.map((one) => [keyOf(one), one]));
+  const living = new Map(clusters.map((cluster) => [keyOf(cluster), cluster]));
   return [...groupByCluster(all)]
     .flatMap(([key, some]) =>
       markLost(living.get(key), some, snapshotRows(some)).map((row) => ({

@@ -1,4 +1,7 @@
-/** `status`: one cluster on one screen, or a line for each. It reads only objects and a member's metrics, so it works while the operator is down. */
+/**
+ * `status`: one cluster on one screen, or a line for each. It reads only objects and a member's metrics, so it works
+ * while the operator is down.
+ */
 
 import {
   raftCompaction,
@@ -106,7 +109,7 @@ async function listed(session: Session): Promise<Row[]> {
     ]),
   );
   const taken = new Map(clusters.map((cluster) => [keyOf(cluster), [] as (typeof snapshots)[number][]]));
-  for (const one of snapshots) taken.get(keyBeside(one, one.spec.clusterName))?.push(one);
+  for (const snapshot of snapshots) taken.get(keyBeside(snapshot, snapshot.spec.clusterName))?.push(snapshot);
   const archiving = policies.filter(({ spec }) => spec.changes !== undefined && spec.clusterName !== undefined);
   const lasting = clusters.filter(isLasting);
   const presences = await Promise.all(lasting.map(askForOperators(session)));
@@ -121,7 +124,7 @@ async function listed(session: Session): Promise<Row[]> {
     .map((cluster, at) => ({
       ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now, unattended[at]),
       changes: chooseChanges(
-        archiving.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster)),
+        archiving.filter((policy) => keyBeside(policy, policy.spec.clusterName) === keyOf(cluster)),
         session.now,
         { cluster, isUnattended: unattended[at] !== undefined },
       ),

@@ -40,7 +40,7 @@ const plainScreen = { columns: 100, toned: (_: string, text: string) => text, fo
 
 const yamlOf = (objects: readonly KubeObject[]) =>
   withoutSecrets(objects)
-    .map((one) => stringify(one, { lineWidth: 0 }))
+    .map((object) => stringify(object, { lineWidth: 0 }))
     .join('---\n');
 const textOf = (lines: readonly LogLine[]) =>
   withoutPasswords(lines.map(({ time, text }) => `${time} ${text}\n`).join(''));

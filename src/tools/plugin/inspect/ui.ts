@@ -1,7 +1,7 @@
 /**
- * `ui`: serves the operator's page on this machine, through the API server's proxy to its Service. That proxy does not tell the operator
- * who the user is. So each request gets a short-lived token of a ServiceAccount, and the user's own credentials never reach the operator.
- * Where the API server cannot reach pods, a port-forward takes the proxy's place.
+ * `ui`: serves the operator's page on this machine, through the API server's proxy to its Service. That proxy does not
+ * tell the operator who the user is. So each request gets a short-lived token of a ServiceAccount, and the user's own
+ * credentials never reach the operator. Where the API server cannot reach pods, a port-forward takes the proxy's place.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,7 @@
-/** Fits a new cluster to an author who may not create RaftClusters. The chart's policy for authors refuses some fields to such a user. */
+/**
+ * Fits a new cluster to an author who may not create RaftClusters. The chart's policy for authors refuses some fields
+ * to such a user.
+ */
 import type { NewClusterSpec } from '../../../api/cluster.ts';
 import { raftCluster, raftRestore } from '../../../api/kinds.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -7,8 +10,8 @@ import { isForbidden, type Session } from '../session.ts';
 import { settingsKeyOf } from './other-engine.ts';
 
 /**
- * The spec without the guarded fields that the user has not asked for, and their paths. A copy with the same engine keeps its flags, since it
- * is meant to behave like the first cluster.
+ * The spec without the guarded fields that the user has not asked for, and their paths. A copy with the same engine
+ * keeps its flags, since it is meant to behave like the first cluster.
  */
 export function withoutGuarded({ inheritedMetadata, ...spec }: NewClusterSpec, isOtherEngine: boolean) {
   const leftOut = inheritedMetadata ? ['inheritedMetadata'] : [];

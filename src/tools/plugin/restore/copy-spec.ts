@@ -1,4 +1,4 @@
-/** The spec of a second cluster: like that of the first, without what belongs to the first alone. Pure. */
+/** The spec of a second cluster: like that of the first, without what belongs to the first alone. */
 import { type NewClusterSpec, type RaftCluster, usualReplicas } from '../../../api/cluster.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
 import { type LabelSelector, selects } from '../../../api/selector.ts';
@@ -6,13 +6,16 @@ import { type Labels, podLabels } from '../../../operator/resources/labels.ts';
 import type { Ancestor } from '../../../operator/resources/pods/inheritance.ts';
 
 /**
- * Labels and annotations let Services, registries and address pools take a pod for a member of the first cluster. These only say whether
- * and how a pod is in a mesh, and it may not run without them.
+ * Labels and annotations let Services, registries and address pools take a pod for a member of the first cluster. These
+ * only say whether and how a pod is in a mesh, and it may not run without them.
  */
 const MESH_SETTING =
   /^((sidecar|traffic\.sidecar|proxy)\.istio\.io|(config\.(alpha\.|beta\.)?)?linkerd\.io)\/|^istio\.io\/(rev|dataplane-mode)$/;
 
-/** Flags whose values are names of the first cluster. With those for certificates, members would refuse each other or the operator. */
+/**
+ * Flags whose values are names of the first cluster. With those for certificates, members would refuse each other or
+ * the operator.
+ */
 const NAMING_FLAG = /-cert-allowed-(cn|hostname)$|^host-whitelist$|distributed-tracing-(instance-id|service-name)$/;
 
 interface Copy {
@@ -70,7 +73,10 @@ export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
   return { spec: copy, leftOut };
 }
 
-/** An annotation may make another controller copy the new cluster's Secrets over those of the first, or claim its address. */
+/**
+ * An annotation may make another controller copy the new cluster's Secrets over those of the first, or claim its
+ * address.
+ */
 export function copyInherited(spec: Ancestor) {
   const { labels, annotations = {} } = spec?.inheritedMetadata ?? {};
   const leftOut = Object.keys(annotations).length > 0 ? ['inheritedMetadata.annotations'] : [];

@@ -40,8 +40,8 @@ export async function lookUpMoment(
       pluginCommand('snapshots', session.ref(name)),
     );
   if (before === undefined || (after !== undefined && revision === undefined)) return {};
-  // The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not changed since.
-  // Archived changes have times of their own, which are more exact than the samples.
+  // The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not
+  // changed since. Archived changes have times of their own, which are more exact than the samples.
   const next = after?.revision ?? cluster.status?.revision;
   if ((after === undefined || mayUseChanges) && before.revision !== next)
     return { revisionText: `${before.revision} or later: the operator looks it up` };

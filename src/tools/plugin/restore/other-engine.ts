@@ -1,4 +1,4 @@
-/** `restore --engine`: the settings of one engine, as far as another has them too. Pure. */
+/** `restore --engine`: the settings of one engine, as far as another has them too. */
 import type { NewClusterSpec } from '../../../api/cluster.ts';
 import type { EngineType } from '../../../api/engine.ts';
 import { exceedsEmbedded } from '../../../base/embedded-limits.ts';

@@ -1,4 +1,7 @@
-/** Reads the names of keys and objects from the log of a put-back's Job. The status has only counts, since more people may read it. */
+/**
+ * Reads the names of keys and objects from the log of a put-back's Job. The status has only counts, since more people
+ * may read it.
+ */
 import type { RaftRestore } from '../../../api/restore.ts';
 import { ApiError, TransportError } from '../../../kube/errors.ts';
 import { pods } from '../../../kube/kinds.ts';
@@ -21,7 +24,8 @@ export async function readHint(session: Session, job: string | undefined): Promi
 async function readLog(session: Session, job: string | undefined, hasSucceeded: boolean): Promise<string[]> {
   if (job === undefined) return [];
   const own = await session.visible(pods, { labelSelector: `job-name=${job}` });
-  // An attempt that failed may have made another plan. A pod's phase follows its container's end later than the restore's status does.
+  // An attempt that failed may have made another plan. A pod's phase follows its container's end later than the
+  // restore's status does.
   const pod = own.find(({ status }) => {
     const end = findOwn(status?.containerStatuses)?.state?.terminated;
     return end !== undefined && (end.exitCode === 0) === hasSucceeded;

@@ -1,4 +1,7 @@
-/** What `undelete` and `restore --prefix` share: a RaftRestore plans, the user sees its preview and agrees, and it writes. */
+/**
+ * What `undelete` and `restore --prefix` share: a RaftRestore plans, the user sees its preview and agrees, and it
+ * writes.
+ */
 
 import { type AnyCluster, isExternal, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -89,9 +92,9 @@ const refusedJob: Notice = {
 async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<Live<RaftRestore>> {
   try {
     const notices = new Set(run.spec.target.objects ? [firstRefusal, refusedJob] : []);
-    const findDue = (one: RaftRestore) => [...notices].find(({ isDue }) => isDue(one));
+    const findDue = (restore: RaftRestore) => [...notices].find(({ isDue }) => isDue(restore));
     for (let seen = run; ; ) {
-      seen = await follow(session, raftRestore, seen, (one) => asks(one) || findDue(one) !== undefined);
+      seen = await follow(session, raftRestore, seen, (restore) => asks(restore) || findDue(restore) !== undefined);
       const due = findDue(seen);
       if (due === undefined) return seen;
       notices.delete(due);
@@ -296,7 +299,7 @@ function describeSelection({ spec: { target } }: RaftRestore): string {
     const { prefix, names = [], mode = 'Missing' } = target.keys;
     const keys =
       prefix === undefined
-        ? names.map((one) => JSON.stringify(one)).join(', ')
+        ? names.map((name) => JSON.stringify(name)).join(', ')
         : `keys that begin with ${JSON.stringify(prefix)}`;
     return `${keys}, with mode ${mode}`;
   }

@@ -19,7 +19,10 @@ export async function recover(session: Session, { words: [clusterName = ''], fla
   if (flags['dry-run']) return printManifest(session, manifest);
   // The user may have looked first, and comes back with the answer.
   const begun = (await session.visible(raftRecovery)).find(
-    (one) => one.spec.clusterName === clusterName && outcomeOf(one) === 'Running' && !one.metadata.deletionTimestamp,
+    (recovery) =>
+      recovery.spec.clusterName === clusterName &&
+      outcomeOf(recovery) === 'Running' &&
+      !recovery.metadata.deletionTimestamp,
   );
   if (!begun) await expectRights(session, raftRecovery, true);
   let recovery = begun ?? (await client.create(raftRecovery, manifest));
@@ -35,14 +38,22 @@ export async function recover(session: Session, { words: [clusterName = ''], fla
     if (!flags.output) return session.screen.print([`RaftRecovery ${recovery.metadata.name}: accepted`]);
   }
   while (!flags['no-wait']) {
-    recovery = await follow(session, raftRecovery, recovery, (one) => asks(one) || one.status?.state === 'Growing');
+    recovery = await follow(
+      session,
+      raftRecovery,
+      recovery,
+      (current) => asks(current) || current.status?.state === 'Growing',
+    );
     if (!asks(recovery)) break;
     recovery = await answer();
   }
   report(session, recovery);
 }
 
-/** There is no `--yes`: the value stands for the facts that the user has read. `answered`: the recovery when it last asked. */
+/**
+ * There is no `--yes`: the value stands for the facts that the user has read. `answered`: the recovery when it last
+ * asked.
+ */
 async function askForValue(session: Session, recovery: Live<RaftRecovery>, answered?: RaftRecovery): Promise<string> {
   const { screen, flags } = session;
   const { spec, status = {} } = recovery;
@@ -89,12 +100,12 @@ function describeLoss(session: Session, { best, survivors, mayLose }: RaftRecove
 function listChanges(before: RaftRecoveryStatus, now: RaftRecoveryStatus): string[] {
   const changes: string[] = [];
   for (const { member, index } of now.survivors ?? []) {
-    const earlier = before.survivors?.find((one) => one.member === member);
+    const earlier = before.survivors?.find((survivor) => survivor.member === member);
     if (!earlier) changes.push(`${member} is back with its data`);
     else if (earlier.index !== index) changes.push(`the log of ${member} ends at another entry`);
   }
   for (const { member, stopped } of now.others ?? []) {
-    const earlier = before.others?.find((one) => one.member === member);
+    const earlier = before.others?.find((known) => known.member === member);
     if (!earlier) changes.push(`${member} is lost too`);
     else if (earlier.stopped !== stopped)
       changes.push(stopped === 'Proven' ? `${member} is now known to have ended` : `${member} may run again`);

@@ -38,7 +38,7 @@ export function parseKeys(flags: PluginFlags): Keys | undefined {
   const names = key && [...new Set(key)];
   if (names && names.length > MAX_KEYS)
     throw new UsageError(`--key is given more than ${MAX_KEYS} times: use --prefix`);
-  const mode = modes.find((one) => one.toLowerCase() === typed?.toLowerCase());
+  const mode = modes.find((mode) => mode.toLowerCase() === typed?.toLowerCase());
   if (typed !== undefined && mode === undefined)
     throw new UsageError(`--mode is "${typed}": use Missing, Overwrite or Exact`);
   return { ...(names ? { names } : { prefix }), ...(mode && { mode }) };
@@ -68,7 +68,8 @@ async function putKeysBack(session: Session, { source, data }: DescribedSource, 
 }
 
 /**
- * The restore of keys that `undo` means. Undefined if it means a restore of all data: that is the named one, or it came after each put-back.
+ * The restore of keys that `undo` means. Undefined if it means a restore of all data: that is the named one, or it came
+ * after each put-back.
  * `keys`: only a restore of these counts.
  */
 export async function findKeysToUndo(
@@ -113,11 +114,11 @@ export async function listWritten(
     named === undefined
       ? await session.visible(raftRestore)
       : [await session.client.find(raftRestore, session.ref(named), { signal: session.signal })].flatMap(
-          (one) => one ?? [],
+          (restore) => restore ?? [],
         );
   const hasWritten = ({ status: { putBack, replacement } = {} }: RaftRestore) =>
     putBack?.mayHaveWritten || putBack?.written !== undefined || replacement?.undoUntil !== undefined;
   return all
-    .filter((one) => targetName(one) === cluster && hasWritten(one))
+    .filter((restore) => targetName(restore) === cluster && hasWritten(restore))
     .sort((a, b) => lastWriteOf(a).localeCompare(lastWriteOf(b)));
 }

@@ -41,7 +41,8 @@ export interface DescribedSource {
 }
 
 /**
- * A time, a revision or a deletion is looked for in `--store`, or else in the history of the members and then in the archived changes.
+ * A time, a revision or a deletion is looked for in `--store`, or else in the history of the members and then in the
+ * archived changes.
  * `cluster`: undefined if its members cannot be the source.
  */
 export async function findSource(
@@ -75,7 +76,9 @@ export async function findSource(
   return { ...found, time, mayUseChanges };
 }
 
-/** Only the store knows that cluster. The members and the status of a local one with the same name say nothing about it. */
+/**
+ * Only the store knows that cluster. The members and the status of a local one with the same name say nothing about it.
+ */
 async function findInNamespace(
   session: Session,
   namespace: string,

@@ -170,7 +170,7 @@ async function followToEnd(
   facts: readonly Fact[],
   isRebuild: boolean,
 ): Promise<Live<RaftRestore>> {
-  const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
+  const asks = (current: RaftRestore) => awaitedValue(current) !== undefined;
   let run = await follow(session, raftRestore, created, asks);
   while (outcomeOf(run) === 'Running')
     run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
@@ -204,7 +204,7 @@ async function tellRestored(session: Session, run: RaftRestore): Promise<void> {
   const after = cluster && { status: cluster.status, keys: await readKeyCount(session, cluster) };
   const sentences = describeRestoredData(run, await listSnapshots(session), after)?.split(/(?<=\.) /) ?? [];
   // The result begins with what the operator knows of this.
-  const news = sentences.filter((one) => !runRow(run).message.includes(one));
+  const news = sentences.filter((sentence) => !runRow(run).message.includes(sentence));
   if (news.length > 0) session.screen.tell(news.join(' '));
 }
 
@@ -253,7 +253,8 @@ async function passOnConsent(
   const answer = () =>
     session.client.patch(raftRestore, ref, { spec: { acknowledge } }).catch(explainLeftOver(run, 'answer'));
   if (hasAcceptedRebuild && acknowledge?.startsWith(REBUILD)) return answer();
-  // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has agreed to.
+  // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has
+  // agreed to.
   const isUsual = run.status?.sending !== undefined;
   if (!isUsual && !session.screen.canAsk)
     throw new Failure(`RaftRestore ${ref.name} waits, and --yes does not answer this question: ${runRow(run).message}`);
@@ -276,7 +277,7 @@ function checkNewCluster({ into, size, engine }: PluginFlags): EngineType | unde
     );
   if (size !== undefined && !((quantity(size) ?? 0) >= 16 * 2 ** 20))
     throw new UsageError(`--size is "${size}": use a size such as 10Gi, without B, and at least 16Mi`);
-  const type = engineTypes.find((one) => one.toLowerCase() === engine?.toLowerCase());
+  const type = engineTypes.find((type) => type.toLowerCase() === engine?.toLowerCase());
   if (engine !== undefined && type === undefined)
     throw new UsageError(`--engine is "${engine}": use ${engineTypes.join(' or ')}`);
   return type;

@@ -1,4 +1,4 @@
-/** The commands that help where a RaftRestore of objects falls short. Pure. */
+/** The commands that help where a RaftRestore of objects falls short. */
 
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { otherNamespaceOf, type RaftRestore, targetName } from '../../../api/restore.ts';
@@ -19,7 +19,7 @@ export function formatEarlierUndelete(run: RaftRestore): string | undefined {
 
 /** For each webhook configuration or APIService whose pods were not ready. */
 export function formatLaterUndeletes(run: RaftRestore, { warning = [] }: NameList = {}): string[] {
-  return warning.filter(isWithheld).flatMap((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+  return warning.filter(isWithheld).flatMap((withheld) => formatFurtherUndelete(run, [formatKindAndName(withheld)]));
 }
 
 /** The warning names the claim. Its volume is among the objects whose deletion had already begun. */
@@ -27,10 +27,13 @@ export function formatVolumeUndeletes(run: RaftRestore, names: NameList = {}): s
   if (!names.warning?.some(({ reason }) => reason === 'VolumeTerminating')) return [];
   return (names['left out'] ?? [])
     .filter(({ kind, crd, reason }) => kind === 'PersistentVolume' && !crd && reason === 'WasTerminating')
-    .flatMap((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+    .flatMap((terminating) => formatFurtherUndelete(run, [formatKindAndName(terminating)]));
 }
 
-/** Another selection, with the cluster, the store and the history of this run. None for a clone: `undelete` reads only its own namespace. */
+/**
+ * Another selection, with the cluster, the store and the history of this run. None for a clone: `undelete` reads only
+ * its own namespace.
+ */
 function formatFurtherUndelete(run: RaftRestore, selection: readonly string[]): string[] {
   if (otherNamespaceOf(run) !== undefined) return [];
   const { storeName: store, clusterId } = run.spec.source.moment ?? {};

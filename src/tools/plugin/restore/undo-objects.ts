@@ -1,4 +1,7 @@
-/** `undelete CLUSTER undo`: prints the commands that delete the objects again. Deleting them in etcd would skip their finalizers. */
+/**
+ * `undelete CLUSTER undo`: prints the commands that delete the objects again. Deleting them in etcd would skip their
+ * finalizers.
+ */
 import { quoteWord } from '../../../operator/health/context-flag.ts';
 import { formatKindAndName, listOutermost } from '../../put-back/name-list.ts';
 import type { Named } from '../../put-back/put-back-way.ts';
@@ -33,12 +36,15 @@ export async function printUndo(session: Session, cluster: string, named: string
   );
 }
 
-/** The plugin's own context may be that of another Kubernetes, with a namespace of the same name. So the user has to fill one in. */
+/**
+ * The plugin's own context may be that of another Kubernetes, with a namespace of the same name. So the user has to
+ * fill one in.
+ */
 export function formatDeletions(objects: readonly Named[]): string[] {
   return listOutermost(objects)
     .toReversed()
-    .map((one) => {
-      const words = [formatKindAndName(one), ...(one.namespace === undefined ? [] : ['-n', one.namespace])];
+    .map((object) => {
+      const words = [formatKindAndName(object), ...(object.namespace === undefined ? [] : ['-n', object.namespace])];
       return plain(`kubectl --context CONTEXT delete --ignore-not-found ${words.map(quoteWord).join(' ')}`);
     });
 }

@@ -41,7 +41,7 @@ export async function findChanges(
   mode: Mode,
 ): Promise<Changes & { readonly selected: number }> {
   const wanted = new Map<string, KeyFacts>();
-  for await (const one of past) wanted.set(one.key, one);
+  for await (const key of past) wanted.set(key.key, key);
   const selected = wanted.size;
   const list = new ChangeList();
   // A put would make a key with a lease permanent, and a lease that has ended would fail the whole transaction.
@@ -59,7 +59,10 @@ export async function findChanges(
   return { changes: list.changes, leftOut: list.leftOut, selected };
 }
 
-/** `made`: the changes that a put-back planned at the revision `madeAt`. Each key that still has their value gets the one of before. */
+/**
+ * `made`: the changes that a put-back planned at the revision `madeAt`. Each key that still has their value gets the
+ * one of before.
+ */
 export async function findUndoChanges(
   made: readonly PlannedChange[],
   madeAt: number,

@@ -1,4 +1,7 @@
-/** The selected keys at one revision, in a history or in the running cluster. Values are compared by digest, and never all in memory. */
+/**
+ * The selected keys at one revision, in a history or in the running cluster. Values are compared by digest, and never
+ * all in memory.
+ */
 import { hash } from 'node:crypto';
 import { mapKeysAt, type StoredKey } from '../../../archives/state/records-at.ts';
 import type { StateHistory } from '../../../archives/state/state-history.ts';
@@ -43,7 +46,7 @@ export function stateOfCluster(live: LiveKeys, ranges: readonly KeyRange[], revi
         yield { key, modRevision, hasLease, bytes: value.length, digest: digestValue(value) };
     },
     async *readValues(isWanted) {
-      for await (const one of readAll()) if (isWanted(one.key, one.modRevision)) yield one;
+      for await (const key of readAll()) if (isWanted(key.key, key.modRevision)) yield key;
     },
   };
 }
@@ -55,7 +58,7 @@ export function stateOfHistory(
   signal: AbortSignal,
 ): KeyState {
   const isSelected = (key: string) =>
-    ranges.some((one) => ('key' in one ? key === one.key : key.startsWith(one.prefix)));
+    ranges.some((range) => ('key' in range ? key === range.key : key.startsWith(range.prefix)));
   return {
     async *list() {
       // For the mean length of names: which of these keys were deleted again is not known here.

@@ -121,7 +121,8 @@ export class KeysWay implements PutBackWay<KeysPlan, KeysWritten> {
         `the undo needs revision ${base}, which the members no longer have, and no safety snapshot was taken. If an archive has that revision, put the keys back from there`,
       );
     const history = await openSafety();
-    // The snapshot was taken between the plan and its writes. So each of its revisions has the keys that were written as they were before.
+    // The snapshot was taken between the plan and its writes. So each of its revisions has the keys that were written
+    // as they were before.
     const revision = Math.min(Math.max(base, history.oldest), history.newest);
     return stateOfHistory(history, this.#ranges, revision, this.#signal);
   }
@@ -146,7 +147,7 @@ async function hasRevision(live: LiveKeys, range: KeyRange, revision: number): P
 }
 
 const sortByKey = <T extends { readonly key: string }>(all: readonly T[]): T[] =>
-  all.toSorted((one, other) => (one.key < other.key ? -1 : 1));
+  all.toSorted((first, other) => (first.key < other.key ? -1 : 1));
 
 /** Most keys are ASCII, and need no second copy in memory. */
 const toText = (key: string): string => (/[\x80-\xff]/.test(key) ? Buffer.from(key, 'latin1').toString() : key);

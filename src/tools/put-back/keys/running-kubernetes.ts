@@ -1,6 +1,6 @@
 /**
- * Keeps plain writes away from a Kubernetes that runs. Its watchers miss objects that share a revision, and its garbage collector deletes
- * objects that come back before their owners.
+ * Keeps plain writes away from a Kubernetes that runs. Its watchers miss objects that share a revision, and its garbage
+ * collector deletes objects that come back before their owners.
  */
 import { fieldAt } from '../../../archives/kubernetes/object-json.ts';
 import { findEtcdPrefixes, isBelowPrefix, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
@@ -23,7 +23,7 @@ export async function expectNoKubernetes(
   const around = ranges.flatMap((range) => listFolders('key' in range ? range.key : range.prefix));
   if (keys.some((key) => isBelowPrefix(OPENSHIFT_MAIN_PREFIX, key))) around.push(OPENSHIFT_MAIN_PREFIX);
   const places = [...new Set(around)].map((folder) => ({ key: `${folder}namespaces/kube-system` }));
-  for (const range of [...places, ...ranges.filter((one) => 'prefix' in one)])
+  for (const range of [...places, ...ranges.filter((wanted) => 'prefix' in wanted)])
     for await (const { key } of readPermitted(live, range, { keysOnly: true }))
       if (isLandmarkKey(key)) landmarks.push(key);
   for (const prefix of findEtcdPrefixes(landmarks)) {

@@ -1,4 +1,7 @@
-/** Writes the changes of a plan in transactions. Each change has its own condition, so a client's newer write wins, and stops no other change. */
+/**
+ * Writes the changes of a plan in transactions. Each change has its own condition, so a client's newer write wins, and
+ * stops no other change.
+ */
 import { formatMebibytes, type UnknownQuota } from '../../../api/put-back-reasons.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
@@ -64,7 +67,7 @@ export async function writeChanges(
     try {
       const { revision, found } = await live.change(part);
       tally.lastRevision = Math.max(tally.lastRevision, revision);
-      for (const [at, one] of part.entries()) note(tally, one, found[at]!);
+      for (const [at, entry] of part.entries()) note(tally, entry, found[at]!);
       onProgress(tally.count + tally.alreadyThere + tally.kept.length, changes.length);
     } catch (error) {
       if (!(error instanceof EngineError) || error.code !== 'ENGINE_TOO_LARGE') throw error;
@@ -114,19 +117,22 @@ async function* withValues(changes: readonly PlannedChange[], source: KeyState):
 async function* toBatches(all: AsyncIterable<Pending>): AsyncGenerator<readonly Pending[]> {
   let part = [] as Pending[];
   let bytes = 0;
-  for await (const one of all) {
-    const size = measureRequest(one.planned);
+  for await (const entry of all) {
+    const size = measureRequest(entry.planned);
     if (part.length === batch.keys || (part.length > 0 && bytes + size > batch.bytes)) {
       yield part;
       [part, bytes] = [[], 0];
     }
-    part.push(one);
+    part.push(entry);
     bytes += size;
   }
   if (part.length > 0) yield part;
 }
 
-/** Clients fill the cluster too. Asks for twice the next stretch, since members count a write a little later than they answer it. */
+/**
+ * Clients fill the cluster too. Asks for twice the next stretch, since members count a write a little later than they
+ * answer it.
+ */
 async function* withQuotaChecks(
   batches: AsyncIterable<readonly Pending[]>,
   allBytes: number,
@@ -154,7 +160,9 @@ function notAtomicError(count: number, cause: EngineError): PutBackError {
 
 /** Names no key, since the message gets into a status. */
 function oversizedError(oversized: readonly PlannedChange[]): PutBackError {
-  const largest = oversized.reduce((one, other) => (measureRequest(other) > measureRequest(one) ? other : one));
+  const largest = oversized.reduce((change, other) =>
+    measureRequest(other) > measureRequest(change) ? other : change,
+  );
   const which = oversized.length === 1 ? '1 key does' : `${oversized.length} keys do`;
   return new PutBackError(
     'PUT_BACK_VALUE_TOO_LARGE',

@@ -26,9 +26,9 @@ export interface ChosenObjects extends Pick<Plan, 'period' | 'deletedBefore'> {
   readonly selected: Selected;
   /** Objects that the user may expect, and that are not selected. */
   readonly passedOver: readonly (readonly [ObjectFacts, LeftOutReason])[];
-  readonly listWarnings: (one: ObjectFacts) => Warning['reason'][];
+  readonly listWarnings: (object: ObjectFacts) => Warning['reason'][];
   /** The revision that an object is taken from. */
-  readonly findMoment: (one: ObjectFacts) => number;
+  readonly findMoment: (object: ObjectFacts) => number;
 }
 
 /** One command, or one prune, deletes its objects within this time. */
@@ -58,25 +58,25 @@ export async function chooseAtMoment(choosing: Choosing): Promise<ChosenObjects>
   const earlier = [...(await readObjectsBy(choosing, moments)).values()];
 
   // `kubectl delete pvc,sts` takes the claims first. Without them, the pods would start on empty disks.
-  const isInUse = (one: ObjectFacts) =>
-    sets.some((set) => (findOrdinal(set, one) ?? Number.POSITIVE_INFINITY) < set.claims!.ordinals);
-  for (const one of earlier.filter(isInUse)) objects.set(one.key, one);
+  const isInUse = (object: ObjectFacts) =>
+    sets.some((set) => (findOrdinal(set, object) ?? Number.POSITIVE_INFINITY) < set.claims!.ordinals);
+  for (const object of earlier.filter(isInUse)) objects.set(object.key, object);
   past = new PastObjects(objects.values());
 
-  const time = times.findLast((one) => one.revision <= revision)?.time ?? 0;
+  const time = times.findLast((record) => record.revision <= revision)?.time ?? 0;
   const since = reachedAt(times, time - SHORTLY_BEFORE_MS)?.revision ?? 0;
   const recent = earlier.filter(
-    (one) =>
-      moments.get(one.key)! >= since &&
-      past.findParents(one).some((parent) => wholes.includes(parent)) &&
-      !(isInUse(one) || isExpired(one) || findLastingReason(one)),
+    (object) =>
+      moments.get(object.key)! >= since &&
+      past.findParents(object).some((parent) => wholes.includes(parent)) &&
+      !(isInUse(object) || isExpired(object) || findLastingReason(object)),
   );
   const live = await cluster.find(recent);
   const missed = recent.filter(({ key }) => live.get(key)?.isTerminating ?? true);
   return {
     past,
     selected: select(),
-    passedOver: missed.filter(({ key }) => !objects.has(key)).map((one) => [one, 'DeletedBefore']),
+    passedOver: missed.filter(({ key }) => !objects.has(key)).map((object) => [object, 'DeletedBefore']),
     listWarnings: () => [],
     findMoment: () => revision,
     ...(missed.length > 0 && {
@@ -114,29 +114,32 @@ export async function chooseDeleted(choosing: Choosing, end: DeletionsEnd): Prom
   const matches = findMatches(past, selection, kubernetes.customKinds);
   const others = [...addRelated(past, matches).wanted].filter(({ key }) => !moments.has(key));
   const live = await cluster.find(others);
-  const isGone = (one: ObjectFacts) => {
-    const now = live.get(one.key);
-    return now === undefined || now.isTerminating || !isSameObject(one, now);
+  const isGone = (object: ObjectFacts) => {
+    const now = live.get(object.key);
+    return now === undefined || now.isTerminating || !isSameObject(object, now);
   };
-  const isPutBack = (one: ObjectFacts) => live.get(one.key)?.createRevision !== one.createRevision;
+  const isPutBack = (object: ObjectFacts) => live.get(object.key)?.createRevision !== object.createRevision;
   const unseen = addRelated(
     past,
-    readUntil < until ? others.filter((one) => isGone(one) || isPutBack(one)) : [],
+    readUntil < until ? others.filter((object) => isGone(object) || isPutBack(object)) : [],
   ).wanted;
-  const selected = addRelated(past, matches, (one) => moments.has(one.key) || unseen.has(one));
+  const selected = addRelated(past, matches, (object) => moments.has(object.key) || unseen.has(object));
   const named = new Set(selection.names ? matches : []);
   return {
     past,
     selected,
     period: { until, readUntil },
     passedOver: others
-      .filter((one) => !selected.wanted.has(one) && !selected.needed.has(one) && (isGone(one) || named.has(one)))
-      .map((one) => [one, one.isTerminating ? 'WasTerminating' : isGone(one) ? 'DeletedLater' : 'Exists']),
+      .filter(
+        (object) =>
+          !selected.wanted.has(object) && !selected.needed.has(object) && (isGone(object) || named.has(object)),
+      )
+      .map((object) => [object, object.isTerminating ? 'WasTerminating' : isGone(object) ? 'DeletedLater' : 'Exists']),
     findMoment: ({ key }) => moments.get(key) ?? readUntil,
-    listWarnings: (one) => [
-      ...(deletedAgain.has(one.key) ? (['DeletedTwice'] as const) : []),
-      ...(unseen.has(one) && !moments.has(one.key) ? (['DeletionNotInSource'] as const) : []),
-      ...((moments.get(one.key) ?? -1) >= certain ? (['PerhapsDeletedLater'] as const) : []),
+    listWarnings: (object) => [
+      ...(deletedAgain.has(object.key) ? (['DeletedTwice'] as const) : []),
+      ...(unseen.has(object) && !moments.has(object.key) ? (['DeletionNotInSource'] as const) : []),
+      ...((moments.get(object.key) ?? -1) >= certain ? (['PerhapsDeletedLater'] as const) : []),
     ],
   };
 }

@@ -1,8 +1,10 @@
 /**
- * Makes the garbage collector of Kubernetes forget that owners were deleted. It remembers the last 500 absent owners, and never asks for them
- * again. So it would delete their dependents whenever it examines them, for example after a scale-down.
+ * Makes the garbage collector of Kubernetes forget that owners were deleted. It remembers the last 500 absent owners,
+ * and never asks for them again. So it would delete their dependents whenever it examines them, for example after a
+ * scale-down.
  *
- * The collector examines each object that names an absent owner. Raftsman writes Roles without rules for that, since they grant nothing.
+ * The collector examines each object that names an absent owner. Raftsman writes Roles without rules for that, since
+ * they grant nothing.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
@@ -45,12 +47,12 @@ export function listReferences(past: PastObjects, back: ReadonlySet<ObjectFacts>
   const add = (object: ObjectFacts, owner: Owner) => {
     if (back.has(object) && owner.apiVersion) references.set(`${object.key} ${owner.apiVersion}`, { object, owner });
   };
-  for (const one of past.all)
-    for (const owner of one.owners)
-      for (const object of past.findOwners({ ...one, owners: [owner] })) add(object, owner);
-  for (const one of back) {
-    const { apiVersion, kind, name, uid } = one;
-    if (uid && (workloads.includes(one.resource) || crdKeyOf(one))) add(one, { apiVersion, kind, name, uid });
+  for (const owned of past.all)
+    for (const owner of owned.owners)
+      for (const object of past.findOwners({ ...owned, owners: [owner] })) add(object, owner);
+  for (const object of back) {
+    const { apiVersion, kind, name, uid } = object;
+    if (uid && (workloads.includes(object.resource) || crdKeyOf(object))) add(object, { apiVersion, kind, name, uid });
   }
   return [...references.values()];
 }
@@ -74,7 +76,10 @@ export class CollectorMemory {
     this.#pause = pause;
   }
 
-  /** A busy collector may still have this dependent in its queue from the deletion, and would delete it again. A probe queues behind it. */
+  /**
+   * A busy collector may still have this dependent in its queue from the deletion, and would delete it again. A probe
+   * queues behind it.
+   */
   async awaitBacklog(dependent: ObjectFacts): Promise<void> {
     await this.#awaitAnswer(nameProbe(dependent.key));
   }
@@ -108,7 +113,7 @@ export class CollectorMemory {
           some.map(({ owner }) => owner),
         );
         if (!kept) return [...unproven];
-        for (const one of some) if (kept.has(one.owner.uid)) unproven.delete(one);
+        for (const reference of some) if (kept.has(reference.owner.uid)) unproven.delete(reference);
       }
     return [...unproven];
   }

@@ -16,13 +16,18 @@ export interface ObjectHistory {
 export interface DeletedPast {
   /** Objects that were not deleted are as they were at the end. */
   readonly past: PastObjects;
-  /** By key: the last revision before the deletion of the object began, or that of an owner, its Namespace or its CRD. */
+  /**
+   * By key: the last revision before the deletion of the object began, or that of an owner, its Namespace or its CRD.
+   */
   readonly moments: ReadonlyMap<string, number>;
   /** The keys that were created and deleted once more. */
   readonly deletedAgain: ReadonlySet<string>;
 }
 
-/** A put-back that overwrites a Terminating object cancels its deletion. The plan of its next attempt must still see that. */
+/**
+ * A put-back that overwrites a Terminating object cancels its deletion. The plan of its next attempt must still see
+ * that.
+ */
 export const endAt = (history: ChangeHistory, newest: number): ChangeHistory => ({
   oldest: history.oldest,
   newest,
@@ -98,7 +103,7 @@ export async function readDeletedPast(source: ObjectHistory, start: number, end:
   ]);
   inheritMoments(new PastObjects(objects.values()), moments);
   const tooLate = [...moments].filter(([key, moment]) => (objects.get(key)?.modRevision ?? 0) > moment);
-  for (const [key, one] of await readObjectsBy(source, new Map(tooLate))) objects.set(key, one);
+  for (const [key, object] of await readObjectsBy(source, new Map(tooLate))) objects.set(key, object);
   return { past: new PastObjects(objects.values()), moments, deletedAgain };
 }
 
@@ -106,11 +111,11 @@ export async function readDeletedPast(source: ObjectHistory, start: number, end:
 function inheritMoments(past: PastObjects, moments: Map<string, number>): void {
   for (let isChanged = true; isChanged; ) {
     isChanged = false;
-    for (const one of past.all)
-      for (const parent of past.findParents(one)) {
-        const [its, own = Number.POSITIVE_INFINITY] = [moments.get(parent.key), moments.get(one.key)];
-        if (its === undefined || its >= own || its < one.createRevision) continue;
-        moments.set(one.key, its);
+    for (const object of past.all)
+      for (const parent of past.findParents(object)) {
+        const [its, own = Number.POSITIVE_INFINITY] = [moments.get(parent.key), moments.get(object.key)];
+        if (its === undefined || its >= own || its < object.createRevision) continue;
+        moments.set(object.key, its);
         isChanged = true;
       }
   }

@@ -1,4 +1,4 @@
-/** What a person should know of an object that comes back. Pure. */
+/** What a person should know of an object that comes back. */
 import type { WarningReason } from '../../../api/put-back-reasons.ts';
 import { namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import type { Warning } from '../put-back-way.ts';
@@ -7,11 +7,13 @@ import { isSameObject, type ObjectFacts, toNamed } from './object-facts.ts';
 
 export function findWarnings(scene: Scene): Warning[] {
   const { past, present, comesBack } = scene;
-  const namespaces = new Set([...comesBack].flatMap((one) => past.findNamespace(one) ?? []));
-  const madeAgain = [...namespaces].filter((one) => !isSameObject(one, present.objects.get(one.key) ?? one));
+  const namespaces = new Set([...comesBack].flatMap((object) => past.findNamespace(object) ?? []));
+  const madeAgain = [...namespaces].filter(
+    (object) => !isSameObject(object, present.objects.get(object.key) ?? object),
+  );
   return [
-    ...madeAgain.map((one): Warning => ({ ...toNamed(one), reason: 'NamespaceMadeAgain' })),
-    ...[...comesBack].flatMap((one) => listReasons(one, scene).map((reason) => ({ ...toNamed(one), reason }))),
+    ...madeAgain.map((object): Warning => ({ ...toNamed(object), reason: 'NamespaceMadeAgain' })),
+    ...[...comesBack].flatMap((object) => listReasons(object, scene).map((reason) => ({ ...toNamed(object), reason }))),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** Decides which selected objects come back, and why the others do not. Pure. */
+/** Decides which selected objects come back, and why the others do not. */
 import { kmsAdvice, type LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
@@ -87,34 +87,37 @@ export function judgeObjects(
 ): LeaveOutVerdict {
   const doomed = findDoomed(past, selected, present);
   const leftOut = new Map<ObjectFacts, LeftOutReason>();
-  for (const one of selected) {
-    const live = present.objects.get(one.key);
-    const reason = findLastingReason(one);
-    const isSame = live !== undefined && isSameObject(one, live);
-    if (isSame && !isPlanned && !doomed.has(one)) leftOut.set(one, 'Exists');
-    else if (reason !== undefined) leftOut.set(one, reason);
+  for (const object of selected) {
+    const live = present.objects.get(object.key);
+    const reason = findLastingReason(object);
+    const isSame = live !== undefined && isSameObject(object, live);
+    if (isSame && !isPlanned && !doomed.has(object)) leftOut.set(object, 'Exists');
+    else if (reason !== undefined) leftOut.set(object, reason);
     // Only the write can tell whether a controller made this Secret during the run.
-    else if (live && !isSame && !(isPlanned && one.resource === secretResource)) leftOut.set(one, 'MadeAgain');
+    else if (live && !isSame && !(isPlanned && object.resource === secretResource)) leftOut.set(object, 'MadeAgain');
   }
-  const comesBack = new Set(selected.filter((one) => !leftOut.has(one)));
+  const comesBack = new Set(selected.filter((object) => !leftOut.has(object)));
   const scene = { past, present, comesBack };
   // An object that is left out takes those with it that need it.
   for (let size = -1; size !== comesBack.size; ) {
     size = comesBack.size;
-    for (const one of comesBack) {
-      const live = present.objects.get(one.key);
-      if (isPlanned && live && isSameObject(one, live) && !doomed.has(one)) continue;
-      const reason = findObstacle(one, scene);
+    for (const object of comesBack) {
+      const live = present.objects.get(object.key);
+      if (isPlanned && live && isSameObject(object, live) && !doomed.has(object)) continue;
+      const reason = findObstacle(object, scene);
       if (reason === undefined) continue;
-      leftOut.set(one, reason);
-      comesBack.delete(one);
+      leftOut.set(object, reason);
+      comesBack.delete(object);
     }
   }
-  for (const one of comesBack) expectKnowable(one, present);
+  for (const object of comesBack) expectKnowable(object, present);
   return { comesBack, leftOut };
 }
 
-/** Objects that are gone, or that Kubernetes is about to delete. Those that still exist may be gone when the plan is written. */
+/**
+ * Objects that are gone, or that Kubernetes is about to delete. Those that still exist may be gone when the plan is
+ * written.
+ */
 function findDoomed(past: PastObjects, selected: readonly ObjectFacts[], { objects }: Present): Set<ObjectFacts> {
   const isGoing = ({ key }: ObjectFacts) => objects.get(key)?.isTerminating ?? true;
   const doomed = new Set(selected.filter(isGoing));
@@ -123,16 +126,17 @@ function findDoomed(past: PastObjects, selected: readonly ObjectFacts[], { objec
   const losesOwners = (live: ObjectFacts) => live.owners.length > 0 && isEach(past.findOwners(live), isLost);
   for (let size = -1; size !== doomed.size; ) {
     size = doomed.size;
-    for (const one of selected) {
-      if (doomed.has(one)) continue;
-      const live = objects.get(one.key)!;
-      if (isLost(past.findNamespace(one)) || isLost(past.findDefinition(one)) || losesOwners(live)) doomed.add(one);
+    for (const object of selected) {
+      if (doomed.has(object)) continue;
+      const live = objects.get(object.key)!;
+      if (isLost(past.findNamespace(object)) || isLost(past.findDefinition(object)) || losesOwners(live))
+        doomed.add(object);
     }
   }
   return doomed;
 }
 
-const isEach = <T>(some: readonly T[], holds: (one: T) => boolean) => some.length > 0 && some.every(holds);
+const isEach = <T>(some: readonly T[], holds: (item: T) => boolean) => some.length > 0 && some.every(holds);
 
 export interface Scene {
   readonly past: PastObjects;
@@ -197,7 +201,10 @@ const isUnclear = ({ encryption }: ObjectFacts, { encryptions, count }: LiveForm
 
 export const isAlpha = ({ version }: ObjectFacts): boolean => version?.includes('alpha') === true;
 
-/** To leave these objects out would do harm too: workloads would start with new passwords or empty disks. So the user has to act first. */
+/**
+ * To leave these objects out would do harm too: workloads would start with new passwords or empty disks. So the user
+ * has to act first.
+ */
 function expectKnowable(object: ObjectFacts, { forms, hasRestarted }: Present): void {
   const { resource, kind, encryption } = object;
   if (object.content === 'encrypted' && [claimResource, namespaceResource].includes(resource))

@@ -51,7 +51,7 @@ export class LiveObjects {
     );
     const found = new Map<string, ObjectFacts>();
     await runSideBySide(ranges, async (range) => {
-      for await (const one of this.#read(range, (key) => keys.has(key))) found.set(one.key, one);
+      for await (const object of this.#read(range, (key) => keys.has(key))) found.set(object.key, object);
     });
     return found;
   }
@@ -67,8 +67,10 @@ export class LiveObjects {
   }
 
   async readPresent(past: PastObjects, selected: readonly ObjectFacts[]): Promise<Present> {
-    const related = selected.flatMap((one) => [one, ...past.findParents(one), past.findVolume(one) ?? []].flat());
-    const candidates = selected.filter((one) => findLastingReason(one) === undefined);
+    const related = selected.flatMap((object) =>
+      [object, ...past.findParents(object), past.findVolume(object) ?? []].flat(),
+    );
+    const candidates = selected.filter((object) => findLastingReason(object) === undefined);
     const byResource = Map.groupBy(candidates, ({ resource }) => resource);
     const forms = new Map<string, LiveForms>();
     await runSideBySide([...byResource], async ([resource, some]) => {
@@ -95,7 +97,10 @@ export class LiveObjects {
       count++;
       encryptions.add(encryption);
       if (version !== undefined) versions.add(version);
-      if (askedEncryptions.every((one) => isInUse(one, encryptions)) && askedVersions.every((one) => versions.has(one)))
+      if (
+        askedEncryptions.every((encryption) => isInUse(encryption, encryptions)) &&
+        askedVersions.every((version) => versions.has(version))
+      )
         break;
     }
     return { encryptions, versions, count };

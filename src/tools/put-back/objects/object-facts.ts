@@ -1,4 +1,4 @@
-/** The little that a plan needs to know of a stored object, so that no value has to stay in memory. Pure. */
+/** The little that a plan needs to know of a stored object, so that no value has to stay in memory. */
 
 import { createHash } from 'node:crypto';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../api/kinds.ts';
@@ -182,12 +182,12 @@ const readVolume = ({ spec, status }: KubernetesObject): Details => ({
 function readDefinition({ spec, status }: KubernetesObject): Details {
   const listed = listAt(spec, 'versions');
   const stored = listAt(status, 'storedVersions');
-  const storage = listed.find((one) => fieldAt(one, 'storage') === true);
+  const storage = listed.find((entry) => fieldAt(entry, 'storage') === true);
   return {
     definition: {
       kind: textAt(spec, 'names', 'kind'),
       isNamespaced: textAt(spec, 'scope') === 'Namespaced',
-      versions: listed.flatMap((one) => textAt(one, 'name') ?? []).filter((name) => stored.includes(name)),
+      versions: listed.flatMap((entry) => textAt(entry, 'name') ?? []).filter((name) => stored.includes(name)),
       convertsTo: textAt(spec, 'conversion', 'strategy') === 'Webhook' ? textAt(storage, 'name') : undefined,
     },
   };
@@ -195,7 +195,7 @@ function readDefinition({ spec, status }: KubernetesObject): Details {
 
 function readJob({ metadata, spec, status }: KubernetesObject): Details {
   const end = listAt(status, 'conditions').find(
-    (one) => ['Complete', 'Failed'].includes(textAt(one, 'type') ?? '') && textAt(one, 'status') === 'True',
+    (item) => ['Complete', 'Failed'].includes(textAt(item, 'type') ?? '') && textAt(item, 'status') === 'True',
   );
   const lifeMs = 1000 * Number(fieldAt(spec, 'ttlSecondsAfterFinished'));
   return {
@@ -207,7 +207,9 @@ function readJob({ metadata, spec, status }: KubernetesObject): Details {
 
 const readStatefulSet = ({ metadata, spec }: KubernetesObject): Details => ({
   claims: {
-    prefixes: listAt(spec, 'volumeClaimTemplates').map((one) => `${textAt(one, 'metadata', 'name')}-${metadata.name}-`),
+    prefixes: listAt(spec, 'volumeClaimTemplates').map(
+      (item) => `${textAt(item, 'metadata', 'name')}-${metadata.name}-`,
+    ),
     ordinals: Number(fieldAt(spec, 'ordinals', 'start') ?? 0) + Number(fieldAt(spec, 'replicas') ?? 1),
   },
 });
@@ -227,12 +229,12 @@ function toBackends(service: unknown): Backend[] {
 
 const readWebhooks = (object: KubernetesObject): Details => ({
   backends: listAt(object, 'webhooks')
-    .filter((one) => textAt(one, 'failurePolicy') !== 'Ignore')
-    .flatMap((one) => toBackends(fieldAt(one, 'clientConfig', 'service'))),
+    .filter((item) => textAt(item, 'failurePolicy') !== 'Ignore')
+    .flatMap((item) => toBackends(fieldAt(item, 'clientConfig', 'service'))),
 });
 
 const readSlice = ({ metadata: { labels }, endpoints }: KubernetesObject): Details => ({
-  readyService: listAt(endpoints).some((one) => fieldAt(one, 'conditions', 'ready') !== false)
+  readyService: listAt(endpoints).some((item) => fieldAt(item, 'conditions', 'ready') !== false)
     ? labels?.['kubernetes.io/service-name']
     : undefined,
   isGenerated: sliceControllers.includes(labels?.['endpointslice.kubernetes.io/managed-by'] ?? ''),

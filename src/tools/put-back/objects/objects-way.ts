@@ -38,7 +38,7 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
   }
 
   expectSpace({ objects }: ObjectsPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
-    const changes = objects.map((one) => ({ key: one.key, from: undefined, to: { digest: '', ...one } }));
+    const changes = objects.map((object) => ({ key: object.key, from: undefined, to: { digest: '', ...object } }));
     return expectSpaceFor(changes, live);
   }
 
@@ -51,10 +51,10 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     const present = await new LiveObjects(live, kubernetes).find(back.keys());
     const goneAgain: Named[] = [];
     const changedByOthers: Named[] = [];
-    for (const [one, createRevision] of back) {
-      const now = present.get(one.key);
-      if (now === undefined || now.isTerminating) goneAgain.push(toNamed(one));
-      else if (now.createRevision !== createRevision) changedByOthers.push(toNamed(one));
+    for (const [object, createRevision] of back) {
+      const now = present.get(object.key);
+      if (now === undefined || now.isTerminating) goneAgain.push(toNamed(object));
+      else if (now.createRevision !== createRevision) changedByOthers.push(toNamed(object));
     }
     return { goneAgain, changedByOthers };
   }

@@ -1,4 +1,4 @@
-/** The objects at the chosen moment, and how they depend on each other. Pure. */
+/** The objects at the chosen moment, and how they depend on each other. */
 import { crdKeyOf, namespaceResource, type ObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { claimResource, type ObjectFacts, volumeResource } from './object-facts.ts';
 
@@ -19,10 +19,10 @@ export class PastObjects {
   readonly #asOwner = new Map<string, ObjectFacts>();
 
   constructor(objects: Iterable<ObjectFacts>) {
-    this.all = [...objects].sort((one, other) => (one.key < other.key ? -1 : 1));
-    for (const one of this.all) {
-      this.#byPlace.set(formatPlace(one), one);
-      this.#asOwner.set(one.uid ?? formatPlace({ ...one, resource: one.kind }), one);
+    this.all = [...objects].sort((object, other) => (object.key < other.key ? -1 : 1));
+    for (const object of this.all) {
+      this.#byPlace.set(formatPlace(object), object);
+      this.#asOwner.set(object.uid ?? formatPlace({ ...object, resource: object.kind }), object);
     }
   }
 
@@ -60,7 +60,7 @@ export class PastObjects {
 
   /** The claims of a StatefulSet's templates. By default, it does not own them. */
   findClaims(set: ObjectFacts): ObjectFacts[] {
-    return set.claims?.prefixes.length ? this.all.filter((one) => findOrdinal(set, one) !== undefined) : [];
+    return set.claims?.prefixes.length ? this.all.filter((object) => findOrdinal(set, object) !== undefined) : [];
   }
 
   /** The objects whose deletion deletes this one. */

@@ -50,28 +50,28 @@ export async function planObjects(
     ? chooseDeleted(choosing, end)
     : chooseAtMoment(choosing));
   const { wanted, needed } = selected;
-  const all = past.all.filter((one) => wanted.has(one) || needed.has(one));
+  const all = past.all.filter((object) => wanted.has(object) || needed.has(object));
   const present = await cluster.readPresent(past, all);
   const expired = new Set(all.filter(isExpired));
   const { comesBack, leftOut } = judgeObjects(
     past,
-    all.filter((one) => !expired.has(one)),
+    all.filter((object) => !expired.has(object)),
     present,
   );
 
   // A Namespace, CRD or volume that is there is not what the user asked for. But a new claim has other data.
   const isThere = ({ resource }: ObjectFacts, reason: LeftOutReason) =>
     reason === 'Exists' || (reason === 'MadeAgain' && resource !== claimResource);
-  const reasons = new Map([...leftOut].filter(([one, reason]) => wanted.has(one) || !isThere(one, reason)));
+  const reasons = new Map([...leftOut].filter(([object, reason]) => wanted.has(object) || !isThere(object, reason)));
   const perhapsOwned = findPerhapsOwned(past, selected);
   const existing = await cluster.find(perhapsOwned);
-  for (const one of perhapsOwned) if (!existing.has(one.key)) reasons.set(one, 'PerhapsOwned');
-  for (const one of expired) reasons.set(one, 'Expired');
-  for (const [one, reason] of passedOver) reasons.set(one, reason);
+  for (const object of perhapsOwned) if (!existing.has(object.key)) reasons.set(object, 'PerhapsOwned');
+  for (const object of expired) reasons.set(object, 'Expired');
+  for (const [object, reason] of passedOver) reasons.set(object, reason);
   const wholes = [...wanted].filter(({ resource }) => resource === namespaceResource);
   const elsewhere = await findStoredElsewhere(
     choosing,
-    new Map(wholes.map((one) => [one.name, findMoment(one)])),
+    new Map(wholes.map((object) => [object.name, findMoment(object)])),
     live,
   );
 
@@ -89,10 +89,10 @@ export async function planObjects(
     preview: {
       isAtomic: objects.length <= 1,
       comesBack: objects.map(toNamed),
-      leftOut: [...reasons].map(([one, reason]) => ({ ...toNamed(one), reason })).concat(elsewhere),
+      leftOut: [...reasons].map(([object, reason]) => ({ ...toNamed(object), reason })).concat(elsewhere),
       warnings: [
         ...findWarnings({ past, present, comesBack }),
-        ...objects.flatMap((one) => listWarnings(one).map((reason): Warning => ({ ...toNamed(one), reason }))),
+        ...objects.flatMap((object) => listWarnings(object).map((reason): Warning => ({ ...toNamed(object), reason }))),
       ],
     },
   };

@@ -41,7 +41,7 @@ export async function findStoredElsewhere(
   const others = findEtcdPrefixes(landmarks).filter((other) => other !== prefix);
   for (const key of found.keys()) if (others.some((other) => isBelowPrefix(other, key))) found.delete(key);
   await runSideBySide([...found.keys()], async (key) => {
-    for await (const one of readPermitted(live, { key }, { keysOnly: true, revision: base })) found.delete(one.key);
+    for await (const other of readPermitted(live, { key }, { keysOnly: true, revision: base })) found.delete(other.key);
   });
   return [...found.values()];
 }

@@ -27,7 +27,10 @@ export interface WritePace {
   readonly onProgress: (done: number, total: number) => void;
 }
 
-/** The namespace controller ends the round of deletions that it has begun. It counts as ended after this many quiet seconds. */
+/**
+ * The namespace controller ends the round of deletions that it has begun. It counts as ended after this many quiet
+ * seconds.
+ */
 const quietSeconds = 5;
 /** How long the pods of a webhook get to become ready. */
 const backendSeconds = 60;
@@ -63,7 +66,7 @@ export class ObjectsWriter {
     const present = await this.#cluster.readPresent(past, objects);
     this.#expectSameNamespaces(present);
     const { comesBack, leftOut } = judgeObjects(past, objects, present, true);
-    for (const [one, reason] of leftOut) this.#kept.set(one, reason);
+    for (const [object, reason] of leftOut) this.#kept.set(object, reason);
     this.#began = this.#findBeginning(present, now);
 
     await this.#stopDeletions([...comesBack].filter(({ resource }) => resource === namespaceResource));
@@ -72,15 +75,16 @@ export class ObjectsWriter {
     const withGates = firstGate < 0 ? [] : waves.splice(firstGate);
     const remembered = await this.#writeWaves(waves, values, this.#listUndeletedEarlier());
     // Gates alone do not wait: some pods only become ready once their configuration exists.
-    if (waves.length > 0) await this.#waitForBackends([...comesBack].filter((one) => !present.objects.has(one.key)));
+    if (waves.length > 0)
+      await this.#waitForBackends([...comesBack].filter((object) => !present.objects.has(object.key)));
     if (withGates.length > 0) remembered.push(...(await this.#writeWaves(withGates, values)));
     const warn = (some: Iterable<ObjectFacts>, reason: WarningReason) =>
-      [...some].map((one) => ({ ...toNamed(one), reason }));
+      [...some].map((object) => ({ ...toNamed(object), reason }));
     return {
       back: this.#back,
       count: this.#count,
       alreadyThere: this.#back.size - this.#count,
-      kept: [...this.#kept].map(([one, reason]) => ({ ...toNamed(one), reason })),
+      kept: [...this.#kept].map(([object, reason]) => ({ ...toNamed(object), reason })),
       warnings: [
         ...warn(remembered, 'RestartNeeded'),
         ...warn(this.#withheld, 'BackendNotReady'),
@@ -105,12 +109,13 @@ export class ObjectsWriter {
       // Also after waves that had nothing to write: an earlier attempt may have written them just now.
       if (pauseMs > 0) await this.#pace.pause(pauseMs);
       await runSideBySide(families, async (family) => {
-        for (const one of family) if (!this.#withheld.has(one)) await this.#putBack(one, values.get(one.key)!);
+        for (const object of family)
+          if (!this.#withheld.has(object)) await this.#putBack(object, values.get(object.key)!);
       });
     }
     const back = new Set([
       ...earlier,
-      ...waves.flatMap(({ families }) => families.flat()).filter((one) => this.#back.has(one)),
+      ...waves.flatMap(({ families }) => families.flat()).filter((object) => this.#back.has(object)),
     ]);
     return collector.refresh(listReferences(past, back));
   }
@@ -118,26 +123,27 @@ export class ObjectsWriter {
   /** An undelete that stopped halfway has left these without a proof. They have their old uid under a new key. */
   #listUndeletedEarlier(): ObjectFacts[] {
     const { past, atBase } = this.#plan;
-    return past.all.filter((one) => {
-      const live = atBase.get(one.key);
-      return live && !live.isTerminating && isSameObject(one, live) && live.createRevision > one.createRevision;
+    return past.all.filter((object) => {
+      const live = atBase.get(object.key);
+      return live && !live.isTerminating && isSameObject(object, live) && live.createRevision > object.createRevision;
     });
   }
 
   /** A webhook without its pods can refuse all pods of the cluster, also its own. */
   async #waitForBackends(objects: readonly ObjectFacts[]): Promise<void> {
-    for (const one of objects) if (one.backends?.length) this.#withheld.add(one);
+    for (const object of objects) if (object.backends?.length) this.#withheld.add(object);
     for (let seconds = 0; this.#withheld.size > 0 && seconds < backendSeconds; seconds++) {
       await this.#pace.pause(1000);
-      for (const one of this.#withheld) if (await this.#cluster.areReady(one.backends!)) this.#withheld.delete(one);
+      for (const object of this.#withheld)
+        if (await this.#cluster.areReady(object.backends!)) this.#withheld.delete(object);
     }
   }
 
   /** The user has agreed to a plan that did not warn of a new namespace. */
   #expectSameNamespaces({ objects }: Present): void {
     const { past, atBase } = this.#plan;
-    for (const one of this.#plan.objects) {
-      const namespace = one.resource === namespaceResource ? one : past.findNamespace(one);
+    for (const object of this.#plan.objects) {
+      const namespace = object.resource === namespaceResource ? object : past.findNamespace(object);
       const now = namespace && objects.get(namespace.key);
       if (!namespace || !now || now.uid === (atBase.get(namespace.key) ?? namespace).uid) continue;
       throw new PutBackError(
@@ -150,12 +156,12 @@ export class ObjectsWriter {
 
   #findBeginning({ objects }: Present, now: number): number {
     const { base, atBase } = this.#plan;
-    return this.#plan.objects.reduce((earliest, one) => {
-      const live = objects.get(one.key);
-      if (live === undefined || live.isTerminating || !isSameObject(one, live)) return earliest;
+    return this.#plan.objects.reduce((earliest, object) => {
+      const live = objects.get(object.key);
+      if (live === undefined || live.isTerminating || !isSameObject(object, live)) return earliest;
       if (live.createRevision > base) return Math.min(earliest, live.createRevision);
       // It was overwritten in place, at a revision that later changes have hidden.
-      return atBase.get(one.key)?.isTerminating ? Math.min(earliest, base) : earliest;
+      return atBase.get(object.key)?.isTerminating ? Math.min(earliest, base) : earliest;
     }, now);
   }
 
@@ -177,7 +183,7 @@ export class ObjectsWriter {
     const inside = this.#plan.past.all.filter(({ namespace }) => stopped.has(namespace));
     // Only deletions count: kubelets may go on changing pods for ever.
     const countLeft = async () =>
-      [...(await this.#cluster.find(inside)).values()].reduce((sum, one) => sum + (one.isTerminating ? 1 : 2), 0);
+      [...(await this.#cluster.find(inside)).values()].reduce((sum, object) => sum + (object.isTerminating ? 1 : 2), 0);
     for (let quiet = 0, least = await countLeft(); quiet < quietSeconds; ) {
       await this.#pace.pause(1000);
       const left = await countLeft();

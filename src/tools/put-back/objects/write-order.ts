@@ -1,4 +1,4 @@
-/** The order in which objects come back, so that controllers neither delete them again nor make empty ones first. Pure. */
+/** The order in which objects come back, so that controllers neither delete them again nor make empty ones first. */
 import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { claimResource, type ObjectFacts, secretResource, volumeResource } from './object-facts.ts';
 import type { PastObjects } from './past-objects.ts';
@@ -26,13 +26,18 @@ export interface Wave {
   readonly stage: Stage;
   /** Before its first write. */
   readonly pauseMs: number;
-  /** Families are written side by side. In each, the owner is first, and what it owns follows at once: operators react within milliseconds. */
+  /**
+   * Families are written side by side. In each, the owner is first, and what it owns follows at once: operators react
+   * within milliseconds.
+   */
   readonly families: readonly (readonly ObjectFacts[])[];
 }
 
 /** The garbage collector has to know a kind before it sees dependents of its objects. */
 const afterDefinitionsMs = 2000;
-/** The collector remembers deleted uids. If it sees a grandchild first, it deletes the child of an owner that is back. */
+/**
+ * The collector remembers deleted uids. If it sees a grandchild first, it deletes the child of an owner that is back.
+ */
 const betweenLevelsMs = 1000;
 
 const fixedStages = new Map<string, Stage>([
@@ -74,10 +79,10 @@ export function orderWrites(past: PastObjects, objects: ReadonlySet<ObjectFacts>
     const { stage } = heads[0]!;
     const families = new Map(heads.map(({ object }) => [object, [object]]));
     for (const { object, stage: own, after } of leadingFamilies.includes(stage) ? waiting.values() : []) {
-      const [owner, ...further] = new Set(after.filter((one) => waiting.has(one)));
+      const [owner, ...further] = new Set(after.filter((next) => waiting.has(next)));
       if (own === 'owned' && owner !== undefined && further.length === 0) families.get(owner)?.push(object);
     }
-    for (const family of families.values()) for (const one of family) waiting.delete(one);
+    for (const family of families.values()) for (const object of family) waiting.delete(object);
     const isDeeper = stage === 'namespaces' || heads.some(({ owners }) => owners.length > 0);
     const before = waves.at(-1)?.stage;
     const pauseMs = before === 'definitions' ? afterDefinitionsMs : isDeeper && before ? betweenLevelsMs : 0;
@@ -96,18 +101,18 @@ function chooseStage({ resource, content }: ObjectFacts, hasOwner: boolean): Sta
 /** Of the objects that wait for no other, those of the earliest stage. */
 function chooseNext(waiting: ReadonlyMap<ObjectFacts, Waiting>): Waiting[] {
   const all = [...waiting.values()];
-  const ready = all.filter(({ after }) => !after.some((one) => waiting.has(one)));
+  const ready = all.filter(({ after }) => !after.some((object) => waiting.has(object)));
   const byStage = Map.groupBy(ready, ({ stage }) => stage);
   const earliest = stages.find((stage) => byStage.has(stage));
   if (earliest !== undefined) return byStage.get(earliest)!;
   // Objects own each other in a circle. One of them has to begin.
   const seen = new Set<Waiting>();
   let at = all[0]!;
-  for (; !seen.has(at); at = waiting.get(at.after.find((one) => waiting.has(one))!)!) seen.add(at);
+  for (; !seen.has(at); at = waiting.get(at.after.find((object) => waiting.has(object))!)!) seen.add(at);
   return [at];
 }
 
 function putSecretsFirst([owner, ...owned]: readonly ObjectFacts[]): ObjectFacts[] {
   const isSecret = ({ resource }: ObjectFacts) => Number(resource === secretResource);
-  return [owner!, ...owned.sort((one, other) => isSecret(other) - isSecret(one))];
+  return [owner!, ...owned.sort((object, other) => isSecret(other) - isSecret(object))];
 }

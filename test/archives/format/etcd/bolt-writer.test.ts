@@ -55,7 +55,8 @@ test('buckets with any keys and values are read as they were written', async () 
   });
 });
 
-// A leaf holds three of them, and a branch 120 leaves. Around each number the tree gets another branch or another level.
+// A leaf holds three of them, and a branch 120 leaves. Around each number the tree gets another branch or another
+// level.
 test.each([0, 1, 3, 4, 360, 361, 363, 364, 366, 367, 723, 727, 1_800])(
   'a tree of %d entries is complete',
   async (count) => {

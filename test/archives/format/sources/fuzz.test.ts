@@ -11,8 +11,8 @@ import { archiveOf, collect, goodPieces, sampleState, stream, written } from '..
 import { goraftFile, goraftJson, stateOf, storedMeta, storeSnapshot } from './samples.ts';
 
 /**
- * The reader gets random bytes, and changed archives. It must return the original content or an error with a code. A change that it accepts
- * must not change what it reads.
+ * The reader gets random bytes, and changed archives. It must return the original content or an error with a code. A
+ * change that it accepts must not change what it reads.
  */
 
 let folder: string;

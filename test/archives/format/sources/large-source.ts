@@ -7,8 +7,8 @@ import { writeAll } from '../../../../src/base/durable-files.ts';
 import { memoryInUse } from '../memory.ts';
 
 /**
- * Runs as its own process, with --expose-gc. Converts a goraft file whose state, or whose path, has so many bytes. Prints the result, the
- * memory in use at the start and the maximum.
+ * Runs as its own process, with --expose-gc. Converts a goraft file whose state, or whose path, has so many bytes.
+ * Prints the result, the memory in use at the start and the maximum.
  */
 const [field = 'state', path = '', size = '0'] = process.argv.slice(2);
 const piece = Buffer.from(randomBytes(3 * 1024).toString('base64'));

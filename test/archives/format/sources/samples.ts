@@ -5,8 +5,8 @@ import type { ForeignSource } from '../../../../src/archives/format/sources/sour
 import { collect } from '../samples.ts';
 
 /**
- * Files in the formats of goraft and hashicorp/raft, written by hand from their description. The tests in `test/compat` read files that
- * these programs wrote.
+ * Files in the formats of goraft and hashicorp/raft, written by hand from their description. The tests in `test/compat`
+ * read files that these programs wrote.
  */
 
 export interface GoraftJsonShape {

@@ -31,8 +31,8 @@ async function ordered(added: readonly Added[], sort: KeySort) {
   }
 }
 
-// Keys have few different bytes, among them those that pad, and share long beginnings. So most keys occur several times, or are the
-// beginning of another.
+// Keys have few different bytes, among them those that pad, and share long beginnings. So most keys occur several
+// times, or are the beginning of another.
 const byte = fc.constantFrom(0, 1, 0x2f, 0xff);
 const key = fc
   .tuple(fc.constantFrom('', '/registry/pods/', '/registry/pods/default/'), fc.array(byte, { maxLength: 14 }))

@@ -7,8 +7,8 @@ import { memoryInUse } from '../../format/memory.ts';
 import { sampleMeta } from '../../format/samples.ts';
 
 /**
- * Run as a process of its own, with --expose-gc. It makes etcd's file from a state with this many changes, and prints the size of the file
- * and the memory in use, at the start and at most.
+ * Run as a process of its own, with --expose-gc. It makes etcd's file from a state with this many changes, and prints
+ * the size of the file and the memory in use, at the start and at most.
  */
 const [path = '', count = '0'] = process.argv.slice(2);
 const valueBytes = 400;

@@ -64,8 +64,8 @@ describe('the backend file of etcd', () => {
         const changed = Uint8Array.from(file);
         changed[at % file.length] = value;
         const said = await verdict(changed);
-        // Pages have no checksum of their own: the one of the whole stream covers them. So damage may stay unnoticed here, but no other
-        // error may be thrown.
+        // Pages have no checksum of their own: the one of the whole stream covers them. So damage may stay unnoticed
+        // here, but no other error may be thrown.
         expect(said === 'ENGINE_SNAPSHOT_CORRUPT' || typeof said === 'object').toBe(true);
       }),
       { seed: 20261122, numRuns: 200 },

@@ -1,6 +1,6 @@
 /**
- * The emulator of Azure Blob Storage as one file in the cache. Its packages weigh a quarter of a gigabyte, most of it for
- * databases and telemetry that tests have no use for, so they are neither the project's own nor kept.
+ * The emulator of Azure Blob Storage as one file in the cache. Its packages weigh a quarter of a gigabyte, most of it
+ * for databases and telemetry that tests have no use for, so they are neither the project's own nor kept.
  */
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -7,8 +7,8 @@ import { freePort } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 
 /**
- * The emulator of Google Cloud Storage on a free port of 127.0.0.1. It keeps all data in memory, and accepts any token. A proxy in this
- * process stands in front of it, and refuses a download as Google does (`recorded-answers.ts`).
+ * The emulator of Google Cloud Storage on a free port of 127.0.0.1. It keeps all data in memory, and accepts any token.
+ * A proxy in this process stands in front of it, and refuses a download as Google does (`recorded-answers.ts`).
  */
 export interface FakeGcs {
   readonly port: number;

@@ -7,8 +7,8 @@ import { newFolder } from '../../../setup/folder.ts';
 import { closeStandIns, serve } from '../s3/s3-stand-in.ts';
 
 /**
- * Tests a store in Google Cloud Storage from a pod outside of Google: the pod's own token is exchanged for one of Google's, as the file
- * from gcloud says.
+ * Tests a store in Google Cloud Storage from a pod outside of Google: the pod's own token is exchanged for one of
+ * Google's, as the file from gcloud says.
  */
 
 let folder: string;

@@ -2,7 +2,10 @@ import { describe, expect, test } from '@jest/globals';
 import { credentialsFrom } from '../../../../src/archives/stores/open-store.ts';
 import { parseStoreSpec } from '../../../../src/archives/stores/store-spec.ts';
 
-/** Tests common small mistakes in the settings of a bucket. `s3-errors.test.ts` has the other errors of S3 and the network. */
+/**
+ * Tests common small mistakes in the settings of a bucket. `s3-errors.test.ts` has the other errors of S3 and the
+ * network.
+ */
 
 const withS3 = (fields: object) => ({ s3: { bucket: 'archives', ...fields } });
 

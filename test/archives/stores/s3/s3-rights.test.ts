@@ -8,8 +8,8 @@ afterEach(closeStandIns);
 type Right = 'ListBucket' | 'PutObject' | 'GetObject';
 
 /**
- * A bucket whose credentials have these rights, and only for keys below `only`. As S3 does, it checks the right before it looks for the
- * object.
+ * A bucket whose credentials have these rights, and only for keys below `only`. As S3 does, it checks the right before
+ * it looks for the object.
  */
 function bucketWith(rights: readonly Right[], only = '') {
   return serveUploads(({ method, path, query }: Seen) => {

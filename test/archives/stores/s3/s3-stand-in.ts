@@ -4,7 +4,10 @@ import type { S3Spec } from '../../../../src/api/store.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { type SilenceLimits, patience as usual } from '../../../../src/archives/stores/s3/s3-exchange.ts';
 
-/** Answers that a real S3 server does not give: those of similar servers, of proxies, and of servers that do not work properly. */
+/**
+ * Answers that a real S3 server does not give: those of similar servers, of proxies, and of servers that do not work
+ * properly.
+ */
 
 export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 

@@ -20,7 +20,8 @@ export interface S3Server {
 }
 
 /**
- * `versions`: buckets can keep versions. `user`: the only accepted access key. `address`: an address of this machine to listen on.
+ * `versions`: buckets can keep versions. `user`: the only accepted access key. `address`: an address of this machine to
+ * listen on.
  * `niceness`: a higher value gives other processes priority. `within`: the folder for its data.
  */
 export async function startS3({

@@ -68,7 +68,8 @@ describe('the leader’s clock', () => {
     await replicas.apply();
     await pass(replicas, 9_500);
     replicas.elect(next!);
-    // The old leader does not know of the new one. It believes that the lease has ended, and its decision reaches the log of the new term.
+    // The old leader does not know of the new one. It believes that the lease has ended, and its decision reaches the
+    // log of the new term.
     await pass(replicas, 600);
     expect(old!.term).toBeLessThan(replicas.term);
     expect(replicas.entries.at(-1)!.kind).toBe('normal');

@@ -1,5 +1,6 @@
 /**
- * Members that share one log, without network and disk. The test decides which one leads, which ones know that, and what their clocks say.
+ * Members that share one log, without network and disk. The test decides which one leads, which ones know that, and
+ * what their clocks say.
  */
 import { createLog } from '../../../../src/base/log.ts';
 import { asMemberId, type EntryKind } from '../../../../src/member/raft/types.ts';
@@ -108,8 +109,8 @@ export class Replica {
   }
 
   /**
-   * Resolves to seconds, -1 if there is no such lease, or undefined if this member does not lead. It takes as long as the member's clock
-   * needs.
+   * Resolves to seconds, -1 if there is no such lease, or undefined if this member does not lead. It takes as long as
+   * the member's clock needs.
    */
   ask(kind: LeaseQuestion['kind'], id: string): Promise<number | undefined> {
     return new Promise((answer) => void this.lessor.take([{ kind, id, answer }]));

@@ -1,6 +1,6 @@
 /**
- * A request may spell out an empty `range_end`, which encoders usually leave out. Before 3.5.37, 3.6.18 and 3.7.5, etcd then checked the
- * permission for one key, and read all keys from that one on.
+ * A request may spell out an empty `range_end`, which encoders usually leave out. Before 3.5.37, 3.6.18 and 3.7.5, etcd
+ * then checked the permission for one key, and read all keys from that one on.
  */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

@@ -1,6 +1,6 @@
 /**
- * Tests users on three real members with client certificates: tokens that are valid on other members and after a restart, and names in
- * certificates.
+ * Tests users on three real members with client certificates: tokens that are valid on other members and after a
+ * restart, and names in certificates.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';

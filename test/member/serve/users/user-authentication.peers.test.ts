@@ -1,4 +1,7 @@
-/** Checks permissions: the same users make the same calls to a real etcd and to Raftsman. etcd's answers are the expected ones. */
+/**
+ * Checks permissions: the same users make the same calls to a real etcd and to Raftsman. etcd's answers are the
+ * expected ones.
+ */
 import { once } from 'node:events';
 import { Client, credentials, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -363,7 +366,8 @@ describe('users beside a real etcd', () => {
   test('the same answers to 600 random changes', async () => {
     const name = fc.constantFrom('root', 'alice', 'dave', 'erin', '');
     const role = fc.constantFrom('root', 'readers', 'writers', 'others', '');
-    // Each key always has the same end. If two permissions had the same key and different ends, etcd would not replace the second one.
+    // Each key always has the same end. If two permissions had the same key and different ends, etcd would not replace
+    // the second one.
     const span = fc.constantFrom(['a', 'c'], ['b', ''], ['c', 'd'], ['d', '\0'], ['e', 'a']) as fc.Arbitrary<
       [string, string]
     >;

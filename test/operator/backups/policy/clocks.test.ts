@@ -1,4 +1,7 @@
-/** Clocks that are set wrong and corrected later: those of the operator, of the API server, and of the node that ran a Job. */
+/**
+ * Clocks that are set wrong and corrected later: those of the operator, of the API server, and of the node that ran a
+ * Job.
+ */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotPolicyStatus } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';

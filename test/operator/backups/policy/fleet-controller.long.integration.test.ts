@@ -1,6 +1,6 @@
 /**
- * One policy for twenty clusters, with a real API server. Only the controllers of policies run. The test writes the statuses that members
- * and Jobs would lead to.
+ * One policy for twenty clusters, with a real API server. Only the controllers of policies run. The test writes the
+ * statuses that members and Jobs would lead to.
  */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';

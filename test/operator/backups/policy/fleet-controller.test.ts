@@ -1,5 +1,6 @@
 /**
- * One policy for many clusters: which clusters it selects, the policy that it makes for each, which is next, and the summary in its status.
+ * One policy for many clusters: which clusters it selects, the policy that it makes for each, which is next, and the
+ * summary in its status.
  */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';

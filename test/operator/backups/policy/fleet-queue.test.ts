@@ -1,4 +1,7 @@
-/** One policy for many clusters, with a limit for snapshots at the same time. The controllers use a clock that the test moves. */
+/**
+ * One policy for many clusters, with a limit for snapshots at the same time. The controllers use a clock that the test
+ * moves.
+ */
 
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';

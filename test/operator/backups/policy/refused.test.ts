@@ -33,7 +33,10 @@ beforeEach(() => {
 
 const at = (time: string) => Date.parse(`2026-11-22T${time}Z`);
 
-/** Reconciles at this time of the day, and again while there is more to do at once. Returns the time of the next reconcile. */
+/**
+ * Reconciles at this time of the day, and again while there is more to do at once. Returns the time of the next
+ * reconcile.
+ */
 async function look(time: string) {
   done = [];
   await clock.advance(at(time) - clock.now());

@@ -1,4 +1,7 @@
-/** Retention keeps an archive that a restore reads, also when the restore names no RaftSnapshot, and one that it may need. */
+/**
+ * Retention keeps an archive that a restore reads, also when the restore names no RaftSnapshot, and one that it may
+ * need.
+ */
 import { expect, test } from '@jest/globals';
 import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
 import { keyOf } from '../../../../src/kube/objects.ts';

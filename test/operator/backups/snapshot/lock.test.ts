@@ -39,7 +39,8 @@ test('a lock begins with the snapshot, stays with its archive, and ends with a f
   const saved = jobOf('n-save', owner, completeJob);
   const done = look({ jobs: [saved], pods: [endedPod(saved, JSON.stringify(archiveResult))] }, started);
   expect(statusOf(done)).toMatchObject({ lockedUntil: inDays(30), sizeBytes: archiveResult.sizeBytes });
-  // The store refuses requests from a node whose clock is wrong. So the Job's date is right, also when the operator's is not.
+  // The store refuses requests from a node whose clock is wrong. So the Job's date is right, also when the operator's
+  // is not.
   const told = JSON.stringify({ ...archiveResult, lockedUntil: inDays(31) });
   expect(statusOf(look({ jobs: [saved], pods: [endedPod(saved, told)] }, started))?.lockedUntil).toBe(inDays(31));
   const failed = statusOf(look({ jobs: [jobOf('n-save', owner, failedJob())] }, started));

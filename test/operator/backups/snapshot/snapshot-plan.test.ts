@@ -151,7 +151,8 @@ describe('taking a snapshot', () => {
 
   test('with deletionPolicy Delete the finalizer is set before the first byte', () => {
     const observed = look({ snapshot: snapshotOf('n', { deletionPolicy: 'Delete' }) });
-    // The controller carries the actions out in this order. A finalizer without a start time means that the object was created again.
+    // The controller carries the actions out in this order. A finalizer without a start time means that the object was
+    // created again.
     expect(kinds(observed)).toEqual(['status', 'addFinalizer', 'createJob', 'event']);
     expect(kinds(look())).toEqual(['status', 'createJob', 'event']);
   });

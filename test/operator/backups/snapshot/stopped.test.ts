@@ -74,7 +74,9 @@ function apply(world: World, action: SnapshotAction): void {
   }
 }
 
-/** Runs until nothing is left to do. After `stops` actions the rest of that plan is lost. Returns the number of actions. */
+/**
+ * Runs until nothing is left to do. After `stops` actions the rest of that plan is lost. Returns the number of actions.
+ */
 function run(world: World, copy: boolean, stops: number): number {
   let count = 0;
   for (let round = 0; round < 30 && !world.gone; round++) {

@@ -1,4 +1,6 @@
-/** Which archives of a volume the store's Jobs read to try the encryption keys. The Jobs are real, without their pods. */
+/**
+ * Which archives of a volume the store's Jobs read to try the encryption keys. The Jobs are real, without their pods.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';

@@ -1,5 +1,6 @@
 /**
- * The commands that make encryption keys, typed twice with the real kubectl: those of the manual, and those of messages.
+ * The commands that make encryption keys, typed twice with the real kubectl: those of the manual, and those of
+ * messages.
  *
  * @needs root conda go openssl
  */

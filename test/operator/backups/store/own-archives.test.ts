@@ -41,7 +41,10 @@ const locked = taken('b', 2, {
 
 type Records = readonly Live<RaftSnapshot>[];
 
-/** Counts a store that holds two archives while the records are `then`. Returns the contents after each further step of the records. */
+/**
+ * Counts a store that holds two archives while the records are `then`. Returns the contents after each further step of
+ * the records.
+ */
 function after(then: Records, ...steps: readonly Records[]) {
   let records = then;
   const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);

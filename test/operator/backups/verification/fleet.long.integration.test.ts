@@ -1,7 +1,7 @@
 /**
- * One policy proves the archives of twenty clusters, and an alert reports the one that was damaged in the bucket. API server, S3 server,
- * operator, Jobs, archives and Prometheus' evaluation of rules are real. One member serves for all twenty clusters, and processes replace
- * pods.
+ * One policy proves the archives of twenty clusters, and an alert reports the one that was damaged in the bucket. API
+ * server, S3 server, operator, Jobs, archives and Prometheus' evaluation of rules are real. One member serves for all
+ * twenty clusters, and processes replace pods.
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -81,7 +81,8 @@ async function spoil(Key: string): Promise<void> {
 }
 
 /**
- * The clusters with an alert for a damaged archive, when the operator has served the first metrics for a minute and the second for three.
+ * The clusters with an alert for a damaged archive, when the operator has served the first metrics for a minute and the
+ * second for three.
  */
 function alerts(before: Map<string, number>, after: Map<string, number>, expected: Record<number, string[]>) {
   const series = [...new Set([...before.keys(), ...after.keys()])];
@@ -136,7 +137,10 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
         return known.length === clusters.length;
       });
 
-      /** Sets the clock to a later hour. The change makes the policies look again, since their timers do not notice the new time. */
+      /**
+       * Sets the clock to a later hour. The change makes the policies look again, since their timers do not notice the
+       * new time.
+       */
       const become = async (hour: number) => {
         ground.clock.aheadMs = first + hour * hourMs + 1_000 - Date.now();
         const spec = { verification: { timeoutMinutes: 61 + hour } };

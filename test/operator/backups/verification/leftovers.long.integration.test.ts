@@ -1,4 +1,6 @@
-/** Objects of a restore test that a backup has caught, and that come back without their test. With a real API server. */
+/**
+ * Objects of a restore test that a backup has caught, and that come back without their test. With a real API server.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods, secrets, statefulSets } from '../../../../src/kube/kinds.ts';
@@ -52,7 +54,8 @@ test('they are deleted if one of them proves what they are, and the next test ad
       metadata: { namespace, name: 'data-proof-first-0', labels },
       spec,
     };
-    // Each backup has one proof. Its objects come back in these steps, and an operator that has not seen the test deletes each.
+    // Each backup has one proof. Its objects come back in these steps, and an operator that has not seen the test
+    // deletes each.
     const backups = [
       [without('Pod')],
       [without('StatefulSet')],

@@ -112,7 +112,9 @@ function apply(world: World, action: VerificationAction, at: Date): void {
   }
 }
 
-/** Runs until nothing is left to do. After `stops` writes the rest of that plan is lost. Returns the number of writes. */
+/**
+ * Runs until nothing is left to do. After `stops` writes the rest of that plan is lost. Returns the number of writes.
+ */
 function run(world: World, stops: number): number {
   let count = 0;
   let at = now;

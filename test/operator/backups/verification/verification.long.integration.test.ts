@@ -106,7 +106,9 @@ test('a policy proves its archive by a temporary cluster, once there is room for
 
     const verified = (one: Live<RaftSnapshot> | undefined) => findCondition(one?.status?.conditions, 'Verified');
     await ground.until(kinds.snapshot, 'n', (one) => /exceeded quota/.test(verified(one)?.message ?? ''));
-    /** Sets the clock forward. The change makes the operator look again, since its timers do not notice the new time. */
+    /**
+     * Sets the clock forward. The change makes the operator look again, since its timers do not notice the new time.
+     */
     const later = async (minutes: number) => {
       ground.clock.aheadMs += minutes * 60_000;
       await client.patch(

@@ -27,7 +27,10 @@ const statusOf = (memberId: string) =>
     alarms: [],
   }) as unknown as MemberStatus;
 
-/** `own`: members that the operator reaches at their own addresses. The others are behind one address, where `there` answers. */
+/**
+ * `own`: members that the operator reaches at their own addresses. The others are behind one address, where `there`
+ * answers.
+ */
 async function look(own: readonly string[], there: string | undefined) {
   const seen = {
     clusterId: 'c1',

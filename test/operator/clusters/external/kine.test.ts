@@ -1,4 +1,7 @@
-/** kine implements etcd's protocol for an SQL database. These are the answers of its `pkg/server/maintenance.go` and `cluster.go`. */
+/**
+ * kine implements etcd's protocol for an SQL database. These are the answers of its `pkg/server/maintenance.go` and
+ * `cluster.go`.
+ */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from '@grpc/grpc-js';
 import { expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';

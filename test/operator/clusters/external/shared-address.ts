@@ -1,4 +1,6 @@
-/** One address for several members, like that of a load balancer or Service. Each connection leads to the next member. */
+/**
+ * One address for several members, like that of a load balancer or Service. Each connection leads to the next member.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 

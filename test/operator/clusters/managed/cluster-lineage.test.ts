@@ -166,7 +166,10 @@ describe('a cluster that goes on with one member after a RaftRecovery', () => {
   const list = listOf('c', [0]);
   const said = [...viewsOf('c', 0, 1, { clusterId: 'beef', members: list })];
 
-  /** The survivor serves, and the others have new pods over their old data. `ordinals`: of all disks, each with its old mark. */
+  /**
+   * The survivor serves, and the others have new pods over their old data. `ordinals`: of all disks, each with its old
+   * mark.
+   */
   function recovered(spec: object = {}, ordinals = [0, 1, 2]): ClusterObserved {
     const { replacement: _, ...done } = renewed(
       applying(running({ spec, status, replacement: { ...replacement, lineage: alone } })),

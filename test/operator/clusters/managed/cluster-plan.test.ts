@@ -325,7 +325,8 @@ describe('a formed cluster', () => {
     };
     const at = (seconds: number) => new Date(now.getTime() + seconds * 1_000).toISOString();
     expect(conditionOf(going(at(20)), 'Degraded')).toMatchObject({ status: 'False', reason: 'ReplacingMembers' });
-    // When its containers have ended, the kubelet deletes the pod without a grace period. The time counts from the first deletion.
+    // When its containers have ended, the kubelet deletes the pod without a grace period. The time counts from the
+    // first deletion.
     expect(conditionOf(going(at(-15)), 'Degraded')).toMatchObject({ status: 'False', reason: 'ReplacingMembers' });
     expect(conditionOf(going(at(-31)), 'Degraded')).toMatchObject({ status: 'True', reason: 'MembersNotReady' });
     const coming = (creationTimestamp: string) => {
@@ -569,7 +570,10 @@ describe('members with an old template', () => {
     expect(statusSaid(locked)?.operation).toEqual(operation);
   });
 
-  /** A cluster of five. Members from c-0 up to `serving` serve. The others have pods that cannot start, with an earlier template. */
+  /**
+   * A cluster of five. Members from c-0 up to `serving` serve. The others have pods that cannot start, with an earlier
+   * template.
+   */
   const broken = (serving: number, more: { operation?: RaftClusterStatus['operation']; leads?: boolean } = {}) => {
     const { operation, leads = true } = more;
     const away = condition('Available', 'False', 'QuorumLost');

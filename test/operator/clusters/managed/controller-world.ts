@@ -67,7 +67,10 @@ export class ControllerWorld {
     await this.clock.advance(2_000);
   }
 
-  /** Lets time pass. The controller reconciles when there are new answers. Returns the milliseconds until `holds`, or `maxMs`. */
+  /**
+   * Lets time pass. The controller reconciles when there are new answers. Returns the milliseconds until `holds`, or
+   * `maxMs`.
+   */
   async until(holds: () => boolean, maxMs: number): Promise<number> {
     let passed = 0;
     while (!holds() && passed < maxMs) {

@@ -10,7 +10,8 @@ import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, viewsOf } from '../../resources/objects.ts';
 
 /**
- * The members' answers at the time of the step, which may differ from the plan. The calls to members and to the API server are recorded.
+ * The members' answers at the time of the step, which may differ from the plan. The calls to members and to the API
+ * server are recorded.
  */
 let answers: Map<string, MemberStatus>;
 let list: Member[];

@@ -19,7 +19,10 @@ export async function readMetrics({ objects, now }: Sight) {
   return served.map(([series, value]) => ({ series, value }));
 }
 
-/** If the metrics stayed as they are. promtool prints the alerts only as the difference to those that a test expects, so this expects none. */
+/**
+ * If the metrics stayed as they are. promtool prints the alerts only as the difference to those that a test expects, so
+ * this expects none.
+ */
 export function listAlerts(promtool: Promtool, metrics: Awaited<ReturnType<typeof readMetrics>>): string[] {
   const input_series = metrics.map(({ series, value }) => ({ series, values: `${value}+0x${MINUTES}` }));
   const alert_rule_test = rules.map(({ alert }) => ({ alertname: alert, eval_time: `${MINUTES}m`, exp_alerts: [] }));

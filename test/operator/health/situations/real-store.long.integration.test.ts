@@ -1,5 +1,6 @@
 /**
- * examples/production.yaml with a real API server, a real S3 server, real members and Jobs. The operator still says what the recordings have.
+ * examples/production.yaml with a real API server, a real S3 server, real members and Jobs. The operator still says
+ * what the recordings have.
  *
  * @needs root conda go git
  */
@@ -89,7 +90,10 @@ async function readBucket({ namespace }: Ground): Promise<Sight['backups']> {
   return { backups: await askForBackups(store, `${namespace}/demo/`, { signal }).finally(() => store.close()) };
 }
 
-/** `since`: when the situation began. The namespace and the bucket's port are those of this run, so they get lasting names. */
+/**
+ * `since`: when the situation began. The namespace and the bucket's port are those of this run, so they get lasting
+ * names.
+ */
 async function look(ground: Ground, since: number, backups?: Sight['backups']): Promise<Sight> {
   const [told, ...objects] = await Promise.all(
     [events, ...shownKinds].map((one) => listAll(ground, one as ResourceType)),

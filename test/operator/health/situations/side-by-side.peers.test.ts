@@ -1,5 +1,6 @@
 /**
- * All that a person sees in a situation, in one golden file. Read the file as that person would: what has happened, and what do I type?
+ * All that a person sees in a situation, in one golden file. Read the file as that person would: what has happened, and
+ * what do I type?
  *
  * @needs debian
  */

@@ -1,6 +1,7 @@
 /**
- * All that Kubernetes has about a cluster at one moment of a situation. A running operator made each recording, in the simulated world or with
- * a real store. The golden files are drawn from the recordings, so they have real figures and still never change by chance.
+ * All that Kubernetes has about a cluster at one moment of a situation. A running operator made each recording, in the
+ * simulated world or with a real store. The golden files are drawn from the recordings, so they have real figures and
+ * still never change by chance.
  */
 
 import { deepEqual } from 'node:assert/strict';

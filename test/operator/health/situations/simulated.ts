@@ -1,4 +1,7 @@
-/** The situations that need dead machines and minutes of time. Prints as JSON the sight of each, and HEALTH after the cure that its events give. */
+/**
+ * The situations that need dead machines and minutes of time. Prints as JSON the sight of each, and HEALTH after the
+ * cure that its events give.
+ */
 // The operator imports this when it first needs it. Loading takes real time, which must not pass in a story.
 import '../../../../src/operator/tls/x509.ts';
 import { parse } from 'yaml';
@@ -69,7 +72,10 @@ async function lookAfter(name: Accident) {
   return { sight, after: { state: health?.state, readyReplicas, failures: world.story.failures } };
 }
 
-/** With kubectl alone. The world has no Node objects, so this does to the pods of a dead node what Kubernetes does once it is out of service. */
+/**
+ * With kubectl alone. The world has no Node objects, so this does to the pods of a dead node what Kubernetes does once
+ * it is out of service.
+ */
 function followAdvice(scene: Scene, advice: string): void {
   const { api, time } = scene.world;
   const [, node] = /kubectl taint node ([\w-]+) node.kubernetes.io\/out-of-service=/.exec(advice) ?? [];

@@ -1,4 +1,7 @@
-/** What the controllers of snapshots, restores and proofs learn of the Jobs of an object, and what they remember of refused ones. */
+/**
+ * What the controllers of snapshots, restores and proofs learn of the Jobs of an object, and what they remember of
+ * refused ones.
+ */
 import { expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { progressPort } from '../../../../src/engines/member-containers.ts';

@@ -37,7 +37,8 @@ async function podOf({ client, namespace }: Ground, snapshot: string): Promise<L
 }
 
 /**
- * Begins a snapshot whose pod stops during its work, on a node that no longer reports. Kubernetes evicts the pod, and waits for the node.
+ * Begins a snapshot whose pod stops during its work, on a node that no longer reports. Kubernetes evicts the pod, and
+ * waits for the node.
  */
 async function leftBehind(ground: Ground, name: string): Promise<Live<Pod>> {
   const { client, namespace, node } = ground;

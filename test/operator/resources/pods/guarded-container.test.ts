@@ -1,4 +1,7 @@
-/** Pods that a tool has copied to another namespace: the real program runs with the arguments and variables of each manifest. */
+/**
+ * Pods that a tool has copied to another namespace: the real program runs with the arguments and variables of each
+ * manifest.
+ */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

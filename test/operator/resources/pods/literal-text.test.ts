@@ -1,4 +1,7 @@
-/** The author of a restore or a store may not read the Secrets in a Job's variables. A Job repeats keys in its errors, and sends them to the store. */
+/**
+ * The author of a restore or a store may not read the Secrets in a Job's variables. A Job repeats keys in its errors,
+ * and sends them to the store.
+ */
 import { expect, test } from '@jest/globals';
 import { keyFlag } from '../../../../src/engines/member-containers.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';

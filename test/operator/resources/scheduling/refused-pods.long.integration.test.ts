@@ -1,4 +1,7 @@
-/** Pods in a Kubernetes that refuses some of them, because of a quota on limits, a policy on user ids, or a missing account. */
+/**
+ * Pods in a Kubernetes that refuses some of them, because of a quota on limits, a policy on user ids, or a missing
+ * account.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { namespaces, pods } from '../../../../src/kube/kinds.ts';

@@ -1,4 +1,7 @@
-/** A cluster whose changes a real follower archives. Its one snapshot is older than all that matters, and its members have compacted that. */
+/**
+ * A cluster whose changes a real follower archives. Its one snapshot is older than all that matters, and its members
+ * have compacted that.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { changesPrefix, parseChangeKey } from '../../../../src/archives/changes/change-keys.ts';
@@ -11,7 +14,10 @@ export const last = { moment: { clusterName: 'c', storeName: 's', last: true } }
 export const roomy = { ...small, storage: { size: '1Gi' }, replicas: 1 };
 export const newCluster = (name: string, engine: object) => ({ newCluster: { name, spec: { ...roomy, engine } } });
 
-/** The cluster is `c`, its store `s` and its policy `p`. `/shop/apples` was deleted, and `/shop/pears` changed after that. */
+/**
+ * The cluster is `c`, its store `s` and its policy `p`. `/shop/apples` was deleted, and `/shop/pears` changed after
+ * that.
+ */
 export async function afterArchivedMistake(ground: Ground, engine: object, accessMode?: string) {
   await ground.create(kinds.cluster, 'c', { ...roomy, engine });
   const disk = await volumeStore(ground, 's', accessMode);

@@ -1,5 +1,6 @@
 /**
- * Restores of archived changes, with a real API server, real members of both engines and a real follower. The data are compared.
+ * Restores of archived changes, with a real API server, real members of both engines and a real follower. The data are
+ * compared.
  *
  * @needs root conda go
  */

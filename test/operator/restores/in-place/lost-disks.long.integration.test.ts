@@ -111,7 +111,10 @@ test.concurrent('data that have outgrown the spec are reported, restore onto the
     await expect(restoreSaved()).rejects.toThrow('spec.storage.size is 16Mi');
   }));
 
-/** As a restore of Kubernetes leaves them: the objects know nothing of the last lineage, and the disks cannot tell either. */
+/**
+ * As a restore of Kubernetes leaves them: the objects know nothing of the last lineage, and the disks cannot tell
+ * either.
+ */
 async function rememberObjects(ground: Ground) {
   const { client, namespace } = ground;
   const { status } = (await ground.get(kinds.cluster, 'c'))!;

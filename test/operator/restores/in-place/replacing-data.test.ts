@@ -1,6 +1,6 @@
 /**
- * A restore into an existing cluster, from its plans alone: a small world carries them out as the operator, the members and their disks would,
- * with whatever may go wrong at each moment.
+ * A restore into an existing cluster, from its plans alone: a small world carries them out as the operator, the members
+ * and their disks would, with whatever may go wrong at each moment.
  */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** Alarms that are part of a real etcd's data, and would keep the restored cluster from serving until the operator lifts them. */
+/**
+ * Alarms that are part of a real etcd's data, and would keep the restored cluster from serving until the operator lifts
+ * them.
+ */
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** What restores and restore tests compare, with real servers: each kind of data that users can store, and Nomad's keys. */
+/**
+ * What restores and restore tests compare, with real servers: each kind of data that users can store, and Nomad's keys.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';

@@ -59,7 +59,9 @@ export async function tryOut(product: Product, key: string, { secret, program }:
   ]);
 }
 
-/** A key in the transit engine of this Vault, as a block for the configuration of Vault (`seal`) or Nomad (`keyring`). */
+/**
+ * A key in the transit engine of this Vault, as a block for the configuration of Vault (`seal`) or Nomad (`keyring`).
+ */
 export async function addTransitKey(kms: Admin, name: string) {
   await kms.ask('POST', `sys/mounts/${name}`, { type: 'transit' });
   await kms.ask('POST', `${name}/keys/key`, {});

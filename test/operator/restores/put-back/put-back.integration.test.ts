@@ -1,5 +1,6 @@
 /**
- * Keys are put back into running clusters, with a real API server, real Jobs and real members of both engines. The data are compared.
+ * Keys are put back into running clusters, with a real API server, real Jobs and real members of both engines. The data
+ * are compared.
  *
  * @needs root conda go
  */

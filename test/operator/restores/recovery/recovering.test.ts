@@ -1,6 +1,6 @@
 /**
- * Recoveries from their plans alone: a small world carries them out as the operator, the members, their disks and a user would, with whatever
- * may go wrong at each moment.
+ * Recoveries from their plans alone: a small world carries them out as the operator, the members, their disks and a
+ * user would, with whatever may go wrong at each moment.
  */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';

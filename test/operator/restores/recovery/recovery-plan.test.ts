@@ -1,4 +1,7 @@
-/** What a recovery says and does before anything is changed: each mistake and each obstacle gets words that say the next step. */
+/**
+ * What a recovery says and does before anything is changed: each mistake and each obstacle gets words that say the next
+ * step.
+ */
 
 import { describe, expect, test } from '@jest/globals';
 import type { AnyCluster, QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * No API takes Kubernetes back in time, so the story makes the state that a rollback leaves: it writes the earlier objects, and deletes the
- * newer pods and claims behind the operator's back.
+ * No API takes Kubernetes back in time, so the story makes the state that a rollback leaves: it writes the earlier
+ * objects, and deletes the newer pods and claims behind the operator's back.
  */
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { versions } from '../../../../hack/kubernetes/parts.ts';

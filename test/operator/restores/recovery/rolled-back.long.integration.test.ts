@@ -1,4 +1,7 @@
-/** Kubernetes is rolled back to before a cluster of one grew to three. The member that is left waits for two that no longer exist. */
+/**
+ * Kubernetes is rolled back to before a cluster of one grew to three. The member that is left waits for two that no
+ * longer exist.
+ */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';

@@ -1,4 +1,6 @@
-/** Two of three members lose their data while no operator runs. So the next operator has no token, and cannot get one. */
+/**
+ * Two of three members lose their data while no operator runs. So the next operator has no token, and cannot get one.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { versions } from '../../../../hack/kubernetes/parts.ts';

@@ -1,4 +1,7 @@
-/** Without TLS the operator signs in with a password, and that needs a majority. So a survivor may refuse to tell its status. */
+/**
+ * Without TLS the operator signs in with a password, and that needs a majority. So a survivor may refuse to tell its
+ * status.
+ */
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';

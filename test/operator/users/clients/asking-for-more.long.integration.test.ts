@@ -1,4 +1,7 @@
-/** A RaftClient and its cluster's `allowedClients` change one after the other, as Git applies them, while the application writes. */
+/**
+ * A RaftClient and its cluster's `allowedClients` change one after the other, as Git applies them, while the
+ * application writes.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';

@@ -1,4 +1,7 @@
-/** When the operator writes the Secret of a RaftClient, and with what. Each write of its data can restart an application. */
+/**
+ * When the operator writes the Secret of a RaftClient, and with what. Each write of its data can restart an
+ * application.
+ */
 import { expect, test } from '@jest/globals';
 import type { RaftClient } from '../../../../src/api/client.ts';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';

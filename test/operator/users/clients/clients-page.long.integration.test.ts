@@ -1,4 +1,7 @@
-/** The page on clients, with a real API server and real members: its code for Node, and its recipe for leaked credentials. */
+/**
+ * The page on clients, with a real API server and real members: its code for Node, and its recipe for leaked
+ * credentials.
+ */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

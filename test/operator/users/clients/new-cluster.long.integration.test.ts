@@ -1,4 +1,7 @@
-/** A new RaftCluster object has the CA of the one before it, so the certificates of revoked clients still pass the handshake. */
+/**
+ * A new RaftCluster object has the CA of the one before it, so the certificates of revoked clients still pass the
+ * handshake.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { configMaps, persistentVolumeClaims, pods, secrets, services } from '../../../../src/kube/kinds.ts';

@@ -1,4 +1,7 @@
-/** A backup brings back the user of a RaftClient that was deleted since, and the cluster that starts from it has the same CA. */
+/**
+ * A backup brings back the user of a RaftClient that was deleted since, and the cluster that starts from it has the
+ * same CA.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { configMaps, persistentVolumeClaims, pods, services } from '../../../../src/kube/kinds.ts';
 import { until } from '../../../setup/until.ts';

@@ -1,4 +1,7 @@
-/** RaftClients while older CRDs drop a field, as `helm rollback` makes them do. With a real API server and a real member. */
+/**
+ * RaftClients while older CRDs drop a field, as `helm rollback` makes them do. With a real API server and a real
+ * member.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { secrets } from '../../../../src/kube/kinds.ts';
 import { installKinds, without } from '../../../api/install-kinds.ts';

@@ -1,6 +1,6 @@
 /**
- * The database file of an etcd, read as a snapshot that a user brings. The checksums of its meta pages are corrected, since random changes
- * would never match them.
+ * The database file of an etcd, read as a snapshot that a user brings. The checksums of its meta pages are corrected,
+ * since random changes would never match them.
  */
 import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';

@@ -1,6 +1,6 @@
 /**
- * The write-ahead log of an etcd. The input is read as it is, and once more as the contents of valid records, since random changes would
- * never match a checksum.
+ * The write-ahead log of an etcd. The input is read as it is, and once more as the contents of valid records, since
+ * random changes would never match a checksum.
  */
 import { LogReader, othersIn } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
 import { encodeMessage, LogRecords, record } from '../../../../src/tools/jobs/prepare/log-records.ts';

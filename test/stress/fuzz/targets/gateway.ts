@@ -1,4 +1,7 @@
-/** Requests as JSON. The input is split into values, and the first byte chooses the method whose message each is read as. */
+/**
+ * Requests as JSON. The input is split into values, and the first byte chooses the method whose message each is read
+ * as.
+ */
 import { jsonMethod } from '../../../../src/etcd/json.ts';
 import { jsonPaths } from '../../../../src/etcd/json-paths.ts';
 import { JsonValues } from '../../../../src/etcd/json-values.ts';

@@ -1,5 +1,6 @@
 /**
- * An answer in place of one from an S3 server: a status, a header and a body. The store must report the problem with an error of its own.
+ * An answer in place of one from an S3 server: a status, a header and a body. The store must report the problem with an
+ * error of its own.
  */
 import { closeStandIns, listing, open, serve } from '../../../archives/stores/s3/s3-stand-in.ts';
 import { refusedBy, type Target } from '../target.ts';

@@ -1,6 +1,6 @@
 /**
- * The tar inside an archive. The checksums of its headers are corrected, and it is compressed after the change, since random changes would
- * get past neither.
+ * The tar inside an archive. The checksums of its headers are corrected, and it is compressed after the change, since
+ * random changes would get past neither.
  */
 import { gzipSync } from 'node:zlib';
 import { encrypt } from '../../../../src/archives/format/encryption.ts';

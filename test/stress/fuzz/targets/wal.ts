@@ -1,6 +1,6 @@
 /**
- * The write-ahead log of a member. The input is read as it is, and once more as the payloads of valid records, since random changes would
- * never match a checksum.
+ * The write-ahead log of a member. The input is read as it is, and once more as the payloads of valid records, since
+ * random changes would never match a checksum.
  */
 import {
   decodeEntry,

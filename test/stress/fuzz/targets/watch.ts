@@ -1,4 +1,7 @@
-/** The answers of a watch, as the follower of changes reads them. Any error ends that watch, so only a wrong result is a finding. */
+/**
+ * The answers of a watch, as the follower of changes reads them. Any error ends that watch, so only a wrong result is a
+ * finding.
+ */
 import { WholeRevisions } from '../../../../src/engines/whole-revisions.ts';
 import { Event_EventType, KeyValue } from '../../../../src/etcd/gen/kv.ts';
 import { WatchResponse } from '../../../../src/etcd/gen/rpc.ts';

@@ -9,7 +9,10 @@ import { hasEnded } from '../records.ts';
 import type { World } from '../world.ts';
 import { mayReplace, type Order, type Orders } from './orders.ts';
 
-/** How much further a restore to a time may go back: the operator asks members every 3 s, rounds up, and may have just restarted. */
+/**
+ * How much further a restore to a time may go back: the operator asks members every 3 s, rounds up, and may have just
+ * restarted.
+ */
 const EARLIER_MS = 10_000;
 /** For how long the operator may act on a former spec, since its watch is late. */
 const LATE_MS = 15_000;

@@ -1,4 +1,7 @@
-/** Whether a cluster whose objects have come back is the same one: managed, backed up, with its CA, and without a past that runs again. */
+/**
+ * Whether a cluster whose objects have come back is the same one: managed, backed up, with its CA, and without a past
+ * that runs again.
+ */
 import { raftClient, raftCluster, raftSnapshot } from '../../../../src/api/kinds.ts';
 import { jobs, secrets } from '../../../../src/kube/kinds.ts';
 import { controllerOf, type Live } from '../../../../src/kube/objects.ts';
@@ -15,7 +18,8 @@ export const isBroughtBack = ({ metadata }: Live): boolean => metadata.labels?.[
 
 /** It outlives its cluster on purpose, or its work is done. */
 function needsNoOwner({ api }: World, { kind, metadata, spec, status, data }: Whole & { data?: object }): boolean {
-  // Its RaftClient was deleted before it had taken the Secret back. The check of RaftClients sees to it that its user is gone.
+  // Its RaftClient was deleted before it had taken the Secret back. The check of RaftClients sees to it that its user
+  // is gone.
   if (kind === 'Secret' && 'endpoints' in (data ?? {})) return !api.find(raftClient, metadata.name);
   if (kind === 'Job') return status?.['conditions'] !== undefined && spec?.['ttlSecondsAfterFinished'] !== undefined;
   if (kind === 'Pod') return ['Succeeded', 'Failed'].includes(`${status?.['phase']}`);

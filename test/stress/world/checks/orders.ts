@@ -83,7 +83,8 @@ export class Orders {
     order.hasBegun = true;
     order.archived = bucket.archives.get(key)?.state.history;
     order.beganOn = this.#world.cluster()?.metadata.uid;
-    // No write covers two objects, so a status can arrive just after the cluster's deletion. The restore must then keep off the next one.
+    // No write covers two objects, so a status can arrive just after the cluster's deletion. The restore must then keep
+    // off the next one.
     if (order.beganOn === undefined || spec.acknowledge !== undefined) return;
     // The author of an undo expects the restore that it undoes, and wants the data that this one found.
     const undone = undoOf === undefined ? -1 : this.#events.findLastIndex(({ restore }) => restore === undoOf);

@@ -1,4 +1,6 @@
-/** Whether restores of keys and objects write only what a user has acknowledged, one at a time, and say what they did. */
+/**
+ * Whether restores of keys and objects write only what a user has acknowledged, one at a time, and say what they did.
+ */
 import { raftRestore } from '../../../../src/api/kinds.ts';
 import { isPutBack, type RaftRestore } from '../../../../src/api/restore.ts';
 import { holdsLock } from '../../../../src/operator/resources/replacement/lock.ts';

@@ -1,4 +1,7 @@
-/** Whether members let in exactly the applications that RaftClients declare. It judges by Secrets and members, never by the operator's rules. */
+/**
+ * Whether members let in exactly the applications that RaftClients declare. It judges by Secrets and members, never by
+ * the operator's rules.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { RaftClient } from '../../../../src/api/client.ts';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
@@ -108,7 +111,9 @@ export function checkRaftClients(world: World, orders: Orders): void {
   const owners = new Map<string, string>();
   /** Users of deleted RaftClients, which the members no longer had. */
   const revoked = new Set<string>();
-  /** The clusters whose members have had users on. An answer of theirs may still be under way when users are turned off. */
+  /**
+   * The clusters whose members have had users on. An answer of theirs may still be under way when users are turned off.
+   */
   const hadUsers = new Set<string | undefined>();
 
   api.on(secrets, ({ type, object }) => {
@@ -136,8 +141,9 @@ export function checkRaftClients(world: World, orders: Orders): void {
 }
 
 /**
- * An application that reads its Secret once must go on working, whatever happens to the cluster. Only a change of its RaftClient may give it
- * other credentials, and a refusal takes only its certificate. Returns the function to call before a user deletes a Secret.
+ * An application that reads its Secret once must go on working, whatever happens to the cluster. Only a change of its
+ * RaftClient may give it other credentials, and a refusal takes only its certificate. Returns the function to call
+ * before a user deletes a Secret.
  */
 export function checkLastingCredentials({ api, story }: World): (client: string) => void {
   /** The UIDs of the RaftClients that may get others. */

@@ -1,4 +1,6 @@
-/** How one process reaches the model's API server. Requests and answers can be lost, and watches are in order but late. */
+/**
+ * How one process reaches the model's API server. Requests and answers can be lost, and watches are in order but late.
+ */
 import {
   FIELD_MANAGER,
   type Guard,
@@ -59,7 +61,10 @@ export function openClient(ground: Ground, api: ApiServer, link: ApiLink, life: 
       items: api.all(type).filter((object) => selects(selection, object)),
       resourceVersion: `${api.changes.length}`,
     }));
-  /** No controller reads the operator's events, so those of the cluster only go into the story. Those of records repeat their states. */
+  /**
+   * No controller reads the operator's events, so those of the cluster only go into the story. Those of records repeat
+   * their states.
+   */
   const tell = async <T extends KubeObject>(event: object): Promise<Live<T>> => {
     const { regarding, reason, note = '' } = event as Event;
     if (regarding) link.events.push(event as Event);

@@ -1,6 +1,6 @@
 /**
- * The objects of an API server: versions, finalizers, graceful deletion, owners and server-side apply. No two objects of a kind have the
- * same name, not even in different namespaces.
+ * The objects of an API server: versions, finalizers, graceful deletion, owners and server-side apply. No two objects
+ * of a kind have the same name, not even in different namespaces.
  */
 
 import type { DeleteOptions, JsonPatch } from '../../../../src/kube/contract.ts';

@@ -20,7 +20,9 @@ import {
 } from './pod-spec.ts';
 import type { StatefulSets } from './stateful-sets.ts';
 
-/** `machine`: the one that the pod is bound to, for its volume. `owner`: the UID of the object that the Job belongs to. */
+/**
+ * `machine`: the one that the pod is bound to, for its volume. `owner`: the UID of the object that the Job belongs to.
+ */
 export type JobProgram = (command: Command, machine: Machine | undefined, owner: string) => Exit;
 
 /** `follow` starts the program of a Job that never ends, and returns the address of its pod. */

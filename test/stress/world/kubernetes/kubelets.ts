@@ -1,4 +1,7 @@
-/** The kubelets, and the controller that notices silent nodes. A kubelet runs what a pod's spec says: it knows nothing of restores. */
+/**
+ * The kubelets, and the controller that notices silent nodes. A kubelet runs what a pod's spec says: it knows nothing
+ * of restores.
+ */
 import type { ContainerState, ContainerStatus } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import type { Disk } from '../../../../src/member/storage/disk.ts';

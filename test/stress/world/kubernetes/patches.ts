@@ -1,4 +1,4 @@
-/** The three ways to change a part of an object: merge patch, JSON patch and server-side apply. Pure. */
+/** The three ways to change a part of an object: merge patch, JSON patch and server-side apply. */
 import type { JsonPatch } from '../../../../src/kube/contract.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -50,7 +50,10 @@ export function applyJsonPatch(object: object, patch: JsonPatch): Fields | undef
   return patched;
 }
 
-/** The merge patch that removes the fields which a manager has applied before, and now leaves out. Fields of others stay. */
+/**
+ * The merge patch that removes the fields which a manager has applied before, and now leaves out. Fields of others
+ * stay.
+ */
 export function droppedFields(before: Fields, now: Fields, there: Fields): Fields {
   const patch: Record<string, unknown> = {};
   for (const [name, was] of Object.entries(before)) {

@@ -1,4 +1,7 @@
-/** The StatefulSet controller (`OnDelete`, `Parallel`), the scheduler, and a storage driver with local volumes that can grow. */
+/**
+ * The StatefulSet controller (`OnDelete`, `Parallel`), the scheduler, and a storage driver with local volumes that can
+ * grow.
+ */
 import {
   persistentVolumeClaims as claims,
   type PersistentVolumeClaim,

@@ -1,4 +1,7 @@
-/** An engine's own files in a folder of a volume. The real start-up code decides about folders, and the model about what is in them. */
+/**
+ * An engine's own files in a folder of a volume. The real start-up code decides about folders, and the model about what
+ * is in them.
+ */
 
 import type { EngineType } from '../../../../src/api/engine.ts';
 import { notShutWords } from '../../../../src/base/lineage.ts';

@@ -1,4 +1,7 @@
-/** The containers of a member of the engine `Embedded`, each with its real decision: `raftsman job fetch` and `raftsman node`. */
+/**
+ * The containers of a member of the engine `Embedded`, each with its real decision: `raftsman job fetch` and
+ * `raftsman node`.
+ */
 
 import { restoredRevision } from '../../../../src/archives/format/restored-revision.ts';
 import { survivorRevision } from '../../../../src/base/lineage.ts';

@@ -1,4 +1,7 @@
-/** The members of the model, as the operator calls them. `engine-facts.peers.test.ts` holds each of its facts against both real engines. */
+/**
+ * The members of the model, as the operator calls them. `engine-facts.peers.test.ts` holds each of its facts against
+ * both real engines.
+ */
 import type { EngineType } from '../../../../src/api/engine.ts';
 import { pause } from '../../../../src/base/clock.ts';
 import { EngineError, type EngineErrorCode, type Unavailable } from '../../../../src/base/engine-error.ts';

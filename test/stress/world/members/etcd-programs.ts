@@ -1,4 +1,6 @@
-/** The containers of a member of the engine `Etcd`: the real `raftsman job prepare`, and the model of how etcd starts. */
+/**
+ * The containers of a member of the engine `Etcd`: the real `raftsman job prepare`, and the model of how etcd starts.
+ */
 import { basename, dirname } from 'node:path';
 import { restoredRevision } from '../../../../src/archives/format/restored-revision.ts';
 import { readMark } from '../../../../src/member/storage/lineage-folders.ts';

@@ -1,4 +1,4 @@
-/** The writes that lead to some data. Two histories with the same hash have the same writes. Pure. */
+/** The writes that lead to some data. Two histories with the same hash have the same writes. */
 import { crc32 } from 'node:zlib';
 
 /** The last write, and through `previous` all before it. */

@@ -126,7 +126,10 @@ export function jobPrograms(
     return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
   }
 
-  /** A restore also looks for its moment in a store. The model builds no data from archived changes, so it finds none there. */
+  /**
+   * A restore also looks for its moment in a store. The model builds no data from archived changes, so it finds none
+   * there.
+   */
   function searchStore(command: Command): never {
     bucket.reach(command.env);
     throw coded('ARCHIVE_MOMENT_MISSING', 'the store lacks the moment');

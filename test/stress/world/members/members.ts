@@ -1,6 +1,6 @@
 /**
- * The members that run. Raft is taken as right, since test/stress/sim proves it: a majority that can talk has a leader, and each member that the
- * leader reaches has its whole log.
+ * The members that run. Raft is taken as right, since test/stress/sim proves it: a majority that can talk has a leader,
+ * and each member that the leader reaches has its whole log.
  */
 
 import type { VolumeReport } from '../../../../src/base/lineage.ts';

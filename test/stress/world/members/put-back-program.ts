@@ -1,4 +1,7 @@
-/** What `raftsman job put-back` does. The model has no keys, so a plan is one write, and its hash follows from the two histories. */
+/**
+ * What `raftsman job put-back` does. The model has no keys, so a plan is one write, and its hash follows from the two
+ * histories.
+ */
 import type { PutBackResult } from '../../../../src/archives/contract/job-result.ts';
 import { type Command, flagIn } from '../kubernetes/pod-spec.ts';
 import { upTo } from './history.ts';

@@ -1,4 +1,4 @@
-/** What the members of a cluster replicate, and how entries change it. Pure. */
+/** What the members of a cluster replicate, and how entries change it. */
 import type { EngineType } from '../../../../src/api/engine.ts';
 import type { Fingerprint } from '../../../../src/base/fingerprint.ts';
 import type { DeclaredUser, Member } from '../../../../src/engines/engine.ts';
@@ -29,7 +29,10 @@ export interface State {
   readonly isShut: boolean;
   /** The IDs of the members that have raised the alarm `NOSPACE` for their quota. */
   readonly withoutSpace: readonly string[];
-  /** Those of the engine `Embedded` that have raised it for their volumes. They lift it by themselves, unless they were removed. */
+  /**
+   * Those of the engine `Embedded` that have raised it for their volumes. They lift it by themselves, unless they were
+   * removed.
+   */
   readonly withoutRoom: readonly string[];
   readonly users: Users;
 }
@@ -67,8 +70,8 @@ export const hasRevision = (state: State, revision: number): boolean =>
   state.compacted <= revision && revision <= state.revision;
 
 /**
- * `usersRevision`: that of the member which took the write. A member that is at a later one does not apply the write, and tells no
- * one of that.
+ * `usersRevision`: that of the member which took the write. A member that is at a later one does not apply the write,
+ * and tells no one of that.
  */
 export const writing =
   (write: Write, usersRevision: number): Change =>
@@ -126,7 +129,10 @@ export const removing =
     removed: [...state.removed, id],
   });
 
-/** The data of revision `until`, which now have the higher revision `raisedTo` and no past. Users do not go back with keys. */
+/**
+ * The data of revision `until`, which now have the higher revision `raisedTo` and no past. Users do not go back with
+ * keys.
+ */
 export function restoredState(from: State, until: number, raisedTo: number, isShut: boolean): State {
   const history = upTo(from.history, until);
   return compacting(raisedTo)({ ...emptyState, history, users: from.users, revision: raisedTo, raisedTo, isShut });

@@ -20,7 +20,9 @@ const ask = async (url: string, ...words: string[]) =>
     stdio: 'pipe',
   });
 
-/** With a fixed step of etcdutl, and with the file's own revision, as k3s and Talos restore. etcdutl checks the hash. */
+/**
+ * With a fixed step of etcdutl, and with the file's own revision, as k3s and Talos restore. etcdutl checks the hash.
+ */
 async function expectServed(source: readonly string[], revision: number, keys: readonly string[]): Promise<void> {
   await expectRestored(
     [...source, '--raise-revision=false'],

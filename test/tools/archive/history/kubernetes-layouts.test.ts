@@ -1,4 +1,6 @@
-/** A Kubernetes whose objects are not plain values below one prefix. The keys are written by hand, into a real member. */
+/**
+ * A Kubernetes whose objects are not plain values below one prefix. The keys are written by hand, into a real member.
+ */
 import { createCipheriv } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * A machine for any version of kubeadm, without a kubelet or images. It has its own `/etc`, `/var/lib` and `/run`, and a network that leads
- * nowhere. A loop runs the real etcd and kube-apiserver as their manifests say.
+ * A machine for any version of kubeadm, without a kubelet or images. It has its own `/etc`, `/var/lib` and `/run`, and
+ * a network that leads nowhere. A loop runs the real etcd and kube-apiserver as their manifests say.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * The files of a control plane node around a real etcd, and a loop that runs it while its manifest exists. `test/e2e/kubeadm.long.test.ts`
- * has the real kubelet and kube-apiserver.
+ * The files of a control plane node around a real etcd, and a loop that runs it while its manifest exists.
+ * `test/e2e/kubeadm.long.test.ts` has the real kubelet and kube-apiserver.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createCipheriv, randomBytes } from 'node:crypto';

@@ -98,7 +98,10 @@ test('the same command does not restore twice, unless it says --again, and later
   expect(await node.keys()).toEqual(keys);
 });
 
-/** Kills the real program once `isThere`. The kubelet pauses meanwhile, so the program cannot pass a step that waits for it. */
+/**
+ * Kills the real program once `isThere`. The kubelet pauses meanwhile, so the program cannot pass a step that waits for
+ * it.
+ */
 async function killAt(node: Node, words: string[], isThere: () => boolean): Promise<void> {
   const all = ['archive', 'restore-kubeadm', ...words, '--kubernetes-dir', node.folder, '--yes'];
   const child = spawn(resolve(import.meta.dirname, '../../../../bin/raftsman'), all, { stdio: 'ignore' });

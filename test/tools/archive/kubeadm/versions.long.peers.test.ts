@@ -1,5 +1,6 @@
 /**
- * The lines that a restore prints, typed with several versions of the real kubeadm. Each test continues where the one before it has ended.
+ * The lines that a restore prints, typed with several versions of the real kubeadm. Each test continues where the one
+ * before it has ended.
  * @needs go root conda
  */
 import { cpSync } from 'node:fs';

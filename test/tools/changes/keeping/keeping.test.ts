@@ -1,4 +1,6 @@
-/** Hours and days beside a follower, in volumes: what the report says, what is copied, and how many requests it takes. */
+/**
+ * Hours and days beside a follower, in volumes: what the report says, what is copied, and how many requests it takes.
+ */
 import { expect, test } from '@jest/globals';
 import { readFacts, writeFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import { readOrigins, writeOrigin } from '../../../../src/archives/stores/history-origins.ts';

@@ -1,4 +1,7 @@
-/** What holds for members of every engine: a Job finds moments in the data that they have put aside, and they can go back to these. */
+/**
+ * What holds for members of every engine: a Job finds moments in the data that they have put aside, and they can go
+ * back to these.
+ */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** What holds for members of every engine: a snapshot and the archived changes behind it give the state that the member had. */
+/**
+ * What holds for members of every engine: a snapshot and the archived changes behind it give the state that the member
+ * had.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';

@@ -1,4 +1,7 @@
-/** An etcd that starts with a database that was taken back to an earlier revision, against the etcd that had that revision. */
+/**
+ * An etcd that starts with a database that was taken back to an earlier revision, against the etcd that had that
+ * revision.
+ */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';

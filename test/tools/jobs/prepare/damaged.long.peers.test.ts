@@ -1,4 +1,7 @@
-/** Damages the data of real etcds, and checks what the operator concludes from the part of their logs that the kubelet keeps. */
+/**
+ * Damages the data of real etcds, and checks what the operator concludes from the part of their logs that the kubelet
+ * keeps.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** What is read of a log that was cut off, torn or damaged anywhere. Logs of real etcds: survivor.long.peers.test.ts. */
+/**
+ * What is read of a log that was cut off, torn or damaged anywhere. Logs of real etcds: survivor.long.peers.test.ts.
+ */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { shutId } from '../../../../src/base/lineage.ts';

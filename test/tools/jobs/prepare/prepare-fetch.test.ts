@@ -1,4 +1,6 @@
-/** The init container of an embedded member whose cluster gets the data of an archive, when that archive is not there. */
+/**
+ * The init container of an embedded member whose cluster gets the data of an archive, when that archive is not there.
+ */
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';

@@ -22,7 +22,10 @@ const later = 2_000_000_000;
 const samples = newFolder();
 const message = join(newFolder(), 'termination');
 let disk: string;
-/** Data of the first lineage with ten keys, as a member leaves them that clients were kept out of, and one that they were not. */
+/**
+ * Data of the first lineage with ten keys, as a member leaves them that clients were kept out of, and one that they
+ * were not.
+ */
 beforeAll(async () => {
   const store = new MvccStore();
   for (let key = 0; key < 10; key++) store.put(put(`k${key}`, `value ${key}`));

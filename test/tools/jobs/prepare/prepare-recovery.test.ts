@@ -1,4 +1,7 @@
-/** The disk of an etcd member whose cluster has lost its majority: each state in which a start can find it, on real files. */
+/**
+ * The disk of an etcd member whose cluster has lost its majority: each state in which a start can find it, on real
+ * files.
+ */
 import { appendFileSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -6,7 +6,10 @@ import { awaitEarlier } from '../../../../src/tools/jobs/prepare/start-order.ts'
 const servers: Server[] = [];
 afterEach(() => Promise.all(servers.splice(0).map((server) => new Promise((done) => server.close(done)))));
 
-/** The address ends like the member's name. `awaitEarlier` puts the name of another member into its own address to find that member. */
+/**
+ * The address ends like the member's name. `awaitEarlier` puts the name of another member into its own address to find
+ * that member.
+ */
 async function serve(ordinal: number, port = 0): Promise<number> {
   const server = createServer((socket) => socket.destroy()).listen(port, `127.0.0.${ordinal}`);
   servers.push(server);

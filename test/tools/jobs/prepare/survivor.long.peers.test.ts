@@ -1,4 +1,7 @@
-/** Members of each minor version of etcd go on alone, also with logs of several files, torn and damaged ones, and as learners. */
+/**
+ * Members of each minor version of etcd go on alone, also with logs of several files, torn and damaged ones, and as
+ * learners.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';

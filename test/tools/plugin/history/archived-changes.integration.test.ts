@@ -1,4 +1,7 @@
-/** What the plugin shows and orders where a policy archives changes. The tests write each status in the operator's place. */
+/**
+ * What the plugin shows and orders where a policy archives changes. The tests write each status in the operator's
+ * place.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { timestamp } from '../../../../src/api/timestamp.ts';

@@ -4,7 +4,10 @@ import { countSurvivors, findLoss } from '../../../../src/tools/plugin/history/l
 import { selectPutBacks } from '../../../../src/tools/plugin/history/put-back-selections.ts';
 import { Chance } from '../../../stress/soak/random.ts';
 
-/** Each step is one revision, from 2 on. `+key` puts, `~key` puts with a lease, and `-key` deletes. A value is its revision. */
+/**
+ * Each step is one revision, from 2 on. `+key` puts, `~key` puts with a lease, and `-key` deletes. A value is its
+ * revision.
+ */
 function play(steps: readonly string[], oldest = 1) {
   const states = [new Map(), new Map()];
   const records: { key: string; revision: number; isDeletion: boolean; lease: string }[] = [];

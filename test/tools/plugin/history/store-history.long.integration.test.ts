@@ -1,5 +1,6 @@
 /**
- * The plugin's lists reach archived changes: a real member, follower and S3 server. The tests write each status in the operator's place.
+ * The plugin's lists reach archived changes: a real member, follower and S3 server. The tests write each status in the
+ * operator's place.
  *
  * @needs root conda go
  */

@@ -1,4 +1,7 @@
-/** The commands that only read, against a real API server. No kubelet runs, so logs are empty: `log-sources.test.ts` has their lines. */
+/**
+ * The commands that only read, against a real API server. No kubelet runs, so logs are empty: `log-sources.test.ts` has
+ * their lines.
+ */
 import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, connect } from 'node:net';
@@ -384,7 +387,8 @@ describe('ui', () => {
   let page: Served;
   let reader: Account;
 
-  // The real page, behind the real proxy of the API server. That proxy leads only to pods, so one has the address of this process.
+  // The real page, behind the real proxy of the API server. That proxy leads only to pods, so one has the address of
+  // this process.
   beforeAll(async () => {
     const socket = connect(Number(server.connection.server.port), server.connection.server.hostname);
     await once(socket, 'connect');

@@ -59,7 +59,10 @@ afterAll(async () => {
   await server?.stop();
 });
 
-/** Without a kubelet, kubectl cannot forward a port (test/e2e/web-ui-forward has one). This one names the port of the real page. */
+/**
+ * Without a kubelet, kubectl cannot forward a port (test/e2e/web-ui-forward has one). This one names the port of the
+ * real page.
+ */
 function standInForKubectl() {
   const folder = newFolder();
   const said = `Forwarding from 127.0.0.1:${new URL(page.url).port} -> 8080`;

@@ -15,7 +15,10 @@ import { kubernetes } from './stored-facts.ts';
 
 const { signal } = new AbortController();
 
-/** `a=1` writes the ConfigMap a, `a=1<b` with the owner b, and `a=1!` as Terminating. `a` deletes it. `shop` is their namespace. */
+/**
+ * `a=1` writes the ConfigMap a, `a=1<b` with the owner b, and `a=1!` as Terminating. `a` deletes it. `shop` is their
+ * namespace.
+ */
 function toStep(word: string): string {
   const [, name = '', text, owner, isMarked] = /^([\w-]+)(?:=(\w+)(?:<(\w+))?(!)?)?$/.exec(word)!;
   const namespace = name.length === 1 ? 'shop' : undefined;

@@ -264,7 +264,8 @@ story('a prune comes back with the old passwords, though the operator is quicker
   const done = await plan.write(slow, settleMs);
   expect(done).toMatchObject({ goneAgain: [], changedByOthers: [] });
   expect(formatNames(done.warnings)).toContain('Secret/a-password SecretReplaced');
-  // With its namespace open, a StatefulSet's controller makes an equal revision of its own before the second level is written.
+  // With its namespace open, a StatefulSet's controller makes an equal revision of its own before the second level is
+  // written.
   expect(done.kept.filter(({ kind }) => kind !== 'ControllerRevision')).toEqual([]);
   const now = await readShop(kubernetes, 'pruned');
   for (const { kind, name } of done.kept) before[`${kind}/${name}`].uid = now[`${kind}/${name}`].uid;

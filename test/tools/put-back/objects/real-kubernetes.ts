@@ -1,4 +1,7 @@
-/** A control plane whose etcd the test can write to, and whose Secrets are encrypted. No kubelet runs, so no image is pulled. */
+/**
+ * A control plane whose etcd the test can write to, and whose Secrets are encrypted. No kubelet runs, so no image is
+ * pulled.
+ */
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { get as getHttps } from 'node:https';

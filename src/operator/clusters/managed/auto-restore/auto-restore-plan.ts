@@ -1,6 +1,6 @@
 /**
- * Keeps the members of a new cluster from starting, until it is certain which data they get. Without `spec.autoRestore`,
- * the operator looks for backups all the same, and leaves the choice to a person.
+ * Keeps the members of a new cluster from starting, until it is certain which data they get. Without
+ * `spec.autoRestore`, the operator looks for backups all the same, and leaves the choice to a person.
  */
 
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
@@ -122,7 +122,7 @@ function followRestore(waiting: Waiting): Step | undefined {
       : orderedFor?.uid === cluster.metadata.uid && orderedFor.firstStart && acknowledge === undefined;
   // What a person orders overrules what the operator has ordered, even after it is deleted.
   const own = backups.restores
-    .filter((one) => isOwn(one) && one.metadata.deletionTimestamp === undefined)
+    .filter((restore) => isOwn(restore) && restore.metadata.deletionTimestamp === undefined)
     .sort((a, b) => rank(b).localeCompare(rank(a)));
   function rank({ metadata }: Live<RaftRestore>): string {
     return `${Number(metadata.name !== automaticName(cluster))} ${metadata.creationTimestamp} ${metadata.name}`;
@@ -195,7 +195,7 @@ function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): 
 
 function describeLooking({ cluster }: Waiting, storeName: string): Progress {
   const { reason = '', message = '' } = findCondition(cluster.status?.conditions, 'Progressing') ?? {};
-  const result = RESULTS.find((one) => one === reason);
+  const result = RESULTS.find((result) => result === reason);
   if (result) return { reason: result, message, advice: findAdvice(cluster, 'Progressing') };
   return { reason: 'LookingForBackup', message: `the operator looks for backups in RaftSnapshotStore "${storeName}"` };
 }
@@ -238,11 +238,11 @@ function waitForQuiet(
   const store = `RaftSnapshotStore "${storeName}"`;
   const ask = (reason: ProgressReason, why: string) => askPerson(waiting, reason, why, [{ storeName }]);
   // An idle cluster has the same revision in all its stores, but may still write to only one of them.
-  const same = surveys.flatMap((one) =>
-    one.found?.kind === 'One' && one.found.clusterId === found.clusterId ? one.found : [],
+  const same = surveys.flatMap((survey) =>
+    survey.found?.kind === 'One' && survey.found.clusterId === found.clusterId ? survey.found : [],
   );
-  const datedAt = Math.max(...same.map((one) => one.datedAt));
-  const writtenAt = Math.max(...same.map((one) => one.writtenAt));
+  const datedAt = Math.max(...same.map((backup) => backup.datedAt));
+  const writtenAt = Math.max(...same.map((backup) => backup.writtenAt));
   const [dated, written] = [datedAt, writtenAt].map((time) => timestamp(new Date(time)));
   const needsQuiet = !isRehearsal(backups) && !backups.deletedIds.includes(found.clusterId);
   if (needsQuiet && datedAt > Date.parse(cluster.metadata.creationTimestamp) + MARGIN_MS) {
@@ -250,7 +250,9 @@ function waitForQuiet(
     return ask('StoreInUse', why);
   }
   const everySeconds = Math.max(
-    ...[{}, ...policies.map(({ spec }) => spec.changes ?? {})].map((one) => fillChangesDefaults(one).everySeconds),
+    ...[{}, ...policies.map(({ spec }) => spec.changes ?? {})].map(
+      (settings) => fillChangesDefaults(settings).everySeconds,
+    ),
   );
   const quietAt = writtenAt + MARKER_MS + everySeconds * 1000 + MARGIN_MS;
   const tooEarly = surveys.flatMap(({ job, found }) =>

@@ -53,9 +53,9 @@ export async function observeBackups(
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
   ]);
   return {
-    stores: listSearchedStores(cluster, policies).map((one) => ({
-      ...one,
-      store: views.stores.get(keyBeside(cluster, one.name)),
+    stores: listSearchedStores(cluster, policies).map((store) => ({
+      ...store,
+      store: views.stores.get(keyBeside(cluster, store.name)),
     })),
     jobs,
     jobPods: views.pods.byIndex('cluster', keyOf(cluster)),
@@ -95,7 +95,9 @@ export class FirstSights {
 /** Longer than any store has to be quiet. */
 const REMEMBERED_MS = 2 * HOUR_MS;
 
-/** A cluster that was deleted here writes no more. Without this knowledge, only some minutes of silence suggest that. */
+/**
+ * A cluster that was deleted here writes no more. Without this knowledge, only some minutes of silence suggest that.
+ */
 export class DeletedClusters {
   readonly #running = new Map<Key, { readonly uid: string; readonly id: string }>();
   #deleted: readonly { readonly key: Key; readonly id: string; readonly at: number }[] = [];
@@ -112,6 +114,6 @@ export class DeletedClusters {
   }
 
   idsOf(key: Key): string[] {
-    return this.#deleted.filter((one) => one.key === key).map(({ id }) => id);
+    return this.#deleted.filter((deletion) => deletion.key === key).map(({ id }) => id);
   }
 }

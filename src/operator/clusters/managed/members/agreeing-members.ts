@@ -1,6 +1,6 @@
 /**
- * Takes an outvoted member out of the clients' Service. A selector cannot leave a pod out, so the others get a label for
- * that time. On a healthy cluster the selector has no label that only a running operator sets. Pure.
+ * Takes an outvoted member out of the clients' Service. A selector cannot leave a pod out, so the others get a label
+ * for that time. On a healthy cluster the selector has no label that only a running operator sets.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
@@ -13,7 +13,9 @@ const AGREES = 'raftsman.dev/agrees';
 
 const isLabelled = ({ metadata }: Live<Pod>): boolean => metadata.labels?.[AGREES] !== undefined;
 
-/** What the Service selects besides. Nothing until a member that serves has the label: an admission rule may refuse it. */
+/**
+ * What the Service selects besides. Nothing until a member that serves has the label: an admission rule may refuse it.
+ */
 export function selectAgreeing(cluster: RaftCluster, pods: readonly Live<Pod>[]): Record<string, string> {
   const odd = listOddMembers(cluster);
   const serves = (pod: Live<Pod>) => isLabelled(pod) && podReady(pod) && !odd.includes(pod.metadata.name);

@@ -1,6 +1,6 @@
 /**
- * Asks members for their status: all of them regularly, independently of the reconciles, and those of one cluster once more right before a
- * step.
+ * Asks members for their status: all of them regularly, independently of the reconciles, and those of one cluster once
+ * more right before a step.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -44,7 +44,9 @@ export interface Maintained extends Omit<LiveMembers, 'engine' | 'leader'> {
   readonly elusive?: ReadonlyMap<string, string>;
 }
 
-/** What a step waits for: the facts differ from what the plan knew, or the cluster refuses it. The operator looks again. */
+/**
+ * What a step waits for: the facts differ from what the plan knew, or the cluster refuses it. The operator looks again.
+ */
 export interface Postponed {
   readonly waitsFor: string;
 }
@@ -88,18 +90,19 @@ export async function askMembers(
 }
 
 /**
- * The leader among the members that answer, and the order in which to ask them. The leader comes first: it knows its own changes already.
+ * The leader among the members that answer, and the order in which to ask them. The leader comes first: it knows its
+ * own changes already.
  */
 export function inOrder(present: readonly Present[]): Pick<Maintained, 'leader' | 'endpoints'> {
   const term = Math.max(0, ...present.map(({ status }) => status.term));
   const leader = present.find(({ status }) => status.leaderId === status.memberId && status.term === term);
-  const others = present.filter((one) => one !== leader && !one.status.isLearner);
+  const others = present.filter((other) => other !== leader && !other.status.isLearner);
   return { leader, endpoints: [...(leader ? [leader] : []), ...others].map(({ endpoint }) => endpoint) };
 }
 
 /**
- * How often members are polled. Calm: those that lead or follow. Anxious: those that are silent, learn, or know no leader. A member that
- * hangs misses two answers, and shows as hung, within 3 + 2.3 + 0.2 + 2.3 seconds.
+ * How often members are polled. Calm: those that lead or follow. Anxious: those that are silent, learn, or know no
+ * leader. A member that hangs misses two answers, and shows as hung, within 3 + 2.3 + 0.2 + 2.3 seconds.
  */
 const CALM_MS = 3_000;
 const ANXIOUS_MS = 200;
@@ -108,10 +111,16 @@ const STATUS_TIMEOUT_MS = 1_800;
 /** Includes the time to find out in which way a member is silent. */
 const POLL_TIMEOUT_MS = 2_300;
 
-/** How long the leader may take to hear from a majority. Without one it never answers, and its status must not wait for that. */
+/**
+ * How long the leader may take to hear from a majority. Without one it never answers, and its status must not wait for
+ * that.
+ */
 const MAJORITY_TIMEOUT_MS = 500;
 
-/** After this many unanswered polls the operator asks a member less often. When its pod starts again, the operator asks at once. */
+/**
+ * After this many unanswered polls the operator asks a member less often. When its pod starts again, the operator asks
+ * at once.
+ */
 const LONG_SILENCE = 100;
 
 /** An answer that takes longer than this says that the member is slow. */
@@ -129,11 +138,14 @@ interface TimedStatus {
 const SAMPLES = 16;
 
 /**
- * Until when a member has everything that was acknowledged. A sample says: whatever was acknowledged before this time is in the log at this
- * index or below it. While a cluster rests, the last sample gets younger, and there is only one.
+ * Until when a member has everything that was acknowledged. A sample says: whatever was acknowledged before this time
+ * is in the log at this index or below it. While a cluster rests, the last sample gets younger, and there is only one.
  */
 export class Acknowledged {
-  /** Time and index of each sample in turn, oldest first. Numbers alone take the least memory: there may be a thousand clusters. */
+  /**
+   * Time and index of each sample in turn, oldest first. Numbers alone take the least memory: there may be a thousand
+   * clusters.
+   */
   #samples: number[] = [];
   readonly clusterId: string;
 
@@ -142,7 +154,10 @@ export class Acknowledged {
     this.clusterId = clusterId;
   }
 
-  /** `index`: what a member had committed after it answered a request that needs a majority, and that was sent at `time`. */
+  /**
+   * `index`: what a member had committed after it answered a request that needs a majority, and that was sent at
+   * `time`.
+   */
   add(time: number, index: number): void {
     const samples = this.#samples;
     if (time <= (samples.at(-2) ?? -1)) return;
@@ -257,8 +272,9 @@ export class MemberPolls {
   }
 
   /**
-   * Whether the leader has to be asked something that goes through the log. An etcd member that got a snapshot from the leader reports it
-   * as not yet applied, and takes no writes, until the next log entry. A cluster at rest has none, unless such a question makes one.
+   * Whether the leader has to be asked something that goes through the log. An etcd member that got a snapshot from the
+   * leader reports it as not yet applied, and takes no writes, until the next log entry. A cluster at rest has none,
+   * unless such a question makes one.
    */
   #lacksEntry(key: Key, { memberId, leaderId, index }: MemberStatus): boolean {
     if (leaderId !== memberId) return false;
@@ -267,9 +283,9 @@ export class MemberPolls {
   }
 
   /**
-   * Asks the leader of several members something that it answers only together with a majority. Returns when it was asked. What the leader has
-   * committed after that includes all that was acknowledged before. Its status alone does not prove this: another member may lead by now, and
-   * etcd does not tell in which term a member is.
+   * Asks the leader of several members something that it answers only together with a majority. Returns when it was
+   * asked. What the leader has committed after that includes all that was acknowledged before. Its status alone does
+   * not prove this: another member may lead by now, and etcd does not tell in which term a member is.
    */
   async #agreed(key: Key, name: string, engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
     const { value, failures } = this.#polls.answer(key, name) ?? {};

@@ -1,4 +1,4 @@
-/** What is known of each member: from its pod, and from the member itself. Pure. */
+/** What is known of each member: from its pod, and from the member itself. */
 
 import { firstArchiveOf, type MemberState, type QuorumLoss, type RaftCluster } from '../../../../api/cluster.ts';
 import { isFailure, parseOutcome } from '../../../../archives/contract/job-result.ts';
@@ -44,8 +44,9 @@ export type MemberViews = ReadonlyMap<string, MemberView>;
 const LAG_ENTRIES = 5_000;
 
 /**
- * A disk that could not be read after this many restarts counts as lost (the kubelet waits 10, 20, 40 seconds between them). If the process
- * did not end at once, its restarts may be years apart, or take long over a large log: then it takes more of them.
+ * A disk that could not be read after this many restarts counts as lost (the kubelet waits 10, 20, 40 seconds between
+ * them). If the process did not end at once, its restarts may be years apart, or take long over a large log: then it
+ * takes more of them.
  */
 const TRIES_UNTIL_LOST = { atOnce: 2, ever: 4 } as const;
 
@@ -121,7 +122,8 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
     const view = input.views.get(name);
     const found = stateOf(input, name, pod, view, newest, isAnyHeard);
     const heard = view !== undefined && answers(view);
-    // If only Kubernetes finds a member ready, the operator leaves it alone. A cluster forms only with members that have answered it.
+    // If only Kubernetes finds a member ready, the operator leaves it alone. A cluster forms only with members that
+    // have answered it.
     const serves = found.state === 'Unseen' ? input.formed : heard && ['Serving', 'Slow'].includes(found.state);
     const ready = pod !== undefined && podReady(pod) && serves;
     const waits = found.state === 'Serving' && !ready ? 'its pod is not ready yet' : undefined;
@@ -151,8 +153,8 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
 }
 
 /**
- * Velero copies each volume at another time. If the older copies elect a leader, the newest one has committed entries that this leader lacks,
- * and never follows it.
+ * Velero copies each volume at another time. If the older copies elect a leader, the newest one has committed entries
+ * that this leader lacks, and never follows it.
  */
 function adviseOnLaterCopy(
   { cluster, leaderId }: MembersInput,
@@ -176,7 +178,10 @@ function mayHang(state: MemberState, pod: Live<Pod> | undefined, view: MemberVie
   return end.lack === undefined && ENDED_FROM_OUTSIDE.includes(end.exitCode);
 }
 
-/** Also true during the moment for which the kubelet runs it again. A new member of its name only waits for its own disk. */
+/**
+ * Also true during the moment for which the kubelet runs it again. A new member of its name only waits for its own
+ * disk.
+ */
 function hasDiverged(input: MembersInput, pod: Live<Pod>): boolean {
   const { cluster, list, crash } = input;
   const { name } = pod.metadata;
@@ -296,15 +301,16 @@ function ofSilence(
   view: MemberView | undefined,
   isAnyHeard: boolean,
 ): MemberCondition {
-  // Kubernetes probes each member in another way, and without a certificate. If the probe succeeds while the member refuses the operator,
-  // or no member answers the operator, then the operator has lost its sight, and the members are well.
+  // Kubernetes probes each member in another way, and without a certificate. If the probe succeeds while the member
+  // refuses the operator, or no member answers the operator, then the operator has lost its sight, and the members are
+  // well.
   if (view?.refusal !== undefined && podReady(pod))
     return { state: 'Unseen', message: `it answers, but rejects the operator: ${view.refusal}` };
   const failed = (view?.failures ?? 0) >= SILENT_AFTER;
   if (!isAnyHeard && podReady(pod) && (failed || view === undefined))
     return { state: 'Unseen', message: unseenWords(view) };
-  // A member reads its log before it serves: until it has been ready or has answered once, its silence means nothing. Without a leader, a
-  // probe that succeeded means nothing either: etcd keeps clients waiting for a leader then.
+  // A member reads its log before it serves: until it has been ready or has answered once, its silence means nothing.
+  // Without a leader, a probe that succeeded means nothing either: etcd keeps clients waiting for a leader then.
   const leads = input.list !== undefined;
   const started = leads && (pod.status?.containerStatuses?.every(hasStarted) ?? false);
   const wasUp = view?.status !== undefined || podReady(pod) || started;
@@ -331,7 +337,10 @@ function unseenWords(view: MemberView | undefined): string {
   return `its pod is ready, but the operator ${why}`;
 }
 
-/** It leads, and does not list the leader of the others: a user has made it a cluster of its own (`--force-new-cluster`). */
+/**
+ * It leads, and does not list the leader of the others: a user has made it a cluster of its own
+ * (`--force-new-cluster`).
+ */
 export function leadsAlone({ memberId, leaderId, members }: MemberStatus, leader: string | undefined): boolean {
   return (
     leader !== undefined && leaderId === memberId && members.length > 0 && !members.some(({ id }) => id === leader)
@@ -368,7 +377,8 @@ function ofAnswer(
   if (unapplied > LAG_ENTRIES)
     return { state: 'Slow', message: 'it has not applied the newest entries of its log yet' };
   const behind = (newest?.status?.index ?? 0) - status.index;
-  // Under load the later of two answers is ahead. So a member has fallen behind only if its answer is the later one, and still behind.
+  // Under load the later of two answers is ahead. So a member has fallen behind only if its answer is the later one,
+  // and still behind.
   const comparable = (view.at ?? 0) >= (newest?.at ?? 0);
   const was = before?.find((member) => member.name === name)?.state === 'Slow';
   if (behind > LAG_ENTRIES && (comparable || was))
@@ -409,7 +419,10 @@ function withoutVolume({ disks, missingClasses }: MembersInput, member: string):
   return `; ${cause} (kubectl describe pvc ${name} says more)`;
 }
 
-/** A Job's program fetches the archive that a member starts from. Its error has a form for programs, and is put into words here. */
+/**
+ * A Job's program fetches the archive that a member starts from. Its error has a form for programs, and is put into
+ * words here.
+ */
 function withoutArchive({ cluster, formed }: MembersInput, { message }: End): Crash | undefined {
   const restore = firstArchiveOf(cluster);
   const outcome = parseOutcome(message);
@@ -468,12 +481,15 @@ interface End {
   readonly waits: boolean;
 }
 
-/** How the member's container, or one that prepares its disk, last ended. Undefined if all containers have started well since. */
+/**
+ * How the member's container, or one that prepares its disk, last ended. Undefined if all containers have started well
+ * since.
+ */
 function endOf(pod: Live<Pod>, evenIfStarted = false): End | undefined {
   if (podReady(pod)) return undefined;
   const { initContainerStatuses: inits = [], containerStatuses: mains = [] } = pod.status ?? {};
-  // An init container that has ended with success is done; the member's own container never is. If that one has started again, its last end
-  // no longer matters.
+  // An init container that has ended with success is done; the member's own container never is. If that one has started
+  // again, its last end no longer matters.
   const unwell = [
     ...inits.filter(({ state }) => state?.terminated?.exitCode !== 0),
     ...mains.filter((main) => evenIfStarted || !hasStarted(main)),

@@ -1,6 +1,6 @@
 /**
- * Kubernetes keeps a deleted claim only while a pod uses it. So the operator ends no such pod unless a majority has the data without it.
- * Pure.
+ * Kubernetes keeps a deleted claim only while a pod uses it. So the operator ends no such pod unless a majority has the
+ * data without it.
  */
 import { quorumOf } from '../../../../engines/engine.ts';
 import { profileOf } from '../../../../engines/register.ts';

@@ -1,6 +1,6 @@
 /**
- * Who the members of a cluster are: their replicated list, joined with what is known of each one's pod and disk, and compared with what spec
- * asks for. Pure.
+ * Who the members of a cluster are: their replicated list, joined with what is known of each one's pod and disk, and
+ * compared with what spec asks for.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
@@ -77,7 +77,9 @@ export interface MembershipView {
   readonly learners: readonly ListedMember[];
   /** Voters that answer, are up to date and know a leader. */
   readonly good: readonly ListedMember[];
-  /** Ordinals that spec asks for, and at which a member can be added: first those whose pods find a node, lowest first. */
+  /**
+   * Ordinals that spec asks for, and at which a member can be added: first those whose pods find a node, lowest first.
+   */
   readonly missing: readonly number[];
   /** Why no members can be added at the others yet. */
   readonly kept: readonly Progress[];
@@ -165,16 +167,19 @@ function marksOf(
     const { name: disk, resourceVersion } = metadata;
     return { disk, member: markFor(held), resourceVersion };
   });
-  return [...own, ...parted.filter(({ disk }) => !own.some((one) => one.disk === disk))];
+  return [...own, ...parted.filter(({ disk }) => !own.some((mark) => mark.disk === disk))];
 }
 
-/** The mark for a disk whose content has become known: its pod answers as the member that the list has under that name. */
+/**
+ * The mark for a disk whose content has become known: its pod answers as the member that the list has under that name.
+ */
 function markOf({ id, name, observed, disk }: ListedMember, clusterId: string): DiskMark | undefined {
   const { pod, status, state } = observed ?? {};
   // A member that answers and counts as dead has left the others, whatever their list says.
   if (!pod || !disk || state === 'Dead' || status?.memberId !== id || status.clusterId !== clusterId) return undefined;
   if (pod.metadata.deletionTimestamp !== undefined || disk.metadata.deletionTimestamp !== undefined) return undefined;
-  // If the disk is younger than the pod and than its start on the node, which has its own clock, the pod has another disk.
+  // If the disk is younger than the pod and than its start on the node, which has its own clock, the pod has another
+  // disk.
   const made = disk.metadata.creationTimestamp;
   if (made > pod.metadata.creationTimestamp && made > (pod.status?.startTime ?? '')) return undefined;
   // The member was removed, and this answer is older than that: a removed member never comes back.
@@ -246,9 +251,9 @@ export function leads({ id, observed }: ListedMember): boolean {
 }
 
 /**
- * The mark on a disk (PersistentVolumeClaim): which member's data it holds, and whether it may be deleted to make room for a new member. If
- * a majority removed the member, the history of the others has all that it acknowledged. Otherwise, as after etcd's `--force-new-cluster`,
- * the disk may hold the only copy, and only a person may delete it.
+ * The mark on a disk (PersistentVolumeClaim): which member's data it holds, and whether it may be deleted to make room
+ * for a new member. If a majority removed the member, the history of the others has all that it acknowledged.
+ * Otherwise, as after etcd's `--force-new-cluster`, the disk may hold the only copy, and only a person may delete it.
  */
 export interface MemberOnDisk {
   readonly clusterId: string;
@@ -285,9 +290,10 @@ interface Parting {
 }
 
 /**
- * New marks for members that are no longer on the list while their disks still say `in`. They get `left` if a majority of the members that
- * had pods is still on the list. `members`: the IDs on the list. `hadPod`: whether the disk's member had a pod at the last look. One
- * without a pod gets `left` as well: a pod is deleted only after a majority has removed its member, and a stored mark may not say so.
+ * New marks for members that are no longer on the list while their disks still say `in`. They get `left` if a majority
+ * of the members that had pods is still on the list. `members`: the IDs on the list. `hadPod`: whether the disk's
+ * member had a pod at the last look. One without a pod gets `left` as well: a pod is deleted only after a majority has
+ * removed its member, and a stored mark may not say so.
  */
 function markRemovedMembers(
   disks: readonly Live<PersistentVolumeClaim>[],
@@ -310,7 +316,10 @@ function markRemovedMembers(
     }));
 }
 
-/** Whether no data are lost if Kubernetes deletes a disk together with its pod. `mark`: the disk's mark, if it is newer than `metadata`. */
+/**
+ * Whether no data are lost if Kubernetes deletes a disk together with its pod. `mark`: the disk's mark, if it is newer
+ * than `metadata`.
+ */
 export function mayGo({ metadata }: Live<PersistentVolumeClaim>, mark = metadata.annotations?.[MEMBER]): boolean {
   return mark === undefined || parseMemberOnDisk(mark)?.as === 'left';
 }

@@ -1,6 +1,6 @@
 /**
- * Plans a cluster's membership: which member is added or removed next. Every step follows from the member list and from spec, so that a
- * change of mind midway needs no undoing. Pure.
+ * Plans a cluster's membership: which member is added or removed next. Every step follows from the member list and from
+ * spec, so that a change of mind midway needs no undoing.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
@@ -44,7 +44,10 @@ export interface MembershipPlan extends ClusterWork {
   readonly voters?: readonly string[];
   /** Members on the list that do not belong to this RaftCluster. */
   readonly strangers?: readonly Member[];
-  /** Some members left without the consent of a majority, as after `--force-new-cluster`, and their disks are still there. */
+  /**
+   * Some members left without the consent of a majority, as after `--force-new-cluster`, and their disks are still
+   * there.
+   */
   readonly hasForcedOutMember?: boolean;
 }
 
@@ -120,7 +123,10 @@ function leaderless({
     : listing;
 }
 
-/** Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged writes. */
+/**
+ * Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged
+ * writes.
+ */
 function dataLost(cluster: RaftCluster, lost: readonly MemberObserved[], voters: number): Progress {
   if (lost.some(({ alarmVerdict }) => alarmVerdict?.kind === 'disarmed'))
     return {
@@ -141,8 +147,8 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWo
   const lost = listed.filter(({ observed }) => observed?.state === 'Lost');
   if (strangers.length > 0) return waits('ForeignMember', strangers.map(strangerWords).join('; '));
   if (missing.length + kept.length + surplus.length + learners.length + lost.length === 0) return nextToLeave(view);
-  // A learner that has got its vote but does not know it yet will know it in a moment. If it is cut off from the others it never will, and
-  // can still be removed.
+  // A learner that has got its vote but does not know it yet will know it in a moment. If it is cut off from the others
+  // it never will, and can still be removed.
   const heard = voters.find((member) => member.observed?.state === 'Learning' && !surplus.includes(member));
   if (heard) {
     const operation = arrivalOf(view, heard.ordinal, heard.name, `${heard.name} votes now`);
@@ -162,8 +168,8 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWo
     const unseen = voters.some(({ observed }) => !observed?.status && observed?.pod && podReady(observed.pod));
     return waits(unseen ? 'MembersUnseen' : 'QuorumLost', `members cannot be added or removed: ${down(view, voters)}`);
   }
-  // If fewer members than spec asks for would be left, no voter is removed before the missing member has joined. A learner that has to go
-  // is removed first: it is in that member's way.
+  // If fewer members than spec asks for would be left, no voter is removed before the missing member has joined. A
+  // learner that has to go is removed first: it is in that member's way.
   const fills =
     missing.length + kept.length > 0 && listed.length <= input.cluster.spec.replicas && surplus[0]?.votes !== false;
   // The same holds until that member votes.
@@ -246,7 +252,9 @@ function renewal(view: MembershipView, member: ListedMember): ClusterWork | unde
   };
 }
 
-/** Removes a member that has lost its data, once all others serve. Its place is then filled like any that is missing. */
+/**
+ * Removes a member that has lost its data, once all others serve. Its place is then filled like any that is missing.
+ */
 function replacement(view: MembershipView, lost: readonly ListedMember[]): ClusterWork | undefined {
   const member = lost.find(({ votes }) => !votes) ?? lost[0];
   if (!member) return undefined;
@@ -281,7 +289,7 @@ const forNewDisk = ({ name }: ListedMember) =>
 function nextToLeave(view: MembershipView): ClusterWork {
   const { leaving = [], minCopies = 0 } = view.input.goal ?? {};
   const due = view.voters.filter(({ name }) => leaving.includes(name));
-  const member = due.find((one) => !serves(one)) ?? due.findLast((one) => !leads(one)) ?? due[0];
+  const member = due.find((member) => !serves(member)) ?? due.findLast((member) => !leads(member)) ?? due[0];
   return member ? (leavingAtOnce(view) ?? handOver(view, member, forNewDisk(member), minCopies)) : {};
 }
 
@@ -318,7 +326,7 @@ type Departure = NonNullable<ClusterWork['operation']>;
 function handOver(view: MembershipView, member: ListedMember, operation: Departure, minCopies: number): ClusterWork {
   const others = view.voters.filter((voter) => voter !== member);
   const late = others.find(({ observed }) => !observed?.ready);
-  if (others.some((one) => !serves(one) && one.observed?.state !== 'Learning'))
+  if (others.some((peer) => !serves(peer) && peer.observed?.state !== 'Learning'))
     return waitForOthers(view, member, others);
   if (late === undefined) return departure(view, member, operation, minCopies);
   return {
@@ -335,8 +343,8 @@ function removal({ name: member, id }: ListedMember, minCopies?: number): Pick<C
 }
 
 /**
- * Promotes a learner that answers, once it has caught up. The next learner is added right before that, because etcd adds none for five
- * seconds after a new voter.
+ * Promotes a learner that answers, once it has caught up. The next learner is added right before that, because etcd
+ * adds none for five seconds after a new voter.
  */
 function learning(view: MembershipView): ClusterWork | undefined {
   const { learners, surplus, missing } = view;
@@ -365,8 +373,9 @@ function learning(view: MembershipView): ClusterWork | undefined {
 }
 
 /**
- * Whether two members may learn at once. Learners cost no quorum, but all voters must serve, and their version must take two. All must run
- * the same template, too: a member that was told to take one learner would leave the second out of its list, while the others take it in.
+ * Whether two members may learn at once. Learners cost no quorum, but all voters must serve, and their version must
+ * take two. All must run the same template, too: a member that was told to take one learner would leave the second out
+ * of its list, while the others take it in.
  */
 function takesTwo({ voters, good, surplus, input }: MembershipView, learners: readonly ListedMember[]): boolean {
   const all = [...voters, ...learners];
@@ -377,8 +386,9 @@ function takesTwo({ voters, good, surplus, input }: MembershipView, learners: re
 }
 
 /**
- * A learner whose node is dead does not hold up a member whose pod has a node. Members that take two learners get that one as well. Others
- * get it instead, if the first has never started: one that has may have the only copy of older data on its disk.
+ * A learner whose node is dead does not hold up a member whose pod has a node. Members that take two learners get that
+ * one as well. Others get it instead, if the first has never started: one that has may have the only copy of older data
+ * on its disk.
  */
 function passing(view: MembershipView): ClusterWork | undefined {
   const { learners, missing, input } = view;
@@ -391,7 +401,8 @@ function passing(view: MembershipView): ClusterWork | undefined {
   const hasToWait = ({ observed }: ListedMember) => observed?.pod !== undefined && waitsForNode(observed.pod);
   if (first === undefined || next === undefined || !learners.every(hasToWait)) return undefined;
   if (second === undefined && takesTwo(view, [])) return arrival(view, next);
-  // The operator itself deletes the pod of a new learner. If that cost the learner its place, two of them would take turns for ever.
+  // The operator itself deletes the pod of a new learner. If that cost the learner its place, two of them would take
+  // turns for ever.
   const endsInTime = ({ observed }: ListedMember) =>
     observed?.pod?.metadata.deletionTimestamp !== undefined && !isStuck(observed.pod, input.now);
   const idle = learners.find((learner) => !learner.started && !endsInTime(learner));
@@ -410,8 +421,8 @@ function starting(view: MembershipView, { name, ordinal, observed }: ListedMembe
 }
 
 /**
- * A member that joins below a voter's ordinal replaces an earlier one. Not so while the cluster grows: of two that learn at once, either
- * may vote first.
+ * A member that joins below a voter's ordinal replaces an earlier one. Not so while the cluster grows: of two that
+ * learn at once, either may vote first.
  */
 function arrivalOf({ input, voters }: MembershipView, ordinal: number, member: string, message: string) {
   const { operation } = input.cluster.status ?? {};
@@ -456,10 +467,10 @@ function departure(view: MembershipView, member: ListedMember, operation: Depart
   if (others.length === 0 || !others.every(serves)) return waitForOthers(view, member, others);
   if (!leads(member)) return { operation, ...removal(member, minCopies) };
   const successor = chooseAnySuccessor(
-    others.map((one) => ({
-      ...one,
-      status: one.observed?.status,
-      goesSoon: one.ordinal >= input.cluster.spec.replicas,
+    others.map((peer) => ({
+      ...peer,
+      status: peer.observed?.status,
+      goesSoon: peer.ordinal >= input.cluster.spec.replicas,
     })),
     listOddMembers(input.cluster),
   );

@@ -1,5 +1,5 @@
 /**
- * Gives members new disks. Pure, and without a state of its own: it asks membership.ts for one member more, and names
+ * Gives members new disks. It has no state of its own: it asks membership.ts for one member more, and names
  * those that leave. Their places are filled like any that are missing.
  */
 
@@ -137,8 +137,9 @@ function mayFreePlace({ cluster, settings }: ClusterObserved, unplaced: ListedMe
 function cannotRun({ cluster }: ClusterObserved, member: ListedMember, now: Date): boolean {
   const pod = member.observed?.pod;
   if (serves(member) || pod === undefined) return false;
-  // The operator's own requests may have been lost, so the kubelet must agree. But the kubelet does not notice if Velero has copied
-  // this volume last. While its log is longer than the leader's, etcd passes its probe and answers no client.
+  // The operator's own requests may have been lost, so the kubelet must agree. But the kubelet does not notice if
+  // Velero has copied this volume last. While its log is longer than the leader's, etcd passes its probe and answers no
+  // client.
   const hangs = member.observed?.state === 'Hung' && (!podReady(pod) || [pod, member.disk].some(isFromVelero));
   const { hungSince = '' } = cluster.status?.members?.find(({ name }) => name === member.name) ?? {};
   const hasHungForLong = now.getTime() - Date.parse(hungSince) >= limitsMs.hung;

@@ -1,6 +1,6 @@
 /**
- * Whether members are fit (ready, voting and up to date), and whether enough of them are to write. If not, why; and what each one has, if a
- * majority does not come back. Pure.
+ * Whether members are fit (ready, voting and up to date), and whether enough of them are to write. If not, why; and
+ * what each one has, if a majority does not come back.
  */
 
 import type { ClusterOperation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
@@ -22,23 +22,32 @@ export interface Fitness {
   readonly members: readonly MemberObserved[];
   readonly leader?: string;
   readonly formed: boolean;
-  /** The data of some members may be the only copy of what was acknowledged last: no member that may start is touched. */
+  /**
+   * The data of some members may be the only copy of what was acknowledged last: no member that may start is touched.
+   */
   readonly isFrozen?: boolean;
   readonly now: Date;
 }
 
-/** How long the quorum must have been lost before the operator replaces members that still run in order to restore it. */
+/**
+ * How long the quorum must have been lost before the operator replaces members that still run in order to restore it.
+ */
 export const LOST_AFTER_MS = 15_000;
 
 /** Why a member is not fit. */
 export interface UnfitMember {
   readonly member: MemberObserved;
-  /** away: its pod does not exist, or is being deleted. broken: it cannot start. slow: it runs, but is not ready or not up to date yet. */
+  /**
+   * away: its pod does not exist, or is being deleted. broken: it cannot start. slow: it runs, but is not ready or not
+   * up to date yet.
+   */
   readonly kind: 'away' | 'broken' | 'slow';
   readonly why: string;
 }
 
-/** To be ready is not enough: the member must know the leader, vote, and have applied nearly all that the leader has. */
+/**
+ * To be ready is not enough: the member must know the leader, vote, and have applied nearly all that the leader has.
+ */
 export function unfit(member: MemberObserved, { members, leader, now }: Fitness): UnfitMember | undefined {
   const { pod, ready, status, message } = member;
   const trouble = (kind: UnfitMember['kind'], why: string): UnfitMember => ({ member, kind, why });
@@ -54,7 +63,8 @@ export function unfit(member: MemberObserved, { members, leader, now }: Fitness)
 }
 
 /**
- * A process that cannot start is restarted again and again, and runs for a moment each time. So a short run after a restart proves nothing.
+ * A process that cannot start is restarted again and again, and runs for a moment each time. So a short run after a
+ * restart proves nothing.
  */
 function cannotStart(pod: Live<Pod>, now: Date): boolean {
   const restless = pod.status?.containerStatuses?.some(({ restartCount = 0, state }) => {
@@ -80,8 +90,8 @@ export function isAlive({ pod, status }: MemberObserved): boolean {
 }
 
 /**
- * Whether it is proven that no client can write, for a longer time than an election takes. Before a cluster has formed, no client ever
- * could, so there is nothing to wait for.
+ * Whether it is proven that no client can write, for a longer time than an election takes. Before a cluster has formed,
+ * no client ever could, so there is nothing to wait for.
  */
 export function quorumLost({ cluster, members, formed, now }: Fitness): boolean {
   if (judgeQuorum(members) !== 'lost') return false;
@@ -93,9 +103,9 @@ export function quorumLost({ cluster, members, formed, now }: Fitness): boolean 
 /**
  * Whether members can write, as far as that is proven.
  *
- * serves: a voter knows a leader, and a leader that reaches no quorum steps down. lost: no member that answers knows a leader, and the
- * others that Kubernetes finds ready are too few. unknown: the members that Kubernetes finds ready, and that the operator cannot ask, may
- * be a quorum.
+ * serves: a voter knows a leader, and a leader that reaches no quorum steps down. lost: no member that answers knows a
+ * leader, and the others that Kubernetes finds ready are too few. unknown: the members that Kubernetes finds ready, and
+ * that the operator cannot ask, may be a quorum.
  */
 export type QuorumEvidence = 'serves' | 'lost' | 'unknown';
 
@@ -106,8 +116,8 @@ export function judgeQuorum(members: readonly MemberObserved[]): QuorumEvidence 
 }
 
 /**
- * How long a pod may exist after its deletion time, and how long a member may take to listen after its pod was created. A kubelet that is
- * done with a pod removes it at once, however much time the pod was given.
+ * How long a pod may exist after its deletion time, and how long a member may take to listen after its pod was created.
+ * A kubelet that is done with a pod removes it at once, however much time the pod was given.
  */
 const GRACE_MS = 30_000;
 
@@ -116,7 +126,10 @@ export function isStuck({ metadata: { deletionTimestamp } }: Live<Pod>, now: Dat
   return deletionTimestamp !== undefined && now.getTime() - Date.parse(deletionTimestamp) > GRACE_MS;
 }
 
-/** A finalizer or a slow volume also keeps a deleted pod. But then the kubelet has reported that its container has ended. */
+/**
+ * A finalizer or a slow volume also keeps a deleted pod. But then the kubelet has reported that its container has
+ * ended.
+ */
 export const awaitsKubelet = (pod: Live<Pod>, now: Date): boolean =>
   isStuck(pod, now) &&
   pod.metadata.deletionGracePeriodSeconds !== 0 &&
@@ -141,7 +154,10 @@ export function isBeingReplaced(
   return ['Serving', 'Starting', 'Slow'].includes(state) || (obstacleOf(pod) === undefined && !isLate);
 }
 
-/** How long the members of a cluster that did not serve before, such as one that wakes from hibernation, may take to do so. */
+/**
+ * How long the members of a cluster that did not serve before, such as one that wakes from hibernation, may take to do
+ * so.
+ */
 export const WAKES_MS = 60_000;
 
 export interface LossInput extends Pick<Fitness, 'cluster' | 'members' | 'formed' | 'now'> {
@@ -186,7 +202,10 @@ export function quorumLoss(input: LossInput): QuorumLoss | undefined {
   return hasServed || isLate || isEmpty ? lossOf(input, voters, known) : undefined;
 }
 
-/** What was recorded of a member stays until that one answers otherwise: this operator may have started since, and know less. */
+/**
+ * What was recorded of a member stays until that one answers otherwise: this operator may have started since, and know
+ * less.
+ */
 function lossOf(
   input: LossInput,
   voters: readonly MemberObserved[],
@@ -198,7 +217,7 @@ function lossOf(
   const own = voters.map(({ name, status: answer, state, isDiverged }): QuorumLoss['members'][number] => {
     const answers = answer !== undefined;
     if (state === 'Lost') return { name, answers };
-    const known = before?.members.find((one) => one.name === name);
+    const known = before?.members.find((member) => member.name === name);
     // Its index is of another history. A pod that a recovery has started does not say again that it has diverged.
     if (isDiverged || (known?.diverged && !answers)) return { name, answers, diverged: true };
     const { seenMs, index = known?.index, hasAllMs } = heard.get(name) ?? {};
@@ -234,7 +253,9 @@ const isOnlyMemberDamaged = (members: readonly MemberObserved[]): boolean =>
 /** How long a member may take to read its log after a start. */
 const RETURNS_MS = 300_000;
 
-/** What silent members ran out of, if a majority still has its data. New pods do not tell, so `before` stays a while. */
+/**
+ * What silent members ran out of, if a majority still has its data. New pods do not tell, so `before` stays a while.
+ */
 function findCurableLack(voters: readonly MemberObserved[], before: Lack | undefined, now: Date): Lack | undefined {
   const withData = voters.filter(({ state, isDiverged }) => state !== 'Lost' && !isDiverged);
   if (withData.length < quorumOf(voters.length)) return undefined;
@@ -262,11 +283,15 @@ function waysOut(input: LossInput, voters: readonly MemberObserved[]): string {
   const otherwise = storeName
     ? `If that is impossible, ${formatCure(lastMomentElsewhere(cluster, storeName))}`
     : 'The cluster has no good RaftSnapshot';
-  // A recovery helps the only member in one case alone, and a member that is silent cannot tell whether this is that case.
+  // A recovery helps the only member in one case alone, and a member that is silent cannot tell whether this is that
+  // case.
   const rolledBack = `. After a rollback of Kubernetes to before this cluster grew, it waits for members that no longer exist. Only then, ${recover}`;
   return `. Bring it back. ${otherwise}${runsUnready(voters[0]!.pod) ? rolledBack : ''}`;
 }
 
-/** Whether members that have served may now have the only copy of what was acknowledged last. The operator then leaves them as they are. */
+/**
+ * Whether members that have served may now have the only copy of what was acknowledged last. The operator then leaves
+ * them as they are.
+ */
 export const isFrozen = (loss: QuorumLoss | undefined): boolean =>
   loss?.members.some(({ index }) => index !== undefined) ?? false;

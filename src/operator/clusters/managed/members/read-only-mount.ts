@@ -1,6 +1,6 @@
 /**
- * Gives a new pod to a member whose volume has turned read-only, as after a short outage of network storage. The kubelet restarts containers
- * on the same mount, and mounts the volume again only for a new pod. Pure.
+ * Gives a new pod to a member whose volume has turned read-only, as after a short outage of network storage. The
+ * kubelet restarts containers on the same mount, and mounts the volume again only for a new pod.
  */
 import { diskOf } from '../../../resources/names.ts';
 import { foreignLock } from '../../../resources/replacement/lock.ts';
@@ -12,7 +12,10 @@ import { isAlive } from './quorum.ts';
 /** A new pod may not help. So each one stays at least as long as the kubelet's longest pause between two starts. */
 const POD_STAYS_MS = 300_000;
 
-/** Adds the step to work that has none, since that work may wait for this very member. The step takes no lock: the member does not serve. */
+/**
+ * Adds the step to work that has none, since that work may wait for this very member. The step takes no lock: the
+ * member does not serve.
+ */
 export function withRemount(
   { cluster, holderEnded, disks }: ClusterObserved,
   members: readonly MemberObserved[],

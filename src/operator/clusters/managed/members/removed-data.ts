@@ -1,4 +1,7 @@
-/** Recognizes a learner whose disk holds the data of an earlier learner of its name. No mark shows that if that one never answered. Pure. */
+/**
+ * Recognizes a learner whose disk holds the data of an earlier learner of its name. No mark shows that if that one
+ * never answered.
+ */
 import type { Crash, EngineProfile } from '../../../../engines/profile.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
@@ -8,7 +11,10 @@ import { findOwn, lastEndOf, volumeReportOf } from '../../../resources/pods/pods
 /** No probe gives up on an etcd this soon, so one that ends earlier has stopped by itself. */
 const BEFORE_PROBES_MS = 600_000;
 
-/** Undefined if the member has not ended like that. Only for learners: this is not enough evidence to delete a voter's disk. */
+/**
+ * Undefined if the member has not ended like that. Only for learners: this is not enough evidence to delete a voter's
+ * disk.
+ */
 export function readEndOfRemoved(pod: Live<Pod>, crash: EngineProfile['crash']): Crash | undefined {
   // Init containers end with status 0 when all is well.
   const member = findOwn(pod.status?.containerStatuses);

@@ -1,6 +1,6 @@
 /**
- * Lets a member restart while kube-apiserver is down. The kubelet reads a container's variables at each start, but keeps a ConfigMap or a
- * Secret cached only while a volume names it. Pure.
+ * Lets a member restart while kube-apiserver is down. The kubelet reads a container's variables at each start, but
+ * keeps a ConfigMap or a Secret cached only while a volume names it.
  */
 import type { Container, Volume, VolumeMount, VolumeProjection } from '../../../../kube/shapes.ts';
 
@@ -10,10 +10,16 @@ export const variablesMount: VolumeMount = { name: VOLUME, mountPath: `/var/run/
 
 /** The volume stays empty, since it asks each source for an optional key that none has. */
 export function variablesVolume({ env = [], envFrom = [] }: Container): Volume {
-  const configMaps = [...env.map((one) => one.valueFrom?.configMapKeyRef), ...envFrom.map((one) => one.configMapRef)];
-  const secrets = [...env.map((one) => one.valueFrom?.secretKeyRef), ...envFrom.map((one) => one.secretRef)];
+  const configMaps = [
+    ...env.map((variable) => variable.valueFrom?.configMapKeyRef),
+    ...envFrom.map((source) => source.configMapRef),
+  ];
+  const secrets = [
+    ...env.map((variable) => variable.valueFrom?.secretKeyRef),
+    ...envFrom.map((source) => source.secretRef),
+  ];
   const project = (kind: 'configMap' | 'secret', references: readonly ({ readonly name?: string } | undefined)[]) =>
-    [...new Set(references.flatMap((one) => one?.name ?? []))].map(
+    [...new Set(references.flatMap((reference) => reference?.name ?? []))].map(
       (name, at): VolumeProjection => ({
         [kind]: { name, optional: true, items: [{ key: VOLUME, path: `${kind}-${at}` }] },
       }),

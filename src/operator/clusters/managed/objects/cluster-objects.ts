@@ -124,7 +124,10 @@ function head(input: ClusterInput, apiVersion: string, kind: string, name: strin
   return { apiVersion, kind, metadata: withInherited(own, spec.inheritedMetadata) };
 }
 
-/** Settings that change while members run, such as that the cluster has formed. `wanted`: annotations of the template for members. */
+/**
+ * Settings that change while members run, such as that the cluster has formed. `wanted`: annotations of the template
+ * for members.
+ */
 function config(input: ClusterInput, wanted: Labels): ConfigMap {
   const { cluster, token, formed, names, size, joining = [] } = input;
   const { metadata } = cluster;
@@ -158,7 +161,8 @@ function peers(input: ClusterInput): ManifestOf<ServiceSpec> {
     spec: {
       clusterIP: 'None',
       publishNotReadyAddresses: true,
-      // AKS refuses two Services with the same selector. Each adds a label that members of every release have, so either can change first.
+      // AKS refuses two Services with the same selector. Each adds a label that members of every release have, so
+      // either can change first.
       selector: { ...memberSelector(name), [CLUSTER]: name },
       ports: (['client', 'peer', 'metrics'] as const).map((each) => port(input, each)),
     },
@@ -258,8 +262,9 @@ function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf
       podManagementPolicy: 'Parallel',
       // Raftsman replaces outdated members itself: followers first, the leader last, one at a time.
       updateStrategy: { type: 'OnDelete' },
-      // Kubernetes deletes a disk only with the pod of a removed member: not when a user scales or deletes the StatefulSet by hand, and not
-      // for hibernation, which scales it to 0. A disk that is deleted with the cluster is owned by the cluster (cluster-plan.ts).
+      // Kubernetes deletes a disk only with the pod of a removed member: not when a user scales or deletes the
+      // StatefulSet by hand, and not for hibernation, which scales it to 0. A disk that is deleted with the cluster is
+      // owned by the cluster (cluster-plan.ts).
       persistentVolumeClaimRetentionPolicy: {
         whenScaled: input.shrinks === true && !hibernated ? storage.retention.whenScaled : 'Retain',
         whenDeleted: 'Retain',
@@ -273,7 +278,10 @@ function statefulSet(input: ClusterInput, template: PodTemplateSpec): ManifestOf
   };
 }
 
-/** Leaves out the mark of `kubectl rollout restart`: applied by the operator, an old one would replace the next that a user orders. */
+/**
+ * Leaves out the mark of `kubectl rollout restart`: applied by the operator, an old one would replace the next that a
+ * user orders.
+ */
 function withoutRestart(template: PodTemplateSpec): PodTemplateSpec {
   const { annotations, ...metadata } = template.metadata ?? {};
   const { [RESTARTED_AT]: _, ...others } = annotations ?? {};
@@ -286,15 +294,16 @@ function spare(voters: number): number {
 }
 
 /**
- * How many pods of a cluster may be evicted at once. The budget covers the pods of all members, learners too, but is counted in voters: an
- * evicted learner takes from it, so that fewer voters can be evicted. (A budget for the voters alone needs a label on their pods. If the
- * label comes late, as after a restart, a voter has no budget.)
+ * How many pods of a cluster may be evicted at once. The budget covers the pods of all members, learners too, but is
+ * counted in voters: an evicted learner takes from it, so that fewer voters can be evicted. (A budget for the voters
+ * alone needs a label on their pods. If the label comes late, as after a restart, a voter has no budget.)
  *
- * While the number of voters changes, the lower of the budgets for the present and the next number counts: the budget shrinks before a
- * voter leaves. At rest one pod may be evicted even if none can be spared: otherwise no node with a cluster of one or two members could
- * ever be drained, and a short outage is the lesser evil.
+ * While the number of voters changes, the lower of the budgets for the present and the next number counts: the budget
+ * shrinks before a voter leaves. At rest one pod may be evicted even if none can be spared: otherwise no node with a
+ * cluster of one or two members could ever be drained, and a short outage is the lesser evil.
  *
- * `strangers`: voters without a pod of this cluster. The operator cannot tell whether they run, so none of them can stand in for a member.
+ * `strangers`: voters without a pod of this cluster. The operator cannot tell whether they run, so none of them can
+ * stand in for a member.
  */
 export function mayBeEvicted(voters: number, wanted: number, strangers = 0): number {
   if (strangers > 0) return Math.max(0, spare(voters) - strangers);
@@ -312,9 +321,10 @@ function disruptionBudgetSpec(cluster: string, maxUnavailable: number): PodDisru
 }
 
 /**
- * Who may connect to the members. Peers: members of this very cluster. Clients: the operator, this cluster's pods (its Jobs and members),
- * and those that spec names, or else the namespace. Metrics: no limit, because a scraper may run anywhere. Policies only ever add up, so
- * this one opens no more than a cluster needs: it would undo a user's own restrictions.
+ * Who may connect to the members. Peers: members of this very cluster. Clients: the operator, this cluster's pods (its
+ * Jobs and members), and those that spec names, or else the namespace. Metrics: no limit, because a scraper may run
+ * anywhere. Policies only ever add up, so this one opens no more than a cluster needs: it would undo a user's own
+ * restrictions.
  */
 export function networkPolicySpec(
   cluster: string,

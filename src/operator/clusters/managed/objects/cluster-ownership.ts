@@ -1,4 +1,7 @@
-/** Finds out whose data the disks of a RaftCluster hold, and whether all objects under its names are the operator's to manage. Pure. */
+/**
+ * Finds out whose data the disks of a RaftCluster hold, and whether all objects under its names are the operator's to
+ * manage.
+ */
 import { firstArchiveOf, type RaftCluster } from '../../../../api/cluster.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
@@ -72,8 +75,8 @@ function diskToken({ spec }: Live<StatefulSet>): string | undefined {
 }
 
 /**
- * Blocks a cluster whose members were created without certificates while spec now asks for them. If they were replaced one by one, the old
- * and the new ones could not talk to each other.
+ * Blocks a cluster whose members were created without certificates while spec now asks for them. If they were replaced
+ * one by one, the old and the new ones could not talk to each other.
  */
 function plainText({ spec }: Live<RaftCluster>, statefulSet: Live<StatefulSet> | undefined): Blocked | undefined {
   if (spec.tls.mode === 'Disabled') return undefined;
@@ -106,7 +109,10 @@ function foreignObject(cluster: Live<RaftCluster>, foreign: Live<KubeObject>): B
 
 const hasFormed = ({ metadata }: Live<PersistentVolumeClaim>): boolean => metadata.annotations?.[FORMED] !== undefined;
 
-/** Only the ConfigMap and the disks say that the cluster has had data. Without them, its members would start empty, and no backup would count. */
+/**
+ * Only the ConfigMap and the disks say that the cluster has had data. Without them, its members would start empty, and
+ * no backup would count.
+ */
 function loneStatefulSet({ metadata }: Live<StatefulSet>): Blocked {
   return {
     reason: 'NameTaken',
@@ -121,8 +127,8 @@ function isGoing({ metadata: { uid } }: Live<RaftCluster>, { metadata }: Live<Pe
 }
 
 /**
- * These disks are about to be deleted. Members that start on them would lose their data. And if the disks counted as kept, the new and
- * empty ones after them would look like lost members.
+ * These disks are about to be deleted. Members that start on them would lose their data. And if the disks counted as
+ * kept, the new and empty ones after them would look like lost members.
  */
 function disksGo(disks: readonly Live<PersistentVolumeClaim>[]): Blocked {
   return {
@@ -149,8 +155,8 @@ function mixedDisks(disks: readonly Live<PersistentVolumeClaim>[]): Blocked {
 }
 
 /**
- * Whether all disks have ordinals that spec does not ask for, as after an earlier cluster with more members. This one would start without
- * any of their data.
+ * Whether all disks have ordinals that spec does not ask for, as after an earlier cluster with more members. This one
+ * would start without any of their data.
  */
 function onlyAbove({ metadata, spec }: Live<RaftCluster>, disks: readonly Live<PersistentVolumeClaim>[]): boolean {
   const ordinals = disks.map((disk) => ordinalOf(metadata.name, disk.metadata.name, `${DISK}-`) ?? 0);

@@ -1,6 +1,6 @@
 /**
  * Compares disks with spec. Those that are too small grow one after another, if their StorageClass allows it. Those
- * of another class, too large or named by a user are due to go: new-disks.ts replaces them. Pure.
+ * of another class, too large or named by a user are due to go: new-disks.ts replaces them.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
@@ -22,9 +22,14 @@ export interface DisksInput {
   readonly size: number;
   readonly statefulSet?: Live<StatefulSet>;
   readonly formed: boolean;
-  /** Whether the StatefulSet, created again, would equal this one: not while this one has a template that spec no longer asks for. */
+  /**
+   * Whether the StatefulSet, created again, would equal this one: not while this one has a template that spec no longer
+   * asks for.
+   */
   readonly renewable: boolean;
-  /** Whether volumes of a StorageClass may grow. A class that could not be read is absent: the API server then decides. */
+  /**
+   * Whether volumes of a StorageClass may grow. A class that could not be read is absent: the API server then decides.
+   */
   readonly mayGrow: ReadonlyMap<string, boolean>;
 }
 
@@ -35,7 +40,8 @@ export const RENEWAL_MESSAGE =
   'the operator creates the StatefulSet again, for new disks as the spec says; its pods stay';
 
 /**
- * Fields that a StatefulSet keeps from its creation. The API server refuses to change them, even if the operator would write others today.
+ * Fields that a StatefulSet keeps from its creation. The API server refuses to change them, even if the operator would
+ * write others today.
  */
 export interface Born {
   readonly selector: Labels;
@@ -112,7 +118,8 @@ export function planDisks(input: DisksInput): ClusterWork {
       (mounted || !disk.status?.conditions?.some(({ type }) => type === 'FileSystemResizePending')),
   );
   if (growing) return awaitGrowth(growing, size);
-  // A volume may be larger than its claim asks for, as one made by hand often is. Then it does not matter that it cannot grow.
+  // A volume may be larger than its claim asks for, as one made by hand often is. Then it does not matter that it
+  // cannot grow.
   const small = behind(input).filter(
     (disk) => (quantity(capacityOf(disk)) ?? 0) < wanted || obstacle(disk, mayGrow, size) === undefined,
   );
@@ -144,7 +151,8 @@ function behind(input: Disks) {
   const wanted = quantity(input.cluster.spec.storage.size) ?? 0;
   return own(input).filter((disk) => {
     const requested = quantity(requestOf(disk)) ?? wanted;
-    // Spec once asked for more than the volume has, and has taken that back: Kubernetes lets such a claim ask for less again.
+    // Spec once asked for more than the volume has, and has taken that back: Kubernetes lets such a claim ask for less
+    // again.
     return requested < wanted || (requested > wanted && (quantity(capacityOf(disk)) ?? wanted) < wanted);
   });
 }
@@ -267,7 +275,9 @@ function parseOrderTime(text: string): number {
   return 1000 * Math.floor(Date.parse(whole) / 1000);
 }
 
-/** The disk that replaces this one is younger than the order, so each order acts once. `now`: by the API server's clock. */
+/**
+ * The disk that replaces this one is younger than the order, so each order acts once. `now`: by the API server's clock.
+ */
 export const isOrderedAway = (cluster: RaftCluster, { metadata }: Disk, now: number): boolean =>
   readOrders(cluster).some(
     ({ member, time }) =>

@@ -1,6 +1,6 @@
 /**
  * Takes pods that will leave out of the rules that spread members. Otherwise the zone of the extra member looks taken,
- * the member of that zone gets its new volume in another, and the zone ends up empty. Pure.
+ * the member of that zone gets its new volume in another, and the zone ends up empty.
  */
 import { isObject } from '../../../../base/is-object.ts';
 import type { LabelSelectorRequirement, PodTemplateSpec } from '../../../../kube/shapes.ts';

@@ -1,4 +1,4 @@
-/** The template of members' pods, where these run, and what running pods are compared with. Pure. */
+/** The template of members' pods, where these run, and what running pods are compared with. */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
@@ -88,7 +88,10 @@ export interface TemplateInput {
   readonly onlyApplies?: boolean;
 }
 
-/** What pods are compared with. `has`: the annotations of the StatefulSet's template, into which `kubectl rollout restart` writes. */
+/**
+ * What pods are compared with. `has`: the annotations of the StatefulSet's template, into which
+ * `kubectl rollout restart` writes.
+ */
 export function wantedOf(input: TemplateInput, has: Labels = {}): WantedTemplate {
   const restartedAt = has[RESTARTED_AT];
   const { annotations } = memberTemplate(input).metadata;
@@ -100,8 +103,8 @@ export function wantedOf(input: TemplateInput, has: Labels = {}): WantedTemplate
 }
 
 /**
- * The pod template. Its annotations have a hash of what members always run, and one of what they restore from. The latter is dropped once
- * the cluster has formed, and no member restarts for that.
+ * The pod template. Its annotations have a hash of what members always run, and one of what they restore from. The
+ * latter is dropped once the cluster has formed, and no member restarts for that.
  */
 export function memberTemplate(input: TemplateInput): {
   readonly metadata: Record<'labels' | 'annotations', Labels>;
@@ -111,7 +114,8 @@ export function memberTemplate(input: TemplateInput): {
   const { pod, parts, reloadsTrust, pods } = memberPod(input);
   const template = pods.metadata;
   const { initContainers, restore } = parts;
-  // Applied from spec, this annotation would undo the next restart that a user orders. A change of it in spec still counts.
+  // Applied from spec, this annotation would undo the next restart that a user orders. A change of it in spec still
+  // counts.
   const { [RESTARTED_AT]: _, ...annotations } = template?.annotations ?? {};
   const secured = schemeOf(cluster) === 'https';
   const container = withMounts(parts.container, [...(secured ? [certificatesMount] : []), variablesMount]);
@@ -135,10 +139,11 @@ export function memberTemplate(input: TemplateInput): {
   const own = container.env?.filter(({ name }) => !overrides.some((variable) => variable.name === name));
   const env = [...joined('name', own, parts.late.env), ...overrides, ...(restore?.env ?? [])];
   const whole: typeof container = { ...container, args, ...(env.length > 0 ? { env } : {}) };
-  // These resources follow from the member's own, which the hash covers: to count them as well would replace members for nothing.
+  // These resources follow from the member's own, which the hash covers: to count them as well would replace members
+  // for nothing.
   const resources = initResources(pods);
-  const init = (restore?.initContainers ?? initContainers).map((one) =>
-    withNamespaceGuard(resources === undefined ? one : { ...one, resources }, namespace),
+  const init = (restore?.initContainers ?? initContainers).map((container) =>
+    withNamespaceGuard(resources === undefined ? container : { ...container, resources }, namespace),
   );
   const volumes = [
     ...(secured ? [certificatesVolume(cluster, ['server', 'peer'], input.trust)] : []),
@@ -200,7 +205,7 @@ function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies, 
     lineage,
     onlyApplies,
   });
-  const furnish = <C extends Container>(one: C) => withTemplateSettings(one, template);
+  const furnish = <C extends Container>(container: C) => withTemplateSettings(container, template);
   const parts = {
     ...rest,
     container: furnish(container),
@@ -232,9 +237,9 @@ const ZONE = 'topology.kubernetes.io/zone';
 const NODE = 'kubernetes.io/hostname';
 
 /**
- * Members prefer different nodes, and spread evenly over zones. Neither is a must: a cluster that has to move to fewer nodes than it has
- * members is better off crowded than short of a member. Anti-affinity and spread constraints in spec replace these defaults, even if they
- * are empty.
+ * Members prefer different nodes, and spread evenly over zones. Neither is a must: a cluster that has to move to fewer
+ * nodes than it has members is better off crowded than short of a member. Anti-affinity and spread constraints in spec
+ * replace these defaults, even if they are empty.
  */
 export function placement(
   cluster: string,
@@ -255,8 +260,8 @@ export function placement(
 }
 
 /**
- * A template that is held back, with the lineage and the archive of the template that spec asks for. So a restore or recovery goes through,
- * and the change of spec goes on waiting.
+ * A template that is held back, with the lineage and the archive of the template that spec asks for. So a restore or
+ * recovery goes through, and the change of spec goes on waiting.
  */
 export function withLineageOf(wanted: PodTemplateSpec, kept: PodTemplateSpec): PodTemplateSpec {
   const { [LINEAGE]: lineage, [RESTORE_TEMPLATE]: archive } = wanted.metadata?.annotations ?? {};
@@ -267,9 +272,9 @@ export function withLineageOf(wanted: PodTemplateSpec, kept: PodTemplateSpec): P
   const member: Container = {
     ...present,
     args: swapping(present.args, next.args, isLineageFlag),
-    env: swapping(present.env, next.env, (one) => isLineageVariable(one) || isGuardVariable(one)),
+    env: swapping(present.env, next.env, (variable) => isLineageVariable(variable) || isGuardVariable(variable)),
   };
-  const initContainers = (wanted.spec.initContainers ?? []).map((one) => furnishedLike(member, next, one));
+  const initContainers = (wanted.spec.initContainers ?? []).map((container) => furnishedLike(member, next, container));
   const mounted = [member, ...initContainers].flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));
   const isOfMember = ({ name }: Volume) => present.volumeMounts?.some((mount) => mount.name === name) ?? false;
   const isOfInit = (volume: Volume) => mounted.includes(volume.name) && !isOfMember(volume);
@@ -301,11 +306,16 @@ const isLineageFlag = (flag: string) => /^--(initial-cluster-token|restore-archi
 const isLineageVariable = ({ name }: EnvVar) =>
   [lineageVariable, keepAsideVariable, keepAsideListVariable].includes(name) || name.startsWith('RAFTSMAN_RESTORE_');
 
-/** An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may be why. */
+/**
+ * An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may
+ * be why.
+ */
 function furnishedLike(member: Container, given: Container, init: Container): Container {
   const inForce = <T>(listOf: (container: Container) => readonly T[], key: keyof T) =>
     listOf(init).flatMap((item) =>
-      listOf(given).some((one) => same(one, item)) ? listOf(member).filter((one) => one[key] === item[key]) : [item],
+      listOf(given).some((givenItem) => same(givenItem, item))
+        ? listOf(member).filter((ownItem) => ownItem[key] === item[key])
+        : [item],
     );
   const { envFrom: _, ...own } = init;
   const { envFrom } = member;

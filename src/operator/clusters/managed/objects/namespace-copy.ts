@@ -1,6 +1,7 @@
 /**
- * Recognises the objects of a cluster that were copied from another namespace, and decides which of them stop. Their members have the IDs and
- * addresses of the original's. Pods from an old backup may lack the guard of namespace-guard.ts, and would connect to the original. Pure.
+ * Recognises the objects of a cluster that were copied from another namespace, and decides which of them stop. Their
+ * members have the IDs and addresses of the original's. Pods from an old backup may lack the guard of
+ * namespace-guard.ts, and would connect to the original.
  */
 import { maxClusterName, type RaftCluster } from '../../../../api/cluster.ts';
 import { madeForVariable } from '../../../../base/namespace-guard.ts';
@@ -24,11 +25,17 @@ import { isUnbound } from './disks.ts';
 
 type Disks = readonly Live<PersistentVolumeClaim>[];
 
-/** A StatefulSet that has an owner is the cluster's own, even if a restore over it has changed its template. The operator corrects that. */
+/**
+ * A StatefulSet that has an owner is the cluster's own, even if a restore over it has changed its template. The
+ * operator corrects that.
+ */
 const findOriginalOfSet = (statefulSet: Live<StatefulSet>): string | undefined =>
   controllerOf(statefulSet) ? undefined : findOriginalOfPods(statefulSet, statefulSet.spec.template?.spec);
 
-/** The token begins with the namespace in which the data were first written. A single member has no peer that it could connect to. */
+/**
+ * The token begins with the namespace in which the data were first written. A single member has no peer that it could
+ * connect to.
+ */
 function findOriginalOfDisks({ metadata, spec }: RaftCluster, disks: Disks): string | undefined {
   if (Math.max(spec.replicas, disks.length) < 2) return undefined;
   const token = new RegExp(`^(.+)-${metadata.name}-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`);
@@ -37,7 +44,10 @@ function findOriginalOfDisks({ metadata, spec }: RaftCluster, disks: Disks): str
     .find((namespace) => namespace !== undefined && namespace !== metadata.namespace);
 }
 
-/** The operator gives a copy no objects. So a cluster whose ConfigMap has an owner has run here, wherever its disks were first written. */
+/**
+ * The operator gives a copy no objects. So a cluster whose ConfigMap has an owner has run here, wherever its disks were
+ * first written.
+ */
 function findOriginalWithoutSet(cluster: RaftCluster, config: Live<ConfigMap> | undefined, disks: Disks) {
   if (config && controllerOf(config)?.kind === cluster.kind) return undefined;
   return (config && findOriginal(config, Object.values(config.data ?? {}))) ?? findOriginalOfDisks(cluster, disks);
@@ -84,8 +94,8 @@ export interface CopyStop {
 }
 
 /**
- * Each object stops only on its own evidence. While the guard keeps all of them harmless, they stay until Velero has done its work: it would
- * wait for hours for a pod that is gone.
+ * Each object stops only on its own evidence. While the guard keeps all of them harmless, they stay until Velero has
+ * done its work: it would wait for hours for a pod that is gone.
  */
 export function planCopyStop({ name, hasCluster, statefulSet: found, pods: all, disks }: CopyObserved): CopyStop {
   const pods = all

@@ -1,4 +1,4 @@
-/** The member of a restore test that keeps its data on its node's disk, and has no claim. Pure. */
+/** The member of a restore test that keeps its data on its node's disk, and has no claim. */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { Container, PodSpec } from '../../../../kube/shapes.ts';
 import { isLasting, NODE_DISK } from '../../../resources/labels.ts';
@@ -26,7 +26,10 @@ export function withNodeDisk<T extends { readonly spec: PodSpec }>(template: T, 
   return { ...template, spec: { ...spec, containers, volumes: [...(spec.volumes ?? []), disk] } };
 }
 
-/** The request keeps the pod off nodes that are too small, where it could get other pods evicted. A user's own amount wins. */
+/**
+ * The request keeps the pod off nodes that are too small, where it could get other pods evicted. A user's own amount
+ * wins.
+ */
 function withRequest(container: Container, amount: string): Container {
   const { resources } = container;
   if (resources?.limits?.[RESOURCE] !== undefined) return container;

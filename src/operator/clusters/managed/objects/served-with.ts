@@ -1,6 +1,6 @@
 /**
- * The engine and TLS mode with which a member has served, as its disk notes them. The API server lets neither field change, but a user can
- * delete the RaftCluster and create it again on the same disks. Pure.
+ * The engine and TLS mode with which a member has served, as its disk notes them. The API server lets neither field
+ * change, but a user can delete the RaftCluster and create it again on the same disks.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';

@@ -1,6 +1,6 @@
 /**
- * Picks the member that is replaced next by one that runs what spec says: one at a time, followers first, the leader last and only once
- * another member leads. Pure.
+ * Picks the member that is replaced next by one that runs what spec says: one at a time, followers first, the leader
+ * last and only once another member leads.
  */
 
 import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
@@ -75,7 +75,8 @@ export function planUpdate(input: UpdateInput): UpdatePlan {
   }
   const turn = turnOf(input, old);
   if (turn.waiting) return { outdated, keepsTemplate: true, ...turn };
-  // If the snapshot has failed, no member is touched. That says nothing about the update, and takes no other cluster's turn.
+  // If the snapshot has failed, no member is touched. That says nothing about the update, and takes no other cluster's
+  // turn.
   if (version.kind === 'failed') return { outdated, ...planVersionStep(version) };
   if (version.kind !== 'free') return { outdated, ...planVersionStep(version), operatorUpdate: turn.operatorUpdate };
   const events = version.note === undefined ? [] : [warning('NoSnapshot', 'TakeSnapshot', version.note)];
@@ -117,13 +118,14 @@ function planEnd(input: UpdateInput): ClusterWork {
   const { operation, operatorUpdate } = input.cluster.status ?? {};
   // A compaction may have passed. Other clusters must not take an update for good that has broken the last member.
   const isUnderway = (operation?.type === 'Update' && operation.holder === undefined) || hasBegun(operatorUpdate);
-  const waits = input.members.map((member) => unfit(member, input)).find((one) => one !== undefined);
+  const waits = input.members.map((member) => unfit(member, input)).find((member) => member !== undefined);
   return isUnderway && waits ? waitFor(waits) : {};
 }
 
 /**
- * No member runs, as during hibernation, or all get new pods at once because their data are replaced. Members come back with the version that they had, so that a snapshot can be taken before it
- * changes. All other changes they get at once.
+ * No member runs, as during hibernation, or all get new pods at once because their data are replaced. Members come back
+ * with the version that they had, so that a snapshot can be taken before it changes. All other changes they get at
+ * once.
  */
 function planAsleep(input: UpdateInput, { spec }: Live<StatefulSet>): UpdatePlan {
   const image = imageOf(spec.template ?? {});
@@ -171,7 +173,7 @@ function replaceNext(
   const troubles = members.map((member) => unfit(member, input));
   const isGone = ({ member: { pod } }: UnfitMember) =>
     input.isFrozen === true && pod !== undefined && isStuck(pod, input.now);
-  const away = troubles.find((one) => one?.kind === 'away' && !isGone(one));
+  const away = troubles.find((member) => member?.kind === 'away' && !isGone(member));
   if (away) return waitFor(away, left);
   const next = firstOf(old, input);
   const hinders = hindrance(input, next, old, troubles);
@@ -184,7 +186,9 @@ function replaceNext(
       step: { kind: 'replaceMember', pod: next.name, uid: next.pod!.metadata.uid, mayLead },
       events,
     };
-  const others = members.filter((one) => one !== next).map((one) => ({ ...one, goesSoon: isOld(one.pod!, input) }));
+  const others = members
+    .filter((member) => member !== next)
+    .map((member) => ({ ...member, goesSoon: isOld(member.pod!, input) }));
   const successor = chooseAnySuccessor(others, listOddMembers(input.cluster));
   return {
     operation,
@@ -193,8 +197,8 @@ function replaceNext(
 }
 
 /**
- * Members that do not serve go first, so that one which a bad template broke is the first to get the corrected one. Then come followers,
- * the highest ordinal first, and the leader last.
+ * Members that do not serve go first, so that one which a bad template broke is the first to get the corrected one.
+ * Then come followers, the highest ordinal first, and the leader last.
  */
 function firstOf(old: readonly MemberObserved[], input: UpdateInput): MemberObserved {
   const rank = (member: MemberObserved) =>
@@ -203,9 +207,10 @@ function firstOf(old: readonly MemberObserved[], input: UpdateInput): MemberObse
 }
 
 /**
- * Which other member keeps `next` from being replaced, if any. A member that serves is replaced only while all others serve. One that does
- * not serve is no loss, but waits for the members that were replaced before it: a bad template stops after one member. Without a quorum,
- * members cannot get ready before most of them are fixed: then only a replaced member that cannot start holds up the next.
+ * Which other member keeps `next` from being replaced, if any. A member that serves is replaced only while all others
+ * serve. One that does not serve is no loss, but waits for the members that were replaced before it: a bad template
+ * stops after one member. Without a quorum, members cannot get ready before most of them are fixed: then only a
+ * replaced member that cannot start holds up the next.
  */
 function hindrance(
   input: UpdateInput,
@@ -213,7 +218,7 @@ function hindrance(
   old: readonly MemberObserved[],
   troubles: readonly (UnfitMember | undefined)[],
 ): UnfitMember | undefined {
-  const others = troubles.filter((one) => one !== undefined).filter(({ member }) => member !== next);
+  const others = troubles.filter((member) => member !== undefined).filter(({ member }) => member !== next);
   const replaced = others.filter(({ member }) => !old.includes(member));
   const broken = replaced.find(({ kind }) => kind === 'broken');
   if (broken) return broken;
@@ -241,8 +246,8 @@ function waitFor({ member, kind, why }: UnfitMember, left?: string): ClusterWork
 }
 
 /**
- * Whether the pod does not run what it should. If it does not start, any difference may be the reason, such as how its image is pulled, or
- * what runs before the member.
+ * Whether the pod does not run what it should. If it does not start, any difference may be the reason, such as how its
+ * image is pulled, or what runs before the member.
  */
 function isOld(pod: Live<Pod>, { wanted, formed, statefulSet }: UpdateInput): boolean {
   return outdated(pod, wanted, formed) || (isOfOtherRevision(pod, statefulSet) && isHopeless(pod));

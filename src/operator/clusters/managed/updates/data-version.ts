@@ -1,6 +1,6 @@
 /**
- * The versions that members last ran, as their disks note them, and with which version members may start on these disks. A cluster that is
- * created again has no status that could tell. A stored note may be out of date. Pure.
+ * The versions that members last ran, as their disks note them, and with which version members may start on these
+ * disks. A cluster that is created again has no status that could tell. A stored note may be out of date.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
@@ -87,7 +87,7 @@ export function planFirstVersion(
   const changes = target === undefined ? [] : ran.map((from) => profile.versionChange(from, target, ran));
   const has = (kind: VersionChange['kind']) => changes.some((change) => change.kind === kind);
   if (has('same') && !has('refused')) return {};
-  const ownImage = noted.images.find((one) => isOwnImage || !one.endsWith(`:v${former}`));
+  const ownImage = noted.images.find((image) => isOwnImage || !image.endsWith(`:v${former}`));
   // By a note that is out of date, another minor version would start on data that it cannot read.
   const isSafe = isSure || changes.every(({ kind }) => kind === 'patch');
   if (isSafe && !isOwnImage && ownImage === undefined) return { former };

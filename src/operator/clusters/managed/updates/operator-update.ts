@@ -1,6 +1,6 @@
 /**
- * When clusters replace members only because the operator was updated: in their maintenance windows, a few clusters at a time, and no further
- * once it has done harm. Changes that users make to a cluster do not wait for any of this.
+ * When clusters replace members only because the operator was updated: in their maintenance windows, a few clusters at
+ * a time, and no further once it has done harm. Changes that users make to a cluster do not wait for any of this.
  */
 
 import type { RaftCluster, RaftClusterSpec } from '../../../../api/cluster.ts';
@@ -62,7 +62,9 @@ export const SETTLE_MS = 10_000;
 /** A cluster counts as stuck after this long for each of its members. */
 const STUCK_AFTER_MS = 10 * 60_000;
 
-/** One stuck cluster is tolerated, and one more for every ten updated. Beyond that the update is at fault, and it stops. */
+/**
+ * One stuck cluster is tolerated, and one more for every ten updated. Beyond that the update is at fault, and it stops.
+ */
 const GOOD_FOR_EACH_STUCK = 10;
 
 /** A cluster that is done wakes those that wait for it. No event reports that a cluster is stuck. */
@@ -70,15 +72,15 @@ const RECHECK_MS = 60_000;
 const LONGEST_MS = 3_600_000;
 
 /**
- * Changes that users ask for begin at once, and so do repairs. If members are outdated only because of an update of the operator, they are
- * replaced when it is their cluster's turn.
+ * Changes that users ask for begin at once, and so do repairs. If members are outdated only because of an update of the
+ * operator, they are replaced when it is their cluster's turn.
  */
 export function turnOf(input: TurnInput, old: readonly MemberObserved[]): Turn {
   const { cluster, members, wanted, formed, pace } = input;
   if (!formed || pace === undefined || !old.every(({ pod }) => isUnasked(pod!, wanted))) return {};
   const before = cluster.status?.operatorUpdate;
   const begun = hasBegun(before) ? before : undefined;
-  const troubles = members.map((member) => unfit(member, input)).filter((one) => one !== undefined);
+  const troubles = members.map((member) => unfit(member, input)).filter((member) => member !== undefined);
   // The operator waits for a member that it has replaced, even outside the maintenance window.
   const isReturning = begun !== undefined && troubles.some(({ member }) => !old.includes(member));
   const isRepair = (quorumLost(input) && !input.isFrozen) || members.some(({ pod }) => pod && isHopeless(pod));
@@ -88,7 +90,10 @@ export function turnOf(input: TurnInput, old: readonly MemberObserved[]): Turn {
 
 const withoutTag = (image: string | undefined) => image?.replace(/:[^:/]*$/, '');
 
-/** What to set to keep what members run, if the update brings another image. A fixed version still gets new flags and registries. */
+/**
+ * What to set to keep what members run, if the update brings another image. A fixed version still gets new flags and
+ * registries.
+ */
 function setting({ cluster, image }: TurnInput, { pod, status }: MemberObserved): string | undefined {
   const running = imageOf(pod!);
   if (running === image) return undefined;
@@ -126,7 +131,10 @@ function describeUpdate({ metadata }: Live<RaftCluster>, why: string, keeps: str
   return `members still have to be replaced after an update of the operator: ${why}. To do it now: ${now}${never}`;
 }
 
-/** The progress of an operator update once no member is outdated. Members that users had replaced meanwhile prove nothing about it. */
+/**
+ * The progress of an operator update once no member is outdated. Members that users had replaced meanwhile prove
+ * nothing about it.
+ */
 export function endOf({ cluster, members, wanted, now }: TurnInput, work: ClusterWork): OperatorUpdate | undefined {
   const before = cluster.status?.operatorUpdate;
   if (!hasBegun(before)) return before?.state === 'Done' ? before : undefined;
@@ -235,8 +243,9 @@ function namesOf(clusters: readonly UpdatingCluster[]): string {
 }
 
 /**
- * What clusters see of each other during an update of the operator. It is in their status, which outlives the operator. The latest plans
- * are remembered as well, so that two clusters that are reconciled side by side do not take the same place.
+ * What clusters see of each other during an update of the operator. It is in their status, which outlives the operator.
+ * The latest plans are remembered as well, so that two clusters that are reconciled side by side do not take the same
+ * place.
  */
 export class UpdatingClusters {
   readonly #deps: Pick<Dependencies, 'views' | 'settings' | 'clustersAtOnce' | 'settleMs'>;

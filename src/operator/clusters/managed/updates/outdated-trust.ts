@@ -1,7 +1,7 @@
 /**
  * Restarts members that refuse the operator because they trust only earlier CAs. That happens if the old certificates
  * have expired, or if the operator had no copy of them. Clients with new certificates are refused too, so this does not
- * wait for a majority. Pure.
+ * wait for a majority.
  */
 import type { StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';

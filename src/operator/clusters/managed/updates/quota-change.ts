@@ -1,4 +1,4 @@
-/** Holds back a lower quota that the data do not fit, as when GitOps takes back a raise. Pure. */
+/** Holds back a lower quota that the data do not fit, as when GitOps takes back a raise. */
 
 import { quotaOf, type RaftCluster } from '../../../../api/cluster.ts';
 import { profileOf } from '../../../../engines/register.ts';

@@ -1,6 +1,7 @@
 /**
- * Some changes of the template restart no member, such as the end of a restore. The StatefulSet would then report for good that its update
- * is not rolled out, and standard alerts fire for that. So these pods get the label of its present revision. Pure.
+ * Some changes of the template restart no member, such as the end of a restore. The StatefulSet would then report for
+ * good that its update is not rolled out, and standard alerts fire for that. So these pods get the label of its present
+ * revision.
  */
 import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
@@ -26,7 +27,9 @@ function presentRevision(statefulSet: Live<StatefulSet> | undefined): string | u
   return observedGeneration === statefulSet?.metadata.generation ? updateRevision : undefined;
 }
 
-/** Whether the pod was made from another template than the StatefulSet has. That matters only if the pod cannot start. */
+/**
+ * Whether the pod was made from another template than the StatefulSet has. That matters only if the pod cannot start.
+ */
 export function isOfOtherRevision(pod: Live<Pod>, statefulSet: Live<StatefulSet> | undefined): boolean {
   const present = presentRevision(statefulSet);
   return present !== undefined && madeFrom(pod) !== present;

@@ -1,4 +1,4 @@
-/** What members run, and what users asked for, as recorded in annotations of the cluster's ConfigMap. Pure. */
+/** What members run, and what users asked for, as recorded in annotations of the cluster's ConfigMap. */
 import type { ConfigMap } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { type Labels, MEMBER_SETTINGS, TEMPLATE } from '../../../resources/labels.ts';
@@ -11,8 +11,9 @@ export function beforeOf(config: Live<ConfigMap> | undefined): Before | undefine
 }
 
 /**
- * The annotations that the ConfigMap gets. `wanted`: the annotations of the template that members should have. `isMet`: all members run it.
- * If spec now says the same in other words, no member is replaced, and the operator's next update does not count as a user's request.
+ * The annotations that the ConfigMap gets. `wanted`: the annotations of the template that members should have. `isMet`:
+ * all members run it. If spec now says the same in other words, no member is replaced, and the operator's next update
+ * does not count as a user's request.
  */
 export function buildVersionRecord(before: Before | undefined, wanted: Labels, isMet: boolean): Labels {
   const runs = isMet ? wanted[TEMPLATE] : before?.runs;

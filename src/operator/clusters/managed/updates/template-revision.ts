@@ -1,6 +1,6 @@
 /**
- * What members run, and which part of it users asked for. Members are replaced when that changes, and for nothing else: not for how an
- * image is pulled, for what runs before a member, or for how Kubernetes looks after it. Pure.
+ * What members run, and which part of it users asked for. Members are replaced when that changes, and for nothing else:
+ * not for how an image is pulled, for what runs before a member, or for how Kubernetes looks after it.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
@@ -50,8 +50,8 @@ export function runsHash(template: PodTemplate, container: Container): string {
 }
 
 /**
- * Hash of what users ask of members in spec. It names each field, so that one which a later release adds, with a default, does not count as
- * a request.
+ * Hash of what users ask of members in spec. It names each field, so that one which a later release adds, with a
+ * default, does not count as a request.
  */
 export function memberSettingsHash(cluster: RaftCluster): string {
   const { engine, log } = cluster.spec;
@@ -72,7 +72,10 @@ const LONGEST_PAUSE_MS = 300_000;
 /** Members restart when one of these annotations appears or changes, but not when it is removed. */
 const RESTARTS = [RESTARTED_AT, RESTART, TRUST];
 
-/** Whether a pod has to be replaced: it runs something else than it should, has yet to restart, or its disk has to be examined. */
+/**
+ * Whether a pod has to be replaced: it runs something else than it should, has yet to restart, or its disk has to be
+ * examined.
+ */
 export function outdated(pod: Live<Pod>, { annotations, crash }: WantedTemplate, formed: boolean): boolean {
   const has = pod.metadata.annotations ?? {};
   if (isToRestart(has, annotations) || needsLook(pod, crash)) return true;
@@ -81,8 +84,8 @@ export function outdated(pod: Live<Pod>, { annotations, crash }: WantedTemplate,
 }
 
 /**
- * Whether a member ends again and again for a reason that only its disk can tell. An init container examines the disk, but runs only in a
- * new pod. So the pod is replaced, no more often than the kubelet's longest pause.
+ * Whether a member ends again and again for a reason that only its disk can tell. An init container examines the disk,
+ * but runs only in a new pod. So the pod is replaced, no more often than the kubelet's longest pause.
  */
 function needsLook({ status }: Live<Pod>, crash: WantedTemplate['crash']): boolean {
   const member = status?.containerStatuses?.find(({ name }) => name === memberContainer);
@@ -108,7 +111,10 @@ function runOf({ image, command, args, env, envFrom }: Container): Partial<Conta
   return { image, command, args, env, envFrom };
 }
 
-/** The image of the member's own container, as the template names it. A stored pod may lack that note, and tell only the admitted image. */
+/**
+ * The image of the member's own container, as the template names it. A stored pod may lack that note, and tell only the
+ * admitted image.
+ */
 export function imageOf({
   metadata,
   spec,

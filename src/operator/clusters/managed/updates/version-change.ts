@@ -1,4 +1,4 @@
-/** Decides whether members may change to the version that spec asks for, and which snapshot comes before that. Pure. */
+/** Decides whether members may change to the version that spec asks for, and which snapshot comes before that. */
 
 import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
@@ -42,7 +42,8 @@ export type VersionPlan =
   /** The members must not run what spec asks for. */
   | { readonly kind: 'refused'; readonly waiting: Progress }
   /**
-   * Members have to keep their data in the format of an older minor version, or no longer have to. Comes before any of them is replaced.
+   * Members have to keep their data in the format of an older minor version, or no longer have to. Comes before any of
+   * them is replaced.
    */
   | { readonly kind: 'downgrade'; readonly action: 'enable' | 'cancel'; readonly to: string; readonly message: string };
 
@@ -101,7 +102,7 @@ function withoutDowngrade(members: readonly MemberVersion[]): VersionPlan {
 function runningVersions({ cluster, members }: VersionInput): string[] {
   const reported = members.flatMap(({ version }) => version ?? []);
   const versions =
-    reported.length > 0 ? reported : (cluster.status?.version ?? '').split(', ').filter((one) => one !== '');
+    reported.length > 0 ? reported : (cluster.status?.version ?? '').split(', ').filter((version) => version !== '');
   return [...new Set(versions)].sort();
 }
 

@@ -1,4 +1,6 @@
-/** What `hasAllUntil` claims, held against what members really have. The members are those of the simulation of Raft. */
+/**
+ * What `hasAllUntil` claims, held against what members really have. The members are those of the simulation of Raft.
+ */
 import { describe, expect, test } from '@jest/globals';
 import { Acknowledged } from '../../../../../src/operator/clusters/managed/members/ask-members.ts';
 import type { Member } from '../../../../member/raft/member.ts';

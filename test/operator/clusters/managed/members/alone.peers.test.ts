@@ -1,6 +1,6 @@
 /**
- * An etcd of three members, one of which a user has started alone (--force-new-cluster). Checks what the disks of the other two keep, and that
- * no update begins.
+ * An etcd of three members, one of which a user has started alone (--force-new-cluster). Checks what the disks of the
+ * other two keep, and that no update begins.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,7 @@
 /**
- * Whatever the operator cannot see, and whatever fails at the same time, it never takes down more members than the quorum allows. Plans are
- * made from what it sees, and their steps meet the members' present answers. Below that is the real state of the members.
+ * Whatever the operator cannot see, and whatever fails at the same time, it never takes down more members than the
+ * quorum allows. Plans are made from what it sees, and their steps meet the members' present answers. Below that is the
+ * real state of the members.
  */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';

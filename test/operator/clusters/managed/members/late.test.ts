@@ -1,4 +1,6 @@
-/** A member that answers late is shown as slow. The whole controller is tested, from the times of answers to the status. */
+/**
+ * A member that answers late is shown as slow. The whole controller is tested, from the times of answers to the status.
+ */
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { formedStatus } from '../../../resources/objects.ts';
 import { ControllerWorld, urlOf } from '../controller-world.ts';

@@ -1,6 +1,6 @@
 /**
- * A cluster as the plans of its membership see it, and its real state below: which disk has whose data, and who serves. Steps are carried
- * out as the members would do it. A step that could lose data or the quorum throws.
+ * A cluster as the plans of its membership see it, and its real state below: which disk has whose data, and who serves.
+ * Steps are carried out as the members would do it. A step that could lose data or the quorum throws.
  */
 import type { MemberState } from '../../../../../src/api/cluster.ts';
 import type { Member, MemberStatus } from '../../../../../src/engines/engine.ts';
@@ -112,7 +112,10 @@ export class MemberModel {
     if (!this.deletesDisks) this.size = Math.min(this.size, left);
   }
 
-  /** Pods start, leaders are elected, and the operator reconciles once. It carries out its plan, unless it is killed meanwhile. */
+  /**
+   * Pods start, leaders are elected, and the operator reconciles once. It carries out its plan, unless it is killed
+   * meanwhile.
+   */
   tick(killed?: Killed): MembershipPlan {
     for (let ordinal = 0; ordinal < this.#pods; ordinal++) this.#start(ordinal);
     const serving = this.voters.filter((seat) => this.serves(seat));

@@ -1,4 +1,6 @@
-/** What the operator claims of an etcd member that is left alone, held against the writes that the member really has. */
+/**
+ * What the operator claims of an etcd member that is left alone, held against the writes that the member really has.
+ */
 import { expect, test } from '@jest/globals';
 import { systemClock } from '../../../../../src/base/clock.ts';
 import type { Engine } from '../../../../../src/engines/engine.ts';

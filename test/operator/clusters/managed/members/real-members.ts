@@ -1,4 +1,6 @@
-/** Members of a real etcd as the plan of the cluster `c` sees them. Only their names and addresses are those of pods. */
+/**
+ * Members of a real etcd as the plan of the cluster `c` sees them. Only their names and addresses are those of pods.
+ */
 
 import { EngineError } from '../../../../../src/base/engine-error.ts';
 import type { MemberStatus } from '../../../../../src/engines/engine.ts';
@@ -9,7 +11,10 @@ import { until } from '../../../../setup/until.ts';
 
 const ordinals = [0, 1, 2];
 
-/** Forms an etcd of three that leaves the plan nothing to do. A new member passes its probe before it has set its storage version. */
+/**
+ * Forms an etcd of three that leaves the plan nothing to do. A new member passes its probe before it has set its
+ * storage version.
+ */
 export async function formSettled(pods: Pods): Promise<void> {
   await pods.form(ordinals.length);
   await until('all members have set their storage version', async () =>

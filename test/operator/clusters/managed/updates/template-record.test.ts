@@ -1,4 +1,7 @@
-/** What the ConfigMap records of running members: which changes replace them, which do not, and who asked for the change. */
+/**
+ * What the ConfigMap records of running members: which changes replace them, which do not, and who asked for the
+ * change.
+ */
 import { expect, test } from '@jest/globals';
 import type { ConfigMap, Pod } from '../../../../../src/kube/kinds.ts';
 import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
@@ -8,7 +11,10 @@ import { beforeOf } from '../../../../../src/operator/clusters/managed/updates/t
 import { isUnasked, outdated } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
 import { clusterOf, meta, settings } from '../../../resources/objects.ts';
 
-/** Members run the spec `first`. The result reconciles once with a spec and an image of the operator, and judges a member. */
+/**
+ * Members run the spec `first`. The result reconciles once with a spec and an image of the operator, and judges a
+ * member.
+ */
 function runMembers(first: object) {
   let config: Live<ConfigMap> | undefined;
   const reconcile = (spec: object, image: string, isMet = false) => {

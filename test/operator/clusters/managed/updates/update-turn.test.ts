@@ -1,4 +1,7 @@
-/** When a cluster's members are replaced only because of an update of the operator, and which changes never wait for that. */
+/**
+ * When a cluster's members are replaced only because of an update of the operator, and which changes never wait for
+ * that.
+ */
 
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../../src/api/conditions.ts';

@@ -33,7 +33,7 @@ export const importsIn = (folder: string, file: string, text: string): Import[] 
   });
 
 /** The files below a folder, with their text and their imports. All paths are relative to the folder, with slashes. */
-export function modulesBelow(folder: string, only: readonly string[] = ['.']) {
+export function filesBelow(folder: string, only: readonly string[] = ['.']) {
   const texts = new Map(
     only
       .flatMap((part) => readdirSync(join(folder, part), { recursive: true, withFileTypes: true }))

@@ -1,0 +1,27 @@
+/** Habits that make code hard to read for a stranger. The linter has no rule for them. */
+import { resolve } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { filesBelow } from './imports.ts';
+
+const { texts } = filesBelow(resolve(import.meta.dirname, '../..'), ['src', 'test', 'hack']);
+const lines = [...texts]
+  .filter(([file]) => !file.startsWith('src/etcd/gen/'))
+  .flatMap(([file, text]) => text.split('\n').map((line, at) => ({ line, place: `${file}:${at + 1}` })));
+
+const isComment = (line: string): boolean => /^\s*(\/[/*]|\* )/.test(line);
+const listPlaces = (isWrong: (line: string, place: string) => boolean): string[] =>
+  lines.filter(({ line, place }) => isWrong(line, place)).map(({ place }) => place);
+
+test('no variable of the source is called `one`: its name says what it holds', () => {
+  const declared = /\b(const|let) one\b|[([]one[,:)\]]|, one(: \w.*)?[)\]]+ (=>|of |= )|^ +one: [A-Z]\w*,$/;
+  expect(listPlaces((line, place) => place.startsWith('src/') && !isComment(line) && declared.test(line))).toEqual([]);
+});
+
+test('comments wrap at 120 columns, except for commands, tables and the orders to the linter', () => {
+  const cannotWrap = /^\s*(\/\/ biome-ignore|\* ( {2,}|\|))/;
+  expect(listPlaces((line) => isComment(line) && [...line].length > 120 && !cannotWrap.test(line))).toEqual([]);
+});
+
+test('no comment only calls its file pure: the page on the architecture says which modules are', () => {
+  expect(listPlaces((line) => isComment(line) && / Pure\./.test(line))).toEqual([]);
+});
