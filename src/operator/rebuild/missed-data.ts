@@ -22,9 +22,10 @@ const timeOf = (ms: number) => timestamp(new Date(ms));
 const hashSpec = ({ spec }: RaftSnapshotStore) => hashOf(spec).slice(0, 16);
 
 /** A refusal to list counts as an answer, since another Job would get it too. */
-function noteAnswer({ store, job, found, silence }: Survey) {
+function noteAnswer({ store, job, found, silence }: Survey, dueAt = 0) {
   if (!store || !job || !(found || silence?.isDenied)) return undefined;
-  return { answeredFor: hashSpec(store), answerTime: timeOf(createdAt(job)) };
+  // The API server dates the Job. If its clock is behind, the answer would be too old at once, and Jobs would never end.
+  return { answeredFor: hashSpec(store), answerTime: timeOf(Math.max(createdAt(job), dueAt)) };
 }
 
 /** Without `chosen`, the cluster starts empty. */
@@ -98,17 +99,17 @@ export function watchForMissedData(surveyor: Surveyor, restores: readonly RaftRe
     .map((asked) => surveyStore({ ...surveyor, snapshots: [] }, asked, now));
   const nextAt = times.find((time) => time > now.getTime());
   return {
-    firstStart: noteMissed(cluster, { ...record, stores: noteAnswers(record, surveys) }, surveys),
+    firstStart: noteMissed(cluster, { ...record, stores: noteAnswers(record, surveys, dueAt) }, surveys),
     actions: listActions(backups, surveys),
     recheckMs: surveys.some(({ job }) => job) ? MINUTE_MS : nextAt && nextAt - now.getTime(),
   };
 }
 
-function noteAnswers({ stores }: FirstStart, surveys: readonly Survey[]): FirstStart['stores'] {
+function noteAnswers({ stores }: FirstStart, surveys: readonly Survey[], dueAt: number): FirstStart['stores'] {
   const byName = new Map(stores.map((store) => [store.name, store]));
   for (const survey of surveys) {
     const { name } = survey;
-    const answer = noteAnswer(survey);
+    const answer = noteAnswer(survey, dueAt);
     if (answer) byName.set(name, { name, ...byName.get(name), ...answer });
   }
   return [...byName.values()].slice(-MAX_SEARCHED_STORES);

@@ -24,6 +24,7 @@ type Ask = (store: string) => Answer | Promise<Answer>;
 const away = { error: { code: 'STORE_UNREACHABLE', message: 'no route', permanent: true } };
 
 export class Rebuild {
+  apiBehindMs = 0;
   stores: ReturnType<typeof storeOf>[] = [];
   policies: ReturnType<typeof policyOf>[];
   restores: BackupsObserved['restores'] = [];
@@ -83,7 +84,11 @@ export class Rebuild {
     const made = jobOf(metadata.name, ownerOf('RaftCluster', 'c'), state);
     const job = {
       ...made,
-      metadata: { ...made.metadata, annotations: metadata.annotations, creationTimestamp: timestamp(now) },
+      metadata: {
+        ...made.metadata,
+        annotations: metadata.annotations,
+        creationTimestamp: timestamp(new Date(now.getTime() - this.apiBehindMs)),
+      },
     };
     const pod =
       answer === 'fails'

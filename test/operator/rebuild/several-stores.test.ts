@@ -292,3 +292,12 @@ test('unchanged stores are asked again after an hour and after a day, and then r
   }
   expect([counts, rebuild.observe().backups.jobs]).toEqual([[3, 6, 6, 9, 9], []]);
 });
+
+test("stores are asked only once after that hour, also if the API server's clock is behind", async () => {
+  const { rebuild, settle } = begin({});
+  await settle(0);
+  rebuild.start();
+  rebuild.apiBehindMs = 30_000;
+  for (const seconds of [3600, 3605, 3610]) await settle(seconds);
+  expect(rebuild.done.filter(({ kind }) => kind === 'createJob')).toHaveLength(6);
+});

@@ -99,6 +99,6 @@ const labelFall = (before: Dot, after: Dot): Label => ({
 });
 
 export const describeFall = ({ before, after }: Fall): string =>
-  after.time - before.time <= 1000
+  Date.parse(after.time) - Date.parse(before.time) <= 1000
     ? `It fell from ${formatKeys(before.keys)} to ${format(after.keys)} at ${formatUtc(before.time)}`
     : `It had ${formatKeys(before.keys)} at ${formatUtc(before.time)}, and only ${format(after.keys)} at ${formatUtc(after.time)}`;

@@ -140,6 +140,7 @@ const nearQuotaPolicy = {
   ...compactionPolicy(0),
   spec: { clusterName: 'c', keepSeconds: 60, schedule: '@daily', nearQuota: {} },
 };
+const suspendedCompaction = { ...nearQuotaPolicy, spec: { ...nearQuotaPolicy.spec, suspend: true } };
 const onNodes = (...nodes: string[]) =>
   but(cluster({ members: nodes.map((node, at) => ({ name: `c-${at}`, ready: true, node })) }));
 function syncsOf(member: string, quick: number, slow: number, raftcluster = 'c') {
@@ -365,8 +366,12 @@ export const stories: Readonly<Record<string, Story>> = {
     },
     fires: { 14: [], 16: ['RaftDatabaseNearQuota'], 27: ['RaftClusterAlarm c-1'] },
   },
-  'data that grow towards their quota': {
-    states: { 0: but(cluster({ fullTime: at(6 * 60 + 10) })), 30: but(cluster()) },
+  'data that grow towards their quota, and the default compaction': {
+    states: { 0: but(cluster({ fullTime: at(180) })) },
+    fires: { 23: [] },
+  },
+  'data that grow towards their quota, if nothing compacts them there': {
+    states: { 0: but(cluster({ fullTime: at(6 * 60 + 10) }), suspendedCompaction), 30: but(cluster()) },
     fires: { 19: [], 23: ['RaftDatabaseFillingUp'], 48: [] },
   },
   'data that grow towards their quota, with a policy that compacts them there': {

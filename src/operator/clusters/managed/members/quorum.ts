@@ -274,7 +274,11 @@ function waysOut(input: LossInput, voters: readonly MemberObserved[]): string {
   const recover = formatCure(recovery(cluster));
   const diverged = voters.filter(({ isDiverged }) => isDiverged).map(({ name }) => name);
   if (diverged.length > 0) return `. ${describeDivergedLoss(diverged, voters.length)} ${recover}`;
-  const mayBeEmpty = ({ name, status }: MemberObserved) => status === undefined && !onUsedClaims.includes(name);
+  // One command may delete a pod with its claim, and the cache may show the pod's deletion first.
+  const isJustDeleted = ({ pod }: MemberObserved) =>
+    voters.length === 1 && pod?.metadata.deletionTimestamp !== undefined && !isStuck(pod, input.now);
+  const mayBeEmpty = (member: MemberObserved) =>
+    member.status === undefined && (isJustDeleted(member) || !onUsedClaims.includes(member.name));
   // The cure depends on whether any data are left, and only the members' next start tells that.
   if (voters.every(mayBeEmpty))
     return `. Bring ${voters.length === 1 ? 'it' : 'them'} back, and delete no claim. For the next step: ${pluginCommand('status', namedAs(cluster))}`;
