@@ -27,7 +27,7 @@ const foreign = {
   'operator/clusters/managed/evict-member.ts': 1,
   'operator/clusters/managed/members/cluster-members.ts': 2,
   'operator/clusters/managed/members/new-disks.ts': 1,
-  'operator/health/member-troubles.ts': 2,
+  'operator/health/findings/obstacles.ts': 2,
   'tools/archive/kubeadm/control-plane.ts': 1,
 };
 

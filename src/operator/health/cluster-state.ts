@@ -1,4 +1,5 @@
 /** How clusters are named in commands and ordered in lists. */
+import type { AnyCluster, MemberStatus } from '../../api/cluster.ts';
 import { type KubeObject, keyOf } from '../../kube/objects.ts';
 import { type ClusterRow, findGroup, groups, type Named } from './shown.ts';
 
@@ -24,3 +25,6 @@ export function byUrgency(a: ClusterRow, b: ClusterRow): number {
 export function spelledOut(reason: string): string {
   return reason.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
+
+export const nameMembers = ({ status }: AnyCluster, holds: (member: MemberStatus) => boolean | undefined): string[] =>
+  (status?.members ?? []).filter(holds).map(({ name }) => name);

@@ -1,5 +1,30 @@
-/** One fact about a cluster that a person may need to know. `weights.ts` says what each reader does with it. */
-import type { FindingId } from './weights.ts';
+/** One fact about a cluster that a person may need to know. Each kind has an entry in a file of `findings`. */
+
+/** Where `status` and the web UI show it. `headline`: only beside the state. `notice`: under its own title. */
+export type Place = 'trouble' | 'headline' | 'notice' | 'goingOn' | 'run' | 'members' | 'clients' | 'backups' | 'none';
+
+/** What each reader does with a finding. */
+export interface Weight {
+  readonly health: 'Down' | 'NeedsYou' | 'Changing' | 'Hibernated' | 'none';
+  readonly stopsHeartbeat: boolean;
+  readonly place: Place;
+  /** The line of `check` that reports it. */
+  readonly check:
+    | 'health'
+    | 'keys'
+    | 'history'
+    | 'clients'
+    | 'member'
+    | 'data'
+    | 'heartbeat'
+    | 'archives'
+    | 'agreement'
+    | 'none';
+  /** Runs and backups wait for a cluster that is down, and would only repeat its trouble. */
+  readonly followsOutage: boolean;
+  /** The column WHY has its title even while the cluster is healthy. */
+  readonly isInWhy?: boolean;
+}
 
 /** What a message explains. Findings with one cause are told once (findings/tell-once.ts). */
 export type Cause =
@@ -9,7 +34,7 @@ export type Cause =
   /** Why this member does not serve. */
   | `member/${string}`
   /** The alarm NoSpace stays only because a member does not serve. */
-  | 'heldAlarm'
+  | 'alarmAwaitsMember'
   /** The spec cannot be met. */
   | 'spec'
   /** What the condition `BackedUp` says. */
@@ -43,7 +68,8 @@ export interface Step {
 }
 
 export interface Finding {
-  readonly id: FindingId;
+  readonly id: string;
+  readonly weight: Weight;
   /** A few words, as for the column WHY. */
   readonly title: string;
   readonly message: string;
@@ -69,3 +95,7 @@ export interface Finding {
 
 /** A finding that makes HEALTH `NeedsYou` or `Down` always has a next step. */
 export type Trouble = Finding & { readonly command: string };
+
+export const isOutage = ({ weight }: Finding): boolean => weight.health === 'Down';
+
+export const isTrouble = (finding: Finding): boolean => isOutage(finding) || finding.weight.health === 'NeedsYou';

@@ -1,11 +1,10 @@
 /** What the screens and events say of the data that a new cluster has started with, or missed. */
 import type { AnyCluster } from '../../api/cluster.ts';
-import { type FirstStart, nameLoss, UNREAD } from '../../api/first-start.ts';
+import { type FirstStart, UNREAD } from '../../api/first-start.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { ACCEPT_LOSS, ANY_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
-import type { Trouble } from './finding.ts';
 import type { ClusterDetails } from './shown.ts';
 import { formatUtc } from './time-words.ts';
 
@@ -17,7 +16,7 @@ export function restoreLastCommand(
   return pluginCommand('restore', namedAs(cluster), `last moment --store ${storeName}${history}`);
 }
 
-const acceptLossCommand = (cluster: AnyCluster, loss: string): string =>
+export const acceptLossCommand = (cluster: AnyCluster, loss: string): string =>
   `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(loss)}`;
 
 export const startEmptyCommand = (cluster: AnyCluster): string => acceptLossCommand(cluster, ANY_LOSS);
@@ -64,24 +63,4 @@ export function describeRecentStart(
     return {};
   const whole = describeFirstStart(firstStart);
   return { firstStart: whole, startNote: isRestoreShown ? describeSilent(firstStart).join('. ') || undefined : whole };
-}
-
-export function findMissedData(cluster: AnyCluster): Trouble | undefined {
-  const { missed, taken } = cluster.status?.firstStart ?? {};
-  if (missed === undefined) return undefined;
-  const accept = acceptLossCommand(cluster, nameLoss(missed));
-  const command = restoreLastCommand(cluster, missed);
-  const start = taken ? `with the data of ${formatUtc(taken.time)} from store ${taken.storeName}` : 'empty';
-  return {
-    id: 'MissedData',
-    title: 'A store has data that it lacks',
-    message: `it started ${start}, but store ${missed.storeName} has data with its name until ${formatUtc(missed.time)}${missed.clusterId === UNREAD ? ', in an archive that is cold or damaged' : ''}. A restore gives up the writes since the start`,
-    command,
-    choices: [accept],
-    steps: [
-      { words: 'To accept the loss instead:', command: accept },
-      { words: 'To restore now:', command },
-    ],
-    needsWords: true,
-  };
 }

@@ -7,18 +7,18 @@ import { judgeArchive } from '../resources/backups/restorable.ts';
 import { KEYS_DROPPED } from '../resources/key-drops/holds.ts';
 import { isLasting } from '../resources/labels.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
-import type { Finding } from './finding.ts';
-import { findBadArchive } from './findings/backup-findings.ts';
-import { findFailedHeartbeat } from './findings/heartbeat-findings.ts';
+import { type Finding, isOutage, isTrouble } from './finding.ts';
+import { archiveBad } from './findings/archives.ts';
+import { takingBackup } from './findings/backups.ts';
+import { findFailedHeartbeat } from './findings/heartbeat.ts';
+import { findSharedPrefix } from './findings/histories.ts';
 import { listFindings } from './findings/list-findings.ts';
-import { findSharedPrefix } from './findings/other-writers.ts';
-import { findRunTrouble } from './findings/run-findings.ts';
+import { findRunTrouble } from './findings/runs.ts';
 import { Patience } from './patience.ts';
 import type { Related } from './related.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
 import type { Run } from './run-state.ts';
 import type { ShownTrouble, State } from './shown.ts';
-import { isOutage, isTrouble, weigh } from './weights.ts';
 
 export interface Health {
   readonly state: State;
@@ -39,15 +39,15 @@ export interface Health {
 export function judgeCluster(cluster: AnyCluster, related: Related, now: number): Health {
   const patience = new Patience(now);
   const findings = listFindings(cluster, related, now, patience);
-  const findWith = (health: string) => findings.find((finding) => weigh(finding).health === health);
+  const findWith = (health: string) => findings.find((finding) => finding.weight.health === health);
   const troubles = findings
     .filter((finding) => isTrouble(finding) && !finding.isRepeat)
     .map((finding) => showTrouble(cluster, finding));
   const cause = troubles[0] ?? findWith('Changing');
-  const title = (cause ?? findings.find((finding) => weigh(finding).isInWhy))?.title;
+  const title = (cause ?? findings.find((finding) => finding.weight.isInWhy))?.title;
   const summary = isLasting(cluster) ? title : `Restore test${title ? `. ${title}` : ''}`;
   // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
-  const about = (troubles[0] ?? findings.find(({ id }) => id === 'TakingBackup'))?.about;
+  const about = (troubles[0] ?? findings.find(({ id }) => id === takingBackup.id))?.about;
   const calm = findWith('Hibernated') ? 'Hibernated' : cause === undefined ? 'Healthy' : 'Changing';
   const state = troubles[0] === undefined ? calm : troubles.some((trouble) => trouble.isOutage) ? 'Down' : 'Warning';
   return { state, summary, command: cause?.command, about, troubles, findings, changesAt: patience.endsAt };
@@ -94,7 +94,7 @@ export function recordHealth(
 export function changesHealth(before: Run, after: Run, now: number): boolean {
   const [was, is] = [before, after].map((run) => {
     const patience = new Patience(now);
-    const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : findBadArchive([run]);
+    const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : archiveBad.find([run]);
     const archive = run.kind === 'RaftSnapshot' && judgeArchive(run);
     const status = run.kind === 'RaftSnapshot' ? run.status : undefined;
     const failure = status?.verification?.running?.failure;

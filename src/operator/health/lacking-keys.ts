@@ -9,7 +9,7 @@ import { ACCEPT_LOST_KEY } from '../resources/labels.ts';
 import { kubectlCommand, namedAs } from './cluster-state.ts';
 import type { Step } from './finding.ts';
 
-interface LackingKeys {
+export interface LackingKeys {
   readonly reason: string;
   readonly title: string;
   readonly message: string;

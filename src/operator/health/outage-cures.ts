@@ -1,12 +1,14 @@
 /** The one cure of each outage. `status` prints its command, and messages add the form for kubectl alone. */
+
 import type { AnyCluster, MemberStatus, RaftCluster } from '../../api/cluster.ts';
+import { quorumOf } from '../../engines/engine.ts';
 import { wantsUsers } from '../resources/clients/users-state.ts';
 import { CONFIRMED, REPLACE } from '../resources/labels.ts';
 import { formatDiskDeletion } from '../resources/names.ts';
 import { formatSteps, releaseNode } from '../resources/pods/dead-node.ts';
 import { lastLineageOf } from '../resources/replacement/kept-aside.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
-import type { Step } from './finding.ts';
+import type { Step, Trouble } from './finding.ts';
 
 export interface Cure {
   readonly command: string;
@@ -80,4 +82,24 @@ export function describeDeadNode(cluster: AnyCluster, member: MemberStatus, time
   const steps = formatSteps(...listDeadNodeSteps(cluster, [member]));
   const annotate = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${REPLACE}${member.name}=${time}`;
   return `${member.name} is on a node that does not answer. ${steps}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
+}
+
+/** No member joins while another is down. So all of them are ordered at once, and only the last command waits. */
+export function replaceAll(cluster: AnyCluster, members: readonly string[]): Pick<Trouble, 'command' | 'steps'> {
+  const waitsNot = keepsDisks(cluster) ? '' : ' --no-wait';
+  const steps = members.map(
+    (member, at): Step => ({ command: replaceDisk(cluster, member) + (at < members.length - 1 ? waitsNot : '') }),
+  );
+  return { command: steps[0]!.command, ...(steps.length > 1 && { steps }) };
+}
+
+export const nameDiverged = (members: readonly string[]): string =>
+  `${members.join(' and ')} ${members.length === 1 ? 'has' : 'have'} writes that the others lack`;
+
+/** Ends before the words for a recovery. */
+export function describeDivergedLoss(diverged: readonly string[], voters: number): string {
+  const cause = `${nameDiverged(diverged)}, and ${diverged.length === 1 ? 'does' : 'do'} not serve again`;
+  return voters - diverged.length >= quorumOf(voters)
+    ? `${cause}. Bring the others back. If that is impossible,`
+    : `${cause}. The others are too few, so`;
 }

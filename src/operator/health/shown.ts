@@ -6,9 +6,8 @@
 import type { ClientList } from '../../api/client.ts';
 import type { KeyDrop } from '../../api/key-drop.ts';
 import type { ArchiveState } from '../resources/backups/restorable.ts';
-import type { Finding, Step } from './finding.ts';
+import type { Finding, Place, Step, Weight } from './finding.ts';
 import { fromNow } from './time-words.ts';
-import type { Place, Weight } from './weights.ts';
 
 export type State = Exclude<Group, 'KeysGone'>;
 
@@ -55,7 +54,8 @@ export interface ShownTrouble {
 }
 
 /** A finding with its weight. */
-export type ShownFinding = Omit<Finding, 'tells' | 'follows' | 'brief'> & Pick<Weight, 'health' | 'place' | 'check'>;
+export type ShownFinding = Omit<Finding, 'weight' | 'tells' | 'follows' | 'brief'> &
+  Pick<Weight, 'health' | 'place' | 'check'>;
 
 /** The findings that a screen shows in one place. */
 export const findingsAt = ({ findings }: Pick<ClusterDetails, 'findings'>, wanted: Place): ShownFinding[] =>

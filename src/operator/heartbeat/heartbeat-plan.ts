@@ -3,7 +3,6 @@ import { type AnyCluster, hibernates } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { listFindings } from '../health/findings/list-findings.ts';
 import type { Related } from '../health/related.ts';
-import { weigh } from '../health/weights.ts';
 
 export interface WatchedCluster {
   readonly cluster: AnyCluster;
@@ -33,7 +32,7 @@ export function explainSilence(
 function findTrouble({ cluster, related }: WatchedCluster, now: number): string | undefined {
   const { health: _, ...status } = cluster.status ?? {};
   const stopping = listFindings({ ...cluster, status }, related, now).filter(
-    (finding) => weigh(finding).stopsHeartbeat,
+    (finding) => finding.weight.stopsHeartbeat,
   );
   return (stopping.find(({ isRepeat }) => !isRepeat) ?? stopping[0])?.title;
 }

@@ -21,7 +21,10 @@ import { ports } from '../../engines/member-flags.ts';
 import { chooseChanges } from '../health/changes-row.ts';
 import { namedAs, pluginCommand, spelledOut } from '../health/cluster-state.ts';
 import type { Finding } from '../health/finding.ts';
-import { describeHeartbeat } from '../health/findings/heartbeat-findings.ts';
+import { describeHeartbeat } from '../health/findings/heartbeat.ts';
+import { secondWriter } from '../health/findings/histories.ts';
+import { crowded } from '../health/findings/members.ts';
+import { runOpen } from '../health/findings/runs.ts';
 import { describeRecentStart } from '../health/first-start-words.ts';
 import { type Health, judgeCluster } from '../health/health.ts';
 import { describeKeyDrops } from '../health/key-drop-words.ts';
@@ -41,7 +44,6 @@ import type {
   TimeSpan,
 } from '../health/shown.ts';
 import { findingsAt, isAbout, MAX_SNAPSHOTS, type ShownFinding } from '../health/shown.ts';
-import { weigh } from '../health/weights.ts';
 import { lacksKey } from '../resources/backups/restorable.ts';
 import { wantsUsers } from '../resources/clients/users-state.ts';
 import { findAdvice } from '../resources/conditions/advice.ts';
@@ -112,7 +114,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const keyDrops = archiving.flatMap((policy) => describeKeyDrops(policy, taken) ?? []);
   const drops = archiving.flatMap(({ status }) => status?.keyDrops ?? []).sort((a, b) => a.time.localeCompare(b.time));
   const findings = health.findings.map(showFinding);
-  const otherWriters = findings.filter(({ id }) => id === 'SecondWriter').map(({ message }) => message);
+  const otherWriters = findings.filter(({ id }) => id === secondWriter.id).map(({ message }) => message);
   const isKubernetes = areOfKubernetes(taken);
   const restored = describeRestore(cluster, around.runs, now);
   const odd = listOddMembers(cluster);
@@ -140,7 +142,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     findings,
     troubles: health.troubles,
     notes: findingsAt({ findings }, 'goingOn').map(({ message }) => message),
-    crowding: findings.find(({ id }) => id === 'Crowded')?.message,
+    crowding: findings.find(({ id }) => id === crowded.id)?.message,
     memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, obstacle, node }) => {
       const answer = answers.get(name);
       return {
@@ -161,7 +163,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       .map((run) => runRow(run, now))
       .map((row) => ({
         ...row,
-        message: findings.find((finding) => finding.id === 'RunOpen' && isAbout(finding, row))?.message ?? row.message,
+        message: findings.find((finding) => finding.id === runOpen.id && isAbout(finding, row))?.message ?? row.message,
       })),
     restores: runs
       .filter((run) => run.kind === 'RaftRestore' && outcomeOf(run) !== 'Running')
@@ -303,8 +305,8 @@ function describeUsers(cluster: RaftCluster): Pick<ClusterDetails, 'users' | 'us
   };
 }
 
-function showFinding({ tells: _, follows: __, brief: ___, ...finding }: Finding): ShownFinding {
-  const { health, place, check } = weigh(finding);
+function showFinding({ weight, tells: _, follows: __, brief: ___, ...finding }: Finding): ShownFinding {
+  const { health, place, check } = weight;
   return { ...finding, health, place, check };
 }
 

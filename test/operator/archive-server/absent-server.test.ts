@@ -1,11 +1,12 @@
 /** What restores and clusters do and say while their archive server does not serve, or has no client. */
+
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { nameServer } from '../../../src/operator/archive-server/archive-server.ts';
 import { makeServerJob } from '../../../src/operator/archive-server/server-objects.ts';
 import { planFirstServer } from '../../../src/operator/clusters/managed/first-archive-server.ts';
-import { explainStuckRestore } from '../../../src/operator/health/findings/run-findings.ts';
+import { restoreStuck } from '../../../src/operator/health/findings/members.ts';
 import { takeLock } from '../../../src/operator/resources/replacement/lock.ts';
 import { planInPlace } from '../../../src/operator/restores/in-place/in-place-plan.ts';
 import { afterServerStart } from '../../../src/operator/restores/in-place/served-archive.ts';
@@ -93,14 +94,15 @@ describe('a restore in place', () => {
     const complete = completeIn(planInPlace({ ...seen, restore: { ...restore, status }, target, pods } as never, now))!;
     expect(complete.message).toMatch(taint);
     const stuck = {
-      id: 'RestoreStuck',
+      id: restoreStuck.id,
+      weight: restoreStuck.weight,
       title: '',
       message: 'of the members',
       command: '',
       about: 'RaftRestore/r',
     } as const;
     const run = { ...restore, status: { ...status, conditions: [complete] } } as never;
-    expect(explainStuckRestore(stuck, [run])?.message).toMatch(taint);
+    expect(restoreStuck.withItsCause(stuck, [run]).message).toMatch(taint);
   });
 });
 

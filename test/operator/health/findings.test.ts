@@ -1,10 +1,12 @@
 /** For every finding, a cluster that has it, and what each of the five readers does with it. */
 
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import type { Condition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
+import { findingEntries } from '../../../src/operator/health/findings/list-findings.ts';
 import { changesProblem } from '../../../src/operator/health/health.ts';
-import { type FindingId, weights } from '../../../src/operator/health/weights.ts';
 import { ACCEPT_KEY_DROP, FLEET, LEADER, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
 import { formatTimes } from '../../../src/operator/web-ui/browser/message-words.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
@@ -22,6 +24,8 @@ const is = (words: string, minutes = 20, message = `${words} is the cause`): Con
 };
 const member = (at: number, more = {}) => ({ name: `c-${at}`, id: `${at}a`, ready: true, node: `n${at}`, ...more });
 const good = backup('good', 1);
+
+const tableOf = <Id extends string>(rows: Record<Id, readonly [readers: string, scene: Scene]>) => rows;
 
 interface Scene {
   readonly said?: readonly Condition[];
@@ -97,7 +101,7 @@ const withoutOldKey = (options: Parameters<typeof afterKeyTrial>[2]): Scene => {
 
 /** HEALTH, the heartbeat, whether `status` and the web UI show it, and the line of `check` with its result. */
 // biome-ignore format: a table
-const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
+const cases = tableOf({
   OperatorAway: ['NeedsYou silent status web health:Problem', { unattendedSince: ago(3) }],
   NamespaceCopy: ['NeedsYou silent status web health:Problem', { said: [is('Stalled True CopyOfAnotherNamespace')] }],
   RestoreStuck: ['Down silent status web member:Problem', { said: [is('Available False Restoring')] }],
@@ -164,7 +168,7 @@ const cases: Record<FindingId, readonly [readers: string, scene: Scene]> = {
   PolicyRemark: ['Healthy sent status web -', { policies: [policy([is('Ready False ClusterNotReady')])] }],
   StoreRemark: ['Healthy sent status web -', { stores: [storeOf('s', false)] }],
   SnapshotRemark: ['Healthy sent status web -', { runs: [snapshotOf('n', {}, failed)] }],
-};
+});
 
 /** The text of a template of lit-html, without a browser. */
 function flatten(part: unknown): string {
@@ -186,8 +190,14 @@ const showPage = (details: object) =>
     .map((tab) => flatten(clusterView(details, tab, { now: now.getTime(), choice: {}, forbidden: [] })))
     .join('');
 
-test.each(Object.keys(weights) as FindingId[])('%s', (id) => {
-  const [expected, scene] = cases[id];
+test('each entry has its place in the order, and a case here', () => {
+  const files = globSync(join(import.meta.dirname, '../../../src/operator/health/findings/*.ts'));
+  const defined = files.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(/^ {2}id: '(\w+)',$/gm)]);
+  const ids = defined.map(([, id]) => id).sort();
+  expect([findingEntries.map(({ id }) => id).sort(), Object.keys(cases).sort()]).toEqual([ids, ids]);
+});
+
+test.each(Object.entries(cases))('%s', (id, [expected, scene]) => {
   const { health, details, status, check, silence } = readScreens(...setUp(scene));
   const finding = details.findings.find((one) => one.id === id);
   expect(finding).toMatchObject({ id });

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { MemberStatus } from '../../../src/api/cluster.ts';
-import { findMemberTrouble } from '../../../src/operator/health/member-troubles.ts';
+import { findMemberTrouble } from '../../../src/operator/health/findings/judge-members.ts';
 import { Patience } from '../../../src/operator/health/patience.ts';
 import { clusterOf, condition, formedStatus, now } from '../resources/objects.ts';
 

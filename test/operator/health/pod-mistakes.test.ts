@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { findPodMistakes } from '../../../src/operator/health/pod-mistakes.ts';
+import { tightSpread, wrongUnit } from '../../../src/operator/health/findings/spec.ts';
 import { actionsOf, look } from '../clusters/managed/scene.ts';
 import { clusterOf } from '../resources/objects.ts';
 
@@ -13,7 +13,7 @@ test.each([
   // Kubernetes itself writes 1.2Gi like this.
   [{ limits: { memory: '1288490188800m' } }, undefined],
 ])('resources %j: %s', (resources, said) => {
-  const [mistake] = findPodMistakes(clusterOf('c', { podTemplate: { resources } }));
+  const mistake = wrongUnit.find(clusterOf('c', { podTemplate: { resources } }));
   expect(mistake?.message).toEqual(said && expect.stringMatching(said));
 });
 
@@ -36,5 +36,5 @@ test.each([
   const rule = { topologyKey: 'kubernetes.io/hostname', maxSkew: 1, minDomains, whenUnsatisfiable: 'DoNotSchedule' };
   const members = [...nodes].map((node, at) => ({ name: `c-${at}`, ready: true, node }));
   const cluster = clusterOf('c', { replicas, podTemplate: { topologySpreadConstraints: [rule] } }, { members });
-  expect(findPodMistakes(cluster)).toHaveLength(Number(isMistake));
+  expect(tightSpread.find(cluster) !== undefined).toBe(isMistake);
 });

@@ -1,8 +1,9 @@
 /** What each reader of a cluster's findings says, and whether two of them contradict each other. */
+
 import type { AnyCluster } from '../../../src/api/cluster.ts';
+import { findingEntries } from '../../../src/operator/health/findings/list-findings.ts';
 import { recordHealth } from '../../../src/operator/health/health.ts';
 import { describeState } from '../../../src/operator/health/shown.ts';
-import { weigh } from '../../../src/operator/health/weights.ts';
 import { explainSilence } from '../../../src/operator/heartbeat/heartbeat-plan.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../../src/operator/screens/cluster-details.ts';
 import type { CheckFacts } from '../../../src/tools/plugin/check/finding.ts';
@@ -37,7 +38,9 @@ export function findContradiction(cluster: AnyCluster, around: Surroundings, now
   const { health, details, listed, status, check, silence } = readScreens(cluster, around, now);
   const state = health.state === 'NeedsYou' ? 'Warning' : health.state;
   const needsYou = state === 'Warning' || state === 'Down';
-  const stopping = details.findings.find((one) => weigh(one).stopsHeartbeat);
+  const stopping = details.findings.find(({ id }) =>
+    findingEntries.some((entry) => entry.id === id && entry.weight.stopsHeartbeat),
+  );
   const untold = details.troubles.find(
     ({ title, command, steps = [{ command }], needsWords }, at) =>
       ![title, ...(at === 0 || needsWords ? steps.map((one) => one.command) : [command])].every((one) =>

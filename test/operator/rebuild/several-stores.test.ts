@@ -1,9 +1,10 @@
 /** `spec.autoRestore` names the store `first`. The policy writes to `s`, and copies to `far`. */
+
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { HistorySpan } from '../../../src/archives/contract/found-backups.ts';
-import { findMissedData } from '../../../src/operator/health/first-start-words.ts';
+import { missedData } from '../../../src/operator/health/findings/histories.ts';
 import { listSearchedStores } from '../../../src/operator/rebuild/searched-stores.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
@@ -220,7 +221,7 @@ async function startThenCorrect(before: Answers, corrected: Answer) {
   scene.rebuild.start();
   scene.rebuild.stores[1] = storeOf('s', true, { s3: { bucket: 'right' } });
   await scene.settle(60, { s: corrected });
-  return { ...scene, trouble: () => findMissedData(scene.rebuild.observe().cluster) };
+  return { ...scene, trouble: () => missedData.find(scene.rebuild.observe().cluster) };
 }
 
 test.each<[string, Answers, Answer, string | undefined]>([

@@ -1,11 +1,12 @@
 /** A new cluster that sets nothing. Its policy writes to `s`, and copies to `far`. */
+
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { HistorySpan } from '../../../src/archives/contract/found-backups.ts';
 import { FirstSights } from '../../../src/operator/clusters/managed/auto-restore/observe-backups.ts';
 import { planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
-import { findMissedData } from '../../../src/operator/health/first-start-words.ts';
+import { missedData } from '../../../src/operator/health/findings/histories.ts';
 import { dataOutlive } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
@@ -176,7 +177,7 @@ async function startBeforePolicy(answers: Answers, annotations = {}) {
 test('a store that comes later is reported, until the annotation accepts that for good', async () => {
   const { rebuild, settle } = await startBeforePolicy({ s: written });
   expect((await settle(60)).firstStart?.missed).toMatchObject({ storeName: 's', clusterId: 'a' });
-  expect(findMissedData(rebuild.observe().cluster)?.command).toBe(`${RESTORE} --cluster-id a`);
+  expect(missedData.find(rebuild.observe().cluster)?.command).toBe(`${RESTORE} --cluster-id a`);
   rebuild.annotations = acceptAll;
   await settle(61);
   rebuild.annotations = {};

@@ -1,23 +1,22 @@
 /** The one place that decides which findings are repeats. */
-import type { Cause, Finding } from '../finding.ts';
-import { isOutage, isTrouble, weigh, weights } from '../weights.ts';
-
-const ranks = new Map(Object.keys(weights).map((id, at) => [id, at]));
+import { type Cause, type Finding, isOutage, isTrouble } from '../finding.ts';
+import type { FindingEntry } from './entry.ts';
 
 /** Keeps the order of `findings`, which is the one that people read. */
-export function markRepeats(findings: readonly Finding[]): Finding[] {
+export function markRepeats(findings: readonly Finding[], causesFirst: readonly FindingEntry[]): Finding[] {
+  const rank = (finding: Finding) => causesFirst.findIndex(({ id }) => id === finding.id);
   const isDown = findings.some(isOutage);
-  const told = new Set<Cause>();
+  const explained = new Set<Cause>();
   const marked = new Map<Finding, Finding>();
-  for (const finding of findings.toSorted((a, b) => ranks.get(a.id)! - ranks.get(b.id)!)) {
+  for (const finding of findings.toSorted((a, b) => rank(a) - rank(b))) {
     const same = listSameness(finding);
-    const isOfOutage = isDown && weigh(finding).followsOutage;
-    const isRepeat = isOfOutage || [...same, ...(finding.follows ?? [])].some((cause) => told.has(cause));
-    const brief = finding.brief && told.has(finding.brief.cause) && { message: finding.brief.message };
+    const isOfOutage = isDown && finding.weight.followsOutage;
+    const isRepeat = isOfOutage || [...same, ...(finding.follows ?? [])].some((cause) => explained.has(cause));
+    const brief = finding.brief && explained.has(finding.brief.cause) && { message: finding.brief.message };
     marked.set(finding, { ...finding, ...brief, isRepeat });
     // The finding that a remark repeats has quoted its words, so the same words of a later remark are a repeat too.
-    if (!isRepeat || !(isOfOutage || isTrouble(finding))) for (const cause of same) told.add(cause);
-    if (!isRepeat) for (const cause of listTold(finding)) told.add(cause);
+    if (!isRepeat || !(isOfOutage || isTrouble(finding))) for (const cause of same) explained.add(cause);
+    if (!isRepeat) for (const cause of listExplained(finding)) explained.add(cause);
   }
   return findings.map((finding) => marked.get(finding)!);
 }
@@ -26,10 +25,10 @@ export function markRepeats(findings: readonly Finding[]): Finding[] {
 function listSameness(finding: Finding): Cause[] {
   const { title, message, about, command } = finding;
   if (isTrouble(finding)) return about === undefined ? [`title/${title}`] : [`title/${title}`, `command/${command}`];
-  return ['members', 'backups'].includes(weigh(finding).place) ? [`message/${message}`] : [];
+  return ['members', 'backups'].includes(finding.weight.place) ? [`message/${message}`] : [];
 }
 
-function listTold(finding: Finding): Cause[] {
+function listExplained(finding: Finding): Cause[] {
   const { tells = [], stores = [], about } = finding;
   const ofStores = stores.map((name): Cause => `store/${name}`);
   const ofTrouble: Cause[] = isTrouble(finding)

@@ -11,7 +11,6 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { findCrowdedNode } from '../../health/majority.ts';
-import type { FindingId } from '../../health/weights.ts';
 import { findDifference, isCompared } from '../../resources/members/odd-members.ts';
 import { findFullest, findQuota } from '../../resources/space/space.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
@@ -183,7 +182,7 @@ export const alarmMeasures: readonly Measure<Alarm>[] = [
   },
 ];
 
-export const findingMeasures: readonly Measure<FindingId>[] = [
+export const findingMeasures: readonly Measure<string>[] = [
   {
     name: 'raftsman_cluster_finding',
     help: '1 for each finding that holds, also if the screens leave it out as a repeat. The label health says what it makes of HEALTH.',

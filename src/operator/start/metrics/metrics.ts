@@ -18,7 +18,6 @@ import { guardOf } from '../../compaction/near-quota-observe.ts';
 import { changesRow } from '../../health/changes-row.ts';
 import { listFindings } from '../../health/findings/list-findings.ts';
 import type { ChangesRow } from '../../health/shown.ts';
-import { weigh } from '../../health/weights.ts';
 import { findRelated } from '../../resources/backups/related.ts';
 import { type ArchiveState, judgeArchive } from '../../resources/backups/restorable.ts';
 import type { Views } from '../../resources/dependencies.ts';
@@ -126,8 +125,8 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
   const found = () =>
     everyCluster(source).flatMap((cluster) => {
       const findings = listFindings(cluster, findRelated(source.views, keyOf(cluster)), source.clock.now());
-      return [...new Set(findings.map(({ id }) => id))].map(
-        (id) => [{ ...labelsOf(cluster), id, health: weigh({ id }).health }, id] as const,
+      return [...new Map(findings.map(({ id, weight }) => [id, weight.health]))].map(
+        ([id, health]) => [{ ...labelsOf(cluster), id, health }, id] as const,
       );
     });
   register(registry, found, findingMeasures);

@@ -3,8 +3,7 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { findDivergence } from '../../../operator/health/disk-troubles.ts';
-import { findDifferenceTrouble } from '../../../operator/health/member-troubles.ts';
+import { dataDiffer, diverged } from '../../../operator/health/findings/agreement.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
 import { isCompared } from '../../../operator/resources/members/odd-members.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
@@ -13,17 +12,17 @@ const MAX_AGE_MS = 2 * DAY_MS;
 
 export function checkAgreement({ details, now }: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
   if (cluster.spec.engine.type !== 'Embedded') return undefined;
-  const diverged = findDivergence(cluster);
+  const divergence = diverged.find(cluster);
   // Without a majority, the cure is that of the outage.
-  const command = details.state === 'Down' ? details.command : diverged?.command;
-  if (diverged) return { result: 'Problem', message: `${diverged.title}. ${diverged.message}`, command };
+  const command = details.state === 'Down' ? details.command : divergence?.command;
+  if (divergence) return { result: 'Problem', message: `${divergence.title}. ${divergence.message}`, command };
   if (!isCompared(cluster))
     return {
       result: 'Note',
       message: 'members are not compared',
       advice: 'remove spec.engine.embedded.compareMembers',
     };
-  const trouble = findDifferenceTrouble(cluster);
+  const trouble = dataDiffer.find(cluster);
   if (trouble) return { result: 'Problem', message: trouble.message, command: trouble.command };
   const { agreedTime, verdict, obstacle } = cluster.status?.comparison ?? {};
   const why = obstacle === undefined ? '' : `. The last attempt had no result: ${obstacle}`;

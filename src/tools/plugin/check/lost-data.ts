@@ -7,7 +7,7 @@ import { listStoreNames } from '../../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { findLastMoment, isOverLimit } from '../../../operator/health/changes-words.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { isVerificationTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { isVerificationTrouble } from '../../../operator/health/findings/policies.ts';
 import { adviseOnStore } from '../../../operator/health/store-troubles.ts';
 import { fromNow, spanWords } from '../../../operator/health/time-words.ts';
 import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';

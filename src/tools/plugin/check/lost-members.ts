@@ -3,6 +3,7 @@
 import { hibernates, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kinds.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { claimDeleted } from '../../../operator/health/findings/disks.ts';
 import { countSpare, groupByPlace, listVoters } from '../../../operator/health/majority.ts';
 import type { ShownFinding } from '../../../operator/health/shown.ts';
 import { acceptsPod, ZONE_LABEL } from '../nodes.ts';
@@ -44,7 +45,7 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   if (voters.length === 0) return { result: 'Unknown', message: 'its status names no member yet' };
   if (details.unformed)
     return { result: 'Problem', message: 'it takes no writes yet', command: pluginCommand('status', details) };
-  const doomed = findingsFor(facts, 'member').find(({ id }) => id === 'ClaimDeleted');
+  const doomed = findingsFor(facts, 'member').find(({ id }) => id === claimDeleted.id);
   if (doomed) return describeDoomed(doomed);
   // New members cannot join a cluster that is down.
   if (voters.length < 3 && details.state === 'Down')

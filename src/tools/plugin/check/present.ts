@@ -1,6 +1,8 @@
 /** What is wrong already, by the cluster's findings. The other lines say what would happen. */
+
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { isVerificationTrouble } from '../../../operator/health/findings/proof-findings.ts';
+import { operatorAway } from '../../../operator/health/findings/operator.ts';
+import { isVerificationTrouble } from '../../../operator/health/findings/policies.ts';
 import { describeState, type ShownFinding } from '../../../operator/health/shown.ts';
 import { type CheckFacts, type CheckFinding, describeWithCommand, findingsFor, isBriefInStatus } from './finding.ts';
 
@@ -21,7 +23,7 @@ export function checkHealth(
     const isBrief = isBriefInStatus({ details }, finding);
     if (isBrief && at > 0) return describeWithCommand(finding);
     // No other line has the time since which the operator is away, or the reason why a test cannot run.
-    const needsMessage = isBrief || finding.id === 'OperatorAway' || isVerificationTrouble(finding);
+    const needsMessage = isBrief || finding.id === operatorAway.id || isVerificationTrouble(finding);
     return needsMessage ? `${finding.title}. ${finding.message.replace(/:$/, '')}` : finding.title;
   });
   const message = `${describeState(details.state)}: ${told.join('. ')}`;

@@ -14,7 +14,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { findSpaceTrouble } from '../../../operator/health/findings/space-findings.ts';
+import { nearQuota } from '../../../operator/health/findings/space.ts';
 import { policyRow } from '../../../operator/health/rows.ts';
 import { adviseOnStore } from '../../../operator/health/store-troubles.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/health/time-words.ts';
@@ -96,7 +96,7 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
 
 /** `full`: when the quota is reached at the present rate. Only a compaction shows how much of that is history. */
 function checkDefault({ cluster, details }: CheckFacts, spec: NearQuotaSpec, full: string | undefined): CheckFinding {
-  const trouble = findSpaceTrouble(cluster);
+  const trouble = nearQuota.find(cluster);
   if (trouble) return { result: 'Problem', message: trouble.message, command: trouble.command };
   const { percent, keepSeconds = 0 } = fillNearQuota(spec);
   const message = `keeps all revisions, or ${spanWords(keepSeconds * 1000)} at ${percent} % of the quota`;

@@ -9,8 +9,8 @@ import {
   isOverLimit,
 } from '../../../operator/health/changes-words.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import type { Step } from '../../../operator/health/finding.ts';
-import { NEWEST_SNAPSHOTS } from '../../../operator/health/findings/note-findings.ts';
+import type { Place, Step } from '../../../operator/health/finding.ts';
+import { NEWEST_SNAPSHOTS } from '../../../operator/health/findings/list-findings.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -30,7 +30,6 @@ import {
   trimIfDown,
 } from '../../../operator/health/shown.ts';
 import { describeTimeLeft, fromNow, spanWords } from '../../../operator/health/time-words.ts';
-import type { Place } from '../../../operator/health/weights.ts';
 import { counted, formatSize } from '../../../operator/resources/words/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { explained, formatTable, plain, type Screen, type Tone, wrapped } from '../screen.ts';

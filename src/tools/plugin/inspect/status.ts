@@ -19,7 +19,7 @@ import { keyBeside, keyOf } from '../../../kube/objects.ts';
 import { chooseChanges } from '../../../operator/health/changes-row.ts';
 import { formatRisk, formatSnapshotRisk } from '../../../operator/health/changes-words.ts';
 import { byUrgency } from '../../../operator/health/cluster-state.ts';
-import { describeUnattended } from '../../../operator/health/findings/spec-findings.ts';
+import { operatorAway } from '../../../operator/health/findings/operator.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../../operator/health/shown.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
@@ -117,7 +117,7 @@ async function listed(session: Session): Promise<Row[]> {
   const first = unattended.findIndex(Boolean);
   // A screen that is redrawn has it in the column WHY.
   if (first >= 0 && !session.flags.watch) {
-    const { message, command } = describeUnattended(lasting[first]!.metadata.namespace, unattended[first]!);
+    const { message, command } = operatorAway.describe(lasting[first]!.metadata.namespace, unattended[first]!);
     session.screen.tell(message, command);
   }
   return lasting

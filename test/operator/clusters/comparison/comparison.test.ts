@@ -9,7 +9,7 @@ import {
   findOutvoted,
   recordOutcome,
 } from '../../../../src/operator/clusters/comparison/comparison-plan.ts';
-import { findDifferenceTrouble } from '../../../../src/operator/health/member-troubles.ts';
+import { dataDiffer } from '../../../../src/operator/health/findings/agreement.ts';
 import { clientUrls } from '../../../../src/operator/resources/clients/client-urls.ts';
 import { LEADER } from '../../../../src/operator/resources/labels.ts';
 import { bestOf, whatIsLeft } from '../../../../src/operator/restores/recovery/what-is-left.ts';
@@ -110,7 +110,7 @@ describe('the answers of members', () => {
   test('an attempt without a verdict ends no alarm', () => {
     const status = differing(['c-1']);
     const comparison = recordOutcome(status.comparison, compared, { obstacle: 'x' });
-    expect(findDifferenceTrouble(cluster({ ...status, comparison }))?.title).toBe('The data of c-1 differ');
+    expect(dataDiffer.find(cluster({ ...status, comparison }))?.title).toBe('The data of c-1 differ');
   });
 });
 
@@ -153,7 +153,7 @@ test.each([
       .map((url) => /c-\d/.exec(url))
       .join(' '),
   ).toBe(read);
-  expect(findDifferenceTrouble(cluster(status))?.command).toBe(command);
+  expect(dataDiffer.find(cluster(status))?.command).toBe(command);
 });
 
 test.each([

@@ -10,8 +10,13 @@ import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { namedAs, pluginCommand } from '../../../health/cluster-state.ts';
-import { describeDivergedLoss } from '../../../health/disk-troubles.ts';
-import { formatCure, lastMoment, lastMomentElsewhere, recovery } from '../../../health/outage-cures.ts';
+import {
+  describeDivergedLoss,
+  formatCure,
+  lastMoment,
+  lastMomentElsewhere,
+  recovery,
+} from '../../../health/outage-cures.ts';
 import { endsOf, findOwn, obstacleOf, podReady, runsUnready } from '../../../resources/pods/pods.ts';
 import { defined } from '../shared-status.ts';
 import type { LastHeard } from './ask-members.ts';

@@ -6,7 +6,7 @@ import { findCondition } from '../../../../../src/api/conditions.ts';
 import { timestamp } from '../../../../../src/api/timestamp.ts';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/managed/cluster-observe.ts';
 import { planCluster } from '../../../../../src/operator/clusters/managed/cluster-plan.ts';
-import { findDeletedClaims } from '../../../../../src/operator/health/disk-troubles.ts';
+import { claimDeleted } from '../../../../../src/operator/health/findings/disks.ts';
 import { MEMBER, REPLACE, SKIP_SNAPSHOTS, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { findContradiction, readScreens } from '../../../health/screens.ts';
 import {
@@ -232,7 +232,7 @@ describe('a claim that is being deleted under a running member', () => {
   ])('with a snapshot of %i seconds ago has the next step %s', (seconds, command) => {
     const { status } = plan({ deleted: [1] });
     const cluster = { ...observe({}).cluster, status: { ...status, lastSnapshot: { name: 's', time: ago(seconds) } } };
-    expect(findDeletedClaims(cluster, nothing)?.command).toBe(command);
+    expect(claimDeleted.find(cluster, nothing)?.command).toBe(command);
   });
 
   test('is no trouble if the operator has deleted it', () => {
@@ -299,7 +299,7 @@ describe('a claim that is being deleted under a running member', () => {
     const related = { runs: [], policies: [policyOf()], stores: [storeOf('s', false)] };
     const withStore = (observed: ClusterObserved) => ({ ...observed, policies: related.policies, related });
     const { status } = plan({ deleted: all });
-    expect(findDeletedClaims({ ...observe({}).cluster, status }, related)?.command).toBe(replace('c-0'));
+    expect(claimDeleted.find({ ...observe({}).cluster, status }, related)?.command).toBe(replace('c-0'));
     const { actions } = planCluster(withStore(observe({ deleted: all, ordered: [0] })), now);
     expect(actions.flatMap((action) => (action.kind === 'step' ? action.step.kind : []))).toEqual(['addMember']);
   });
@@ -307,7 +307,7 @@ describe('a claim that is being deleted under a running member', () => {
   test('is replaced after a restore only once its undo is given up', () => {
     const { status } = plan({ deleted: [1] });
     const more = { keptAside: [{ lineage: 1, since: ago(60) }], lastSnapshot: { name: 's', time: ago(1) } };
-    const { steps = [] } = findDeletedClaims({ ...observe({}).cluster, status: { ...status, ...more } }, nothing)!;
+    const { steps = [] } = claimDeleted.find({ ...observe({}).cluster, status: { ...status, ...more } }, nothing)!;
     expect(steps.map(({ command }) => command)).toEqual([expect.stringMatching(/confirmed=1$/), replace('c-1')]);
   });
 

@@ -1,19 +1,20 @@
-/** Whether the policies of a cluster send their heartbeat. */
+/** Findings of the policies that send a heartbeat for a cluster. */
+
 import { type Condition, findCondition } from '../../../api/conditions.ts';
 import { HEARTBEAT } from '../../../api/policy.ts';
 import { HEARTBEAT_WITHHELD } from '../../resources/backups/cluster-backups.ts';
 import { declaredNameOf } from '../../resources/labels.ts';
 import { kubectlCommand, namedAs } from '../cluster-state.ts';
-import type { Finding } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
 import { nameWithKind } from '../related.ts';
 import type { Policy } from '../rows.ts';
 import type { ClusterDetails } from '../shown.ts';
+import { defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
 
 /**
  * `own`: the cluster's policies. `all` has those that select many clusters, which send the heartbeat for their parts.
  */
-function listSenders(own: readonly Policy[], all: readonly Policy[]): Policy[] {
+export function listSenders(own: readonly Policy[], all: readonly Policy[]): Policy[] {
   const names = new Set(own.filter(({ kind }) => kind === 'RaftSnapshotPolicy').map(declaredNameOf));
   return all.filter(
     (policy) => policy.kind === 'RaftSnapshotPolicy' && policy.spec.heartbeat && names.has(policy.metadata.name),
@@ -40,29 +41,26 @@ export function describeHeartbeat(own: readonly Policy[], all: readonly Policy[]
   return beats.find(({ isSent }) => !isSent) ?? beats[0];
 }
 
-export function listHeartbeatFindings(own: readonly Policy[], all: readonly Policy[], patience: Patience): Finding[] {
-  const failing = listSenders(own, all).flatMap((policy): Finding[] => {
+export const heartbeatFails = defineTrouble({
+  id: 'HeartbeatFails',
+  // Only another call can end this.
+  weight: { ...NEEDS_YOU, stopsHeartbeat: false, check: 'heartbeat' },
+  manual: '[Its heartbeat](heartbeat.md) has failed for 15 minutes.',
+  find(policy: Policy, patience: Patience) {
     const failed = findFailedHeartbeat(policy);
-    if (!failed || !patience.hasRunOut(limitsMs.heartbeat, failed.lastTransitionTime)) return [];
+    if (!failed || !patience.hasRunOut(limitsMs.heartbeat, failed.lastTransitionTime)) return undefined;
     const command = kubectlCommand('describe', policy.kind, namedAs(policy));
     const title = `The heartbeat of policy ${policy.metadata.name} fails`;
-    return [
-      {
-        id: 'HeartbeatFails',
-        title,
-        message: failed.message,
-        command,
-        about: nameWithKind(policy),
-        tells: ['heartbeat'],
-      },
-    ];
-  });
-  const { isSent = true, message = '' } = describeHeartbeat(own, all) ?? {};
-  const unsent: Finding = {
-    id: 'HeartbeatNotSent',
-    title: 'heartbeat',
-    message: `not sent by ${message}`,
-    follows: ['heartbeat'],
-  };
-  return isSent ? failing : [...failing, unsent];
-}
+    return { title, message: failed.message, command, about: nameWithKind(policy), tells: ['heartbeat'] };
+  },
+});
+
+export const heartbeatNotSent = defineFinding({
+  id: 'HeartbeatNotSent',
+  weight: { ...NOTE, place: 'backups', check: 'heartbeat' },
+  manual: '[Its heartbeat](heartbeat.md) is withheld, or has just failed.',
+  find(own: readonly Policy[], all: readonly Policy[]) {
+    const { isSent = true, message = '' } = describeHeartbeat(own, all) ?? {};
+    return isSent ? undefined : { title: 'heartbeat', message: `not sent by ${message}`, follows: ['heartbeat'] };
+  },
+});
