@@ -37,14 +37,24 @@ describe('an archive in a file', () => {
     expect(await readdir(folder)).toEqual(['a.tar.gz']);
   });
 
-  test('NS-02 writing and verifying 200 MB takes no more memory than a small archive does', async () => {
+  async function measureMegabytes(bytes: number, compression: string): Promise<number> {
     const child = join(import.meta.dirname, 'large-state.ts');
-    const argv = ['--disable-warning=ExperimentalWarning', '--expose-gc', child, path, String(200 * 1000 * 1000)];
+    const argv = ['--disable-warning=ExperimentalWarning', '--expose-gc', child, path, `${bytes}`, compression];
     const { stdout } = await promisify(execFile)(process.execPath, argv);
     const { size, same, start, most, samples } = JSON.parse(stdout) as MemoryInUse & { size: number; same: boolean };
-    expect([size, same]).toEqual([200_000_000, true]);
+    expect([size, same]).toEqual([bytes, true]);
     expect(samples).toBeGreaterThan(10);
-    expect((most - start) / 1e6).toBeLessThan(50);
+    return (most - start) / 1e6;
+  }
+
+  test('NS-02 writing and verifying 200 MB takes no more memory than a small archive does', async () => {
+    expect(await measureMegabytes(200e6, 'Gzip')).toBeLessThan(50);
+  });
+
+  test('NS-02 in Zstd, whose buffers are larger, 600 MB take no more than 200 MB do', async () => {
+    const smaller = await measureMegabytes(200e6, 'Zstd');
+    expect(smaller).toBeLessThan(80);
+    expect(await measureMegabytes(600e6, 'Zstd')).toBeLessThan(smaller + 15);
   });
 });
 

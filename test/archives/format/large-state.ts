@@ -10,7 +10,7 @@ import { modifiedAt, sampleMeta } from './samples.ts';
  * Runs as its own process, with --expose-gc. Writes and verifies an archive of a large state, and prints the memory in
  * use at the start and the maximum.
  */
-const [path = '', size = '0'] = process.argv.slice(2);
+const [path = '', size = '0', compression] = process.argv.slice(2);
 const total = Number(size);
 
 async function* state(): AsyncGenerator<Uint8Array> {
@@ -24,7 +24,7 @@ async function* state(): AsyncGenerator<Uint8Array> {
 
 let outcome = {};
 const memory = await memoryInUse(async () => {
-  const writing = writeArchive(sampleMeta(total), state(), { modifiedAt });
+  const writing = writeArchive(sampleMeta(total), state(), { modifiedAt, compression: compression as 'Gzip' | 'Zstd' });
   const file = await open(path, 'w');
   for await (const chunk of writing.chunks) await writeAll(file, chunk);
   await file.close();

@@ -60,3 +60,11 @@ test('an object is not taken for whole if the process ends in its middle', async
   await expect(store.head('ns/c/a.snap')).rejects.toThrow('it has ended');
   store.close();
 });
+
+test.each([10, 100_000, 2 << 20])('an answer of %i bytes waits for its reader', async (end) => {
+  const { store } = start();
+  const { chunks } = await store.get('ns/c/a.snap', { range: { start: 0, end } });
+  for (let round = 0; round < 100; round++) expect(await store.head('ns/c/absent')).toBeUndefined();
+  expect((await buffer(chunks)).subarray(0, end).equals(large.subarray(0, end))).toBe(true);
+  store.close();
+});

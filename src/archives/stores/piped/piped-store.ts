@@ -1,8 +1,6 @@
-/** A store that another process reads (`servePiped`). It cannot be written. */
-import { once } from 'node:events';
-import { connect } from 'node:http2';
+import { connect, type IncomingHttpHeaders, type IncomingHttpStatusHeader } from 'node:http2';
 import { createInterface } from 'node:readline';
-import { Readable, type Writable } from 'node:stream';
+import { PassThrough, pipeline, Readable, type Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { type Store, type StoredObject, StoreError } from '../store.ts';
 import { END_TRAILER, joinStreams, type PipeFailure, type PipeRequest, SIZE_HEADER } from './pipe-requests.ts';
@@ -29,22 +27,23 @@ export function openPipedStore({ readable, writable, ended, location }: Pipe): S
     if (session.destroyed) throw await explain(undefined);
     const stream = session.request({ ':path': `/${encodeURIComponent(JSON.stringify(request))}` }, { signal });
     let isWhole = false;
-    stream
-      .on('error', () => {})
-      .once('trailers', (trailers) => {
-        isWhole = END_TRAILER in trailers;
-      });
-    const closed = new Promise<[]>((resolve) => stream.once('close', () => resolve([])));
-    const [headers] = await Promise.race([once(stream, 'response'), closed]).catch(() => []);
+    stream.once('trailers', (trailers) => {
+      isWhole = END_TRAILER in trailers;
+    });
+    // Node discards an answer that has ended before anyone reads it.
+    const body = pipeline(stream, new PassThrough(), () => {});
+    const headers = await new Promise<(IncomingHttpHeaders & IncomingHttpStatusHeader) | undefined>((resolve) =>
+      stream.once('response', resolve).once('close', () => resolve(undefined)),
+    );
     signal?.throwIfAborted();
     if (headers === undefined) throw await explain(undefined);
     if (headers[':status'] !== 200) {
-      const { code, message, lacksRight } = (await json(stream)) as PipeFailure;
+      const { code, message, lacksRight } = (await json(body)) as PipeFailure;
       throw new StoreError(code, message, { lacksRight });
     }
     async function* chunks(): AsyncGenerator<Uint8Array> {
       try {
-        yield* stream;
+        yield* body;
       } catch (error) {
         signal?.throwIfAborted();
         throw await explain(error);
