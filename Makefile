@@ -1,5 +1,5 @@
-# Raftsman. `make help` lists the targets. Every target installs the packages that it needs. `make test` needs only Node (any, for
-# npm) and GNU make. CONTRIBUTING.md says what the other targets need.
+# Raftsman. `make help-all` lists the targets. Every target installs the packages that it needs. `make test` needs only Node (any, for
+# npm) and GNU make. test/README.md says what the other targets need.
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
@@ -71,8 +71,16 @@ $(INSTALLED): package.json package-lock.json
 
 ##@ Every day
 
-help: ## List the targets
-	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  \033[1m%-23s\033[0m %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+# The targets that `help` shows
+EVERYDAY := test lint format generate debug demo down test-processes bench help-all
+# Prints each target of `only`, or all with their headings
+LIST = awk -v only=' $(1) ' 'BEGIN {FS = ":.*\#\# "} /^\#\#@/ && only == "  " {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*\#\# / && (only == "  " || index(only, " " $$1 " ")) {printf "  \033[1m%-23s\033[0m %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
+help: ## List the everyday targets
+	@$(call LIST,$(EVERYDAY))
+
+help-all: ## List all targets
+	@$(call LIST,)
 
 test: $(INSTALLED) ## The quick tests: units, and a real cluster of three that is backed up and restored. Leaves out what this machine cannot run, and says so
 	@$(SUITES) quick -- $(ARGS)
@@ -241,4 +249,4 @@ release-key: $(INSTALLED) ## Write a key for `release` to cosign.key and cosign.
 release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
 	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --chart='$(CHART_REPOSITORY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)' --audit='$(AUDIT)'
 
-.PHONY: help debug coverage demo down test test-processes test-stories test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run
+.PHONY: help help-all debug coverage demo down test test-processes test-stories test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run

@@ -103,6 +103,8 @@ const filesIn = (folder: string): string[] =>
 const pages = [
   'README.md',
   'CONTRIBUTING.md',
+  'test/README.md',
+  'hack/kubernetes/README.md',
   'CHANGELOG.md',
   'SECURITY.md',
   'examples/README.md',

@@ -1,9 +1,11 @@
 /** Habits that make code hard to read for a stranger. The linter has no rule for them. */
-import { resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { filesBelow } from './imports.ts';
 
-const { texts } = filesBelow(resolve(import.meta.dirname, '../..'), ['src', 'test', 'hack']);
+const root = resolve(import.meta.dirname, '../..');
+const { texts } = filesBelow(root, ['src', 'test', 'hack']);
 const lines = [...texts]
   .filter(([file]) => !file.startsWith('src/etcd/gen/'))
   .flatMap(([file, text]) => text.split('\n').map((line, at) => ({ line, place: `${file}:${at + 1}` })));
@@ -24,4 +26,8 @@ test('comments wrap at 120 columns, except for commands, tables and the orders t
 
 test('no comment only calls its file pure: the page on the architecture says which modules are', () => {
   expect(listPlaces((line) => isComment(line) && / Pure\./.test(line))).toEqual([]);
+});
+
+test('a contributor reads at most 1,200 words before the first change', () => {
+  expect(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(1200);
 });

@@ -24,7 +24,8 @@ const hashSpec = ({ spec }: RaftSnapshotStore) => hashOf(spec).slice(0, 16);
 /** A refusal to list counts as an answer, since another Job would get it too. */
 function noteAnswer({ store, job, found, silence }: Survey, dueAt = 0) {
   if (!store || !job || !(found || silence?.isDenied)) return undefined;
-  // The API server dates the Job. If its clock is behind, the answer would be too old at once, and Jobs would never end.
+  // The API server dates the Job. If its clock is behind, the answer would be too old at once, and Jobs would never
+  // end.
   return { answeredFor: hashSpec(store), answerTime: timeOf(Math.max(createdAt(job), dueAt)) };
 }
 

@@ -211,6 +211,7 @@ class World {
               listed: serves.lineage > 1 ? 1 : this.trouble.size,
               hasLeader: answers.get(name)?.leaderId !== undefined,
             },
+            ...(questions?.endsLeases && { endedKeys: 0 }),
             ...(questions?.revision !== undefined && { data: { content: contentOf(serves) } }),
           }
         : {}),
