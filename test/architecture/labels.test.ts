@@ -25,7 +25,7 @@ test('each name below raftsman.dev is either on the page or internal, and the pa
 });
 
 test('the page lists as annotations for users exactly those that the source calls so', () => {
-  const setByUsers = [...labelsSource.matchAll(/\/\*\*\s+(?:\* )?Set by users [^]*?\*\/\n(.*)/g)].map(
+  const setByUsers = [...labelsSource.matchAll(/\/\*\*\s+(?:\* )?Set by users [\s\S]*?\*\/\n(.*)/g)].map(
     ([, line]) => line,
   );
   const section = page.split(/^## /m).find((text) => text.startsWith('Annotations that you set\n'))!;
