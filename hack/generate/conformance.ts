@@ -1,5 +1,5 @@
 /**
- * Compares the statements with the tests, and writes docs/internals/conformance.md from the statements.
+ * Compares the statements with the tests, and writes test/architecture/conformance.md from the statements.
  *
  *   node hack/generate/conformance.ts [--check]
  *   node hack/generate/conformance.ts --tests [ID …]
@@ -22,7 +22,7 @@ import { titlesIn } from '../../test/architecture/titles.ts';
 import { allTestFiles } from '../../test/runner/suites.ts';
 
 const root = resolve(import.meta.dirname, '../..');
-const document = join(root, 'docs/internals/conformance.md');
+const document = join(root, 'test/architecture/conformance.md');
 
 export const ids = Object.keys(statements) as readonly StatementId[];
 
@@ -79,7 +79,7 @@ export function placesOf(): ReadonlyMap<StatementId, readonly string[]> {
 
 const sourceOf = (id: string): Source => id.replace(/-?\d+$/, '') as Source;
 
-/** The content that docs/internals/conformance.md must have. */
+/** The content that test/architecture/conformance.md must have. */
 export function report(): string {
   const cell = (text: string) => text.replaceAll('|', '\\|').replaceAll('<', '&lt;');
   const row = (...cells: readonly string[]) => `| ${cells.map(cell).join(' | ')} |`;
@@ -143,7 +143,7 @@ export function evidence(wanted: readonly StatementId[], all: readonly Proof[] =
 function printEvidence(named: readonly string[]): void {
   const unknown = named.filter((id) => !isKnown(id));
   if (unknown.length > 0) {
-    console.error(`no such statement: ${unknown.join(' ')} (docs/internals/conformance.md has all ids)`);
+    console.error(`no such statement: ${unknown.join(' ')} (test/architecture/conformance.md has all ids)`);
     process.exitCode = 2;
     return;
   }
@@ -161,7 +161,7 @@ function writeReport(check: boolean): void {
   if (committed === current) return;
   if (check) {
     console.error(
-      'docs/internals/conformance.md is not what test/architecture/statements.ts says: run `make generate` and commit the result.',
+      'test/architecture/conformance.md is not what test/architecture/statements.ts says: run `make generate` and commit the result.',
     );
     process.exitCode = 1;
   } else {

@@ -5,13 +5,13 @@
  */
 import type { Vocabulary } from './codes-page.ts';
 
-const BUG = '[Report it](bug-reports.md).';
+const BUG = '[Report it](README.md#bug-reports).';
 
 export const families: Vocabulary['families'] = [
   {
     heading: 'Archives',
     appears:
-      'These appear in `status.failureCode` and in messages of snapshots and restores, and in the output of `raftsman archive`. If an archive is damaged, use an older one or a [copy](../back-up/copies.md).',
+      'These appear in `status.failureCode` and in messages of snapshots and restores, and in the output of `raftsman archive`. If an archive is damaged, use an older one or a [copy](../back-up/encryption.md#copies-and-locks).',
     codes: {
       ARCHIVE_READ_FAILED:
         'The archive could not be read from its source. This says nothing about the archive. Try again.',
@@ -46,7 +46,7 @@ export const families: Vocabulary['families'] = [
       ARCHIVE_CHANGED:
         'The archive is not the one that was verified, or whose checksum you gave. Check the checksum, and what writes to the store.',
       ARCHIVE_MOMENT_MISSING:
-        'The source does not contain the moment that you asked for: it was compacted, or has not happened. Choose a revision that the message allows, or an older or newer archive: see [undo](../recover/undo.md).',
+        'The source does not contain the moment that you asked for: it was compacted, or has not happened. Choose a revision that the message allows, or an older or newer archive: see [undo](../recover/restore.md#undo-a-wrong-write).',
       ARCHIVE_HISTORY_AMBIGUOUS:
         'The store has several [histories](../recover/histories.md) of this cluster that fit, such as a lost one and its empty successor. Name one from the message with `clusterId` or `--cluster-id`.',
       ARCHIVE_KUBERNETES_MISSING:
@@ -92,9 +92,9 @@ export const families: Vocabulary['families'] = [
       STORE_NOT_WRITABLE:
         'The store can be read, but not written to. Check `spec.readOnly`, the owner of the folder, and how the volume is mounted.',
       STORE_NOT_LOCKABLE:
-        'The store cannot lock archives. Turn on [locks](../back-up/copies.md) for the bucket, or remove `lockDays`.',
+        'The store cannot lock archives. Turn on [locks](../back-up/encryption.md#copies-and-locks) for the bucket, or remove `lockDays`.',
       STORE_FULL:
-        'The store is full. Make it larger, [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive), or lower `spec.changes.keepDays`. `raftsman archive delete-changes` deletes archived changes at once. In a bucket with versions, deleting frees nothing without [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle).',
+        'The store is full. Make it larger, [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive), or lower `spec.changes.keepDays`. `raftsman archive delete-changes` deletes archived changes at once. In a bucket with versions, deleting frees nothing without [a lifecycle rule](../back-up/buckets.md#versions-object-lock-and-lifecycle).',
       STORE_ANSWER_INVALID: 'A login page, a proxy or another service answers in place of the store. Check `endpoint`.',
       STORE_REDIRECTED: 'The server redirects to another address. Set the region or endpoint that the message names.',
       STORE_FAILED: 'The store answered with another error. The message quotes it.',
@@ -109,7 +109,7 @@ export const families: Vocabulary['families'] = [
       CLI_USAGE: 'The flags or arguments of `raftsman archive` are wrong. See its `--help`.',
       JOB_USAGE: "A Job's flags are wrong. Check that the Job runs the same version as the operator.",
       POD_IN_OTHER_NAMESPACE:
-        'The pod of a member or a Job was copied from another namespace, and has ended before it could reach the original. Delete the duplicate. See [Velero](../recover/velero.md).',
+        'The pod of a member or a Job was copied from another namespace, and has ended before it could reach the original. Delete the duplicate. See [Velero](../recover/rebuild.md#a-namespace-from-velero).',
       JOB_FAILED: 'A Job failed with an error that has no code of its own. Read the message.',
       JobFailed:
         "A Job failed without a result. If Kubernetes gives a reason, such as `DeadlineExceeded`, that is the code instead. Check the pod's events and memory limit.",
@@ -117,8 +117,8 @@ export const families: Vocabulary['families'] = [
       JOB_TAKEN_BEFORE: 'The store already has an archive of a snapshot with this name. Choose another name.',
       JOB_SEVERAL_FOUND: 'Several archives have this name. Restore the one that you want by its key.',
       DATA_DIFFER:
-        'The restored data differ from those of the archive. Do not use them, and [report it](bug-reports.md).',
-      VAULT_STAYS_SEALED: 'The [unseal keys](../external/vault.md) do not open the archive in a restore test.',
+        'The restored data differ from those of the archive. Do not use them, and [report it](README.md#bug-reports).',
+      VAULT_STAYS_SEALED: 'The [unseal keys](../external/products.md#vault-and-openbao) do not open the archive in a restore test.',
       SERVER_CANNOT_DECRYPT:
         'The server of a restore test lacks a setting, or cannot reach its KMS. This says nothing about the archive.',
     },
@@ -175,7 +175,7 @@ export const families: Vocabulary['families'] = [
       PUT_BACK_ENCRYPTION_UNPROVEN:
         'No object of a kind is left that shows which encryption the API server reads. Create any object of that kind, and undelete again.',
       PUT_BACK_OBJECTS_ENCRYPTED:
-        'Namespaces or claims are encrypted in etcd. Create the objects from the output of `archive get` with `--clean`. A KMS needs [a second API server](../recover/look.md#objects-behind-a-kms).',
+        'Namespaces or claims are encrypted in etcd. Create the objects from the output of `archive get` with `--clean`. A KMS needs [a second API server](../recover/what-changed.md#objects-behind-a-kms).',
       PUT_BACK_SELECTION_INVALID: 'The selection is incomplete or wrong. The message names the field.',
     },
   },
@@ -243,7 +243,7 @@ export const families: Vocabulary['families'] = [
         "The member's data are gone or damaged. It does not start empty, because that could lose writes. It must be replaced.",
       NODE_DATA_UNUSABLE: 'The data directory does not record how the cluster began. The member must be replaced.',
       NODE_DATA_DIVERGED:
-        'The member has committed other entries than its leader, and does not serve. [See what to do](../run/equal-data.md#volumes-from-different-times).',
+        'The member has committed other entries than its leader, and does not serve. [See what to do](../recover/lost-majority.md#volumes-from-different-times).',
       NODE_DATA_FOREIGN:
         'The data directory belongs to another member or cluster than the flags name. Check the disk and the flags.',
       NODE_DATA_EXIST:

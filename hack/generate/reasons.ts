@@ -21,7 +21,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftCluster: `Ready`': {
     AwaitingUsers:
-      'The members of a new cluster serve, but [its Service admits no client](../run/users.md#a-new-cluster) until its users are as spec says. If this lasts, do what `UsersReady` says.',
+      'The members of a new cluster serve, but [its Service admits no client](../run/clients.md#a-new-cluster) until its users are as spec says. If this lasts, do what `UsersReady` says.',
     ServiceMissing:
       'The members serve, but the Service for clients does not exist. If Kubernetes refuses it, the message quotes why: check quotas and admission rules. A paused cluster gets it when you resume it.',
   },
@@ -35,10 +35,10 @@ export const reasons: Vocabulary['reasons'] = {
     MembersUnseen:
       'Members do not answer the operator, although Kubernetes reports them as ready. Check NetworkPolicies and the network: the operator must reach port 2379.',
     Hibernated:
-      'The cluster has `replicas: 0`. Its disks are kept. [Scale it up](../run/scale.md#hibernation) to wake it.',
+      'The cluster has `replicas: 0`. Its disks are kept. [Scale it up](../run/updates.md#hibernation) to wake it.',
     Restoring: "A restore or a recovery is replacing the cluster's data. Clients wait until it is done.",
     AuthenticationRequired:
-      'Users are turned on, and the operator is not [one of them](../run/users.md#users-that-you-turn-on-yourself), or lacks rights. Run the command in the message.',
+      'Users are turned on, and the operator is not [one of them](../run/clients.md#users-that-you-turn-on-yourself), or lacks rights. Run the command in the message.',
     CertificateRefused: "Members do not accept the operator's certificate. Check the CAs in the cluster's Secrets.",
     ForeignMember:
       'The member list has a member that does not belong to this cluster. It has a vote, so Kubernetes may evict no pod that the majority then needs. Remove it with the command in the message.',
@@ -75,7 +75,7 @@ export const reasons: Vocabulary['reasons'] = {
     StorageClassNotFound: 'The new `spec.storage.storageClassName` does not exist. The members keep their disks.',
     UpdateFirst: 'Members get new disks after an update that waits.',
     GrowDisk:
-      'The [disks](../run/disks.md) are being made larger, or new ones get [other labels](../run/labels.md#changing-them).',
+      'The [disks](../run/disks.md) are being made larger, or new ones get [other labels](../run/pods.md#changing-them).',
     Compaction: 'A [compaction](../run/compaction.md) is using the cluster.',
     Restore: 'A restore or a recovery is using the cluster.',
     Paused: '`spec.paused` is true. The operator changes nothing, but keeps the status current.',
@@ -86,7 +86,7 @@ export const reasons: Vocabulary['reasons'] = {
     ClaimDeleted:
       "A restart, a scale-down, hibernation, a restore or a recovery would lose data, since [a member's claim is being deleted](../run/disks.md#a-claim-that-is-being-deleted). Take a snapshot, and replace that member.",
     OddMemberStays:
-      'A scale-down would leave no majority with the right data. First replace the [member whose data differ](../run/equal-data.md).',
+      'A scale-down would leave no majority with the right data. First replace the [member whose data differ](../recover/lost-majority.md#members-whose-data-differ).',
     MemberDown: 'A member that the majority would need is down, so no member can join or leave. Repair that one first.',
     MemberLost:
       'A member has lost its data, and cannot be replaced while another one is down. Bring that one back first.',
@@ -105,7 +105,7 @@ export const reasons: Vocabulary['reasons'] = {
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, choose a size that the storage allows, or use `kubectl raftsman replace`.',
     AwaitingArchive:
-      'The members wait for [the Job that gives them the archive](../back-up/stores/volume.md#restores). If it cannot start, the message says why.',
+      'The members wait for [the Job that gives them the archive](../back-up/stores.md#restores). If it cannot start, the message says why.',
     ArchiveUnreadable:
       "The Job that gives members their archive does not find it on the store's volume. Correct the key, or put the file there. The operator tries again every two minutes.",
     LookingForBackup:
@@ -139,9 +139,9 @@ export const reasons: Vocabulary['reasons'] = {
     NameTaken:
       'An object that the operator did not create has a name that the cluster needs. Delete it, or choose another name for the cluster.',
     CopyOfAnotherNamespace:
-      'The objects are [a duplicate from another namespace](../recover/velero.md#into-a-second-namespace), so the operator keeps the members stopped. The message has the command for a real clone.',
+      'The objects are [a duplicate from another namespace](../recover/rebuild.md#into-a-second-namespace), so the operator keeps the members stopped. The message has the command for a real clone.',
     AwaitingVolumes:
-      "Velero still [fills the members' volumes](../recover/velero.md#into-the-same-namespace). Wait. If this lasts, check its restore.",
+      "Velero still [fills the members' volumes](../recover/rebuild.md#into-the-same-namespace). Wait. If this lasts, check its restore.",
     WaitingForRemoval: 'Kubernetes is still deleting an earlier cluster of this name. Wait.',
     PlainTextMembers:
       '`spec.tls.mode` asks for certificates, but the members were created without them. Restore a snapshot into a new cluster.',
@@ -153,7 +153,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftCluster: `BackedUp`': {
     BackupLost:
-      'The newest archive is [missing or cold](../back-up/missing-archives.md) or lacks its encryption key, and has no copy. Or it is damaged or outvoted. The policy takes another snapshot.',
+      'The newest archive is [missing or cold](../back-up/stores.md#missing-and-cold-archives) or lacks its encryption key, and has no copy. Or it is damaged or outvoted. The policy takes another snapshot.',
     SnapshotsGood: "The last snapshot of each of the cluster's policies was good.",
   },
   'RaftCluster: `BackedUp`; RaftSnapshotPolicy: `Copied`': {
@@ -182,9 +182,9 @@ export const reasons: Vocabulary['reasons'] = {
     AuthorityInvalid:
       'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it: the CA then [comes back from its seed](../run/connect.md#a-deleted-ca), or a new one takes over.',
     SeedNotFound:
-      'A new cluster waits for the Secret in `spec.tls.managed.seedSecret`. Create it from the [saved CA](../recover/prepare.md#keep-the-ca), or remove the field.',
+      'A new cluster waits for the Secret in `spec.tls.managed.seedSecret`. Create it from the [saved CA](../recover/rebuild.md#keep-the-ca), or remove the field.',
     SeedInvalid:
-      'The Secret from which a new cluster [takes its CA](../recover/prepare.md#keep-the-ca) cannot be used. Correct the key that the message names.',
+      'The Secret from which a new cluster [takes its CA](../recover/rebuild.md#keep-the-ca) cannot be used. Correct the key that the message names.',
   },
   'RaftCluster: `Undersized`': {
     MemoryLow: 'Members may run out of [memory](../start/production.md#sizing) at their next start. Raise their limit.',
@@ -193,7 +193,7 @@ export const reasons: Vocabulary['reasons'] = {
       'The data exceed `spec.storage.size`, so [new disks could not hold them](../run/disks.md#volumes-that-are-larger-than-the-spec). Raise that field.',
   },
   'RaftCluster: `UsersReady`': {
-    Enabled: "Clients must be [users](../run/users.md). The message says where root's password is.",
+    Enabled: "Clients must be [users](../run/clients.md#users-and-roles). The message says where root's password is.",
     Disabled: 'Clients need not be users.',
     LeftAsTheyAre: '`users.enabled` is not set, and the operator has the rights that it needs.',
     RootSecretRequired: 'Users are still off in a cluster without TLS. Run the command in the message.',
@@ -251,7 +251,7 @@ export const reasons: Vocabulary['reasons'] = {
     FolderTaken: 'The folder has files of another program. Set `spec.volume.path` to a folder of its own.',
     NotWritable:
       "The pod's user may not write to the folder, or the volume is read-only. The message says what to change. You can still restore from it.",
-    Full: 'The store is full. Make it larger, or [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive). A bucket with versions also needs [a lifecycle rule](../back-up/stores/s3.md#versions-object-lock-and-lifecycle). You can still restore from it.',
+    Full: 'The store is full. Make it larger, or [delete snapshots with their archives](../back-up/snapshots.md#deleting-a-snapshot-and-its-archive). A bucket with versions also needs [a lifecycle rule](../back-up/buckets.md#versions-object-lock-and-lifecycle). You can still restore from it.',
   },
   'any object that names a store': {
     StoreNotFound: 'The RaftSnapshotStore does not exist in this namespace. Create it, or correct the name.',
@@ -263,7 +263,7 @@ export const reasons: Vocabulary['reasons'] = {
     ClusterNotFound:
       'The RaftCluster does not exist in this namespace, or none matches `spec.clusterSelector`. Create it, or correct the name. If the field is immutable, create another object.',
     ClusterNotReady: 'The cluster has not formed, or does not serve. `kubectl raftsman status` says why.',
-    ClusterHibernated: 'The cluster has `replicas: 0`. [Scale it up](../run/scale.md#hibernation) to wake it.',
+    ClusterHibernated: 'The cluster has `replicas: 0`. [Scale it up](../run/updates.md#hibernation) to wake it.',
   },
   'RaftCompaction, RaftRestore, RaftRecovery: `Complete`': {
     ClusterPaused: 'The cluster has `spec.paused`. End the pause.',
@@ -317,7 +317,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftSnapshotPolicy: `KeysDropped`': {
     SnapshotHeld:
-      '[Many keys are gone](../back-up/key-drops.md), and retention holds the snapshot that has them. Restore them, or accept the drop.',
+      '[Many keys are gone](../back-up/snapshots.md#when-most-keys-vanish), and retention holds the snapshot that has them. Restore them, or accept the drop.',
     HoldOverridden:
       'Many keys are gone, and a limit or a person has deleted the snapshot that had them. Look for an older one.',
   },
@@ -330,10 +330,10 @@ export const reasons: Vocabulary['reasons'] = {
       'The same, but the entry was removed before the upgrade to 0.9.0, and the newest backup opened then. HEALTH stays as it is.',
   },
   'RaftSnapshot: `Outvoted`': {
-    MembersDiffer: 'The archive comes from a [member whose data differ](../run/equal-data.md). Use another snapshot.',
+    MembersDiffer: 'The archive comes from a [member whose data differ](../recover/lost-majority.md#members-whose-data-differ). Use another snapshot.',
   },
   'RaftSnapshot: `Stored`': {
-    ArchiveCold: 'The archive is in [cold storage](../back-up/missing-archives.md). Thaw it before a restore.',
+    ArchiveCold: 'The archive is in [cold storage](../back-up/stores.md#missing-and-cold-archives). Thaw it before a restore.',
     ArchiveWrongSize:
       'The archive is damaged: it has another size than was written. See [the runbook](../operations/alerts.md#raftarchivedamaged).',
     ArchiveUnconfirmed:
@@ -346,7 +346,7 @@ export const reasons: Vocabulary['reasons'] = {
     JobOutdated:
       'Changes are archived with earlier settings, because the new Job does not start. The message says why.',
     ClockDiffers:
-      'Changes are archived with wrong times. Restore them by revision, and see [clocks](../run/clocks.md).',
+      'Changes are archived with wrong times. Restore them by revision, and see [clocks](../back-up/changes.md#wrong-clocks).',
     PrefixShared:
       'Changes are archived, but another cluster of the same name writes below the same prefix. Give each Kubernetes cluster its own prefix.',
     Starting: 'The cluster or the Job that archives its changes is starting. Wait.',
@@ -364,14 +364,14 @@ export const reasons: Vocabulary['reasons'] = {
     TooManyClusters: 'One Job takes about 250 clusters. Archive the others in another RaftSnapshotStore.',
   },
   'RaftSnapshotPolicy: `Heartbeat`': {
-    HeartbeatSent: 'The last call of the [heartbeat](../run/heartbeat.md) has succeeded.',
+    HeartbeatSent: 'The last call of the [heartbeat](../run/monitoring.md#the-heartbeat) has succeeded.',
     HeartbeatWithheld: 'The operator is silent on purpose. `kubectl raftsman status` says what the cluster needs.',
     HeartbeatSecretInvalid: 'The Secret, its label or its URL is missing. The operator looks again every minute.',
     HeartbeatFailed: 'The call has failed, and the operator tries again every minute. Backups are not affected.',
   },
   'RaftSnapshotPolicy: `Copied`': {
     AllCopied: 'The snapshots are in the other stores too.',
-    Copying: 'Snapshots are being [copied](../back-up/copies.md).',
+    Copying: 'Snapshots are being [copied](../back-up/encryption.md#copies-and-locks).',
     CopyLacksKey:
       'No encryption key opens the newest copy. [Add the old key](../back-up/encryption.md#a-replaced-or-removed-key). If that is lost, delete the copy, and the policy makes it again.',
     CopiesFail:
@@ -420,7 +420,7 @@ export const reasons: Vocabulary['reasons'] = {
     KeysMissing:
       "The archive is intact, but lacks keys of the policy's `spec.verification.expect`. Check the cluster's data, or correct the field.",
     StaysSealed:
-      "Vault's archive is intact, but your [unseal keys](../external/vault.md) do not open it. After a rekey, keep the old keys as long as their archives.",
+      "Vault's archive is intact, but your [unseal keys](../external/products.md#vault-and-openbao) do not open it. After a rekey, keep the old keys as long as their archives.",
   },
   'RaftSnapshot: `ChangesVerified`': {
     ChangesEqual: 'The snapshot before this one and the archived changes give exactly the data of this one.',
@@ -454,7 +454,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftCompaction, RaftRestore: `Complete`': {
     AuthenticationRequired:
-      "The operator is not a [user](../run/users.md) of the cluster or of the restored data, or lacks rights. Run the command in the message, or put root's password into the Secret that it names.",
+      "The operator is not a [user](../run/clients.md#users-and-roles) of the cluster or of the restored data, or lacks rights. Run the command in the message, or put root's password into the Secret that it names.",
   },
   'RaftRestore: `Verified`': {
     ArchiveWhole: 'The archive is intact.',

@@ -4,7 +4,7 @@
  */
 
 export const kmsAdvice =
-  'With a KMS, only an API server can read the values: start one on a file from `raftsman archive export` (docs/recover/look.md)';
+  'With a KMS, only an API server can read the values: start one on a file from `raftsman archive export` (docs/recover/what-changed.md#look-at-any-moment)';
 
 const leftOutReasons = {
   Leased: 'The key has a lease, or had one at that moment. It would come back as a permanent key.',

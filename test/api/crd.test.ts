@@ -76,7 +76,7 @@ describe('the schema of every kind', () => {
       `RaftCluster .replicas .engine .engine.type ${engine} ${engine.replaceAll('embedded', 'etcd')} .log .log.snapshotThreshold .log.snapshotPeriodSeconds .log.trailingLogs .tls .tls.mode ${managed.map((field) => `.tls.managed${field}`).join(' ')} .networkPolicy .networkPolicy.enabled .paused`,
       'RaftSnapshotStore .archives',
       'RaftSnapshot .deletionPolicy',
-      'RaftSnapshotPolicy .timeZone .suspend .concurrencyPolicy .failedHistoryLimit .retention .retention.last .deletionPolicy',
+      'RaftSnapshotPolicy .timeZone .suspend .concurrencyPolicy .failedHistoryLimit .retention .deletionPolicy',
       'RaftRestore',
       'RaftRecovery',
       'RaftCompaction .disarm',

@@ -162,6 +162,7 @@ const everything = cluster({
       key: 'demo/2026/07/a_b-c.snap',
       checksum: 'ab'.repeat(32),
       until: 7,
+      firstRevision: 9,
       changes: 'shop.changes/demo/cafe/',
     },
   },
@@ -456,7 +457,9 @@ export const examples: readonly Example[] = [
   },
   {
     title: 'a restore into an existing cluster, after a snapshot of it',
-    manifest: restore({ target: { cluster: { name: 'demo', safetyStoreName: 'archives', undoHours: 48 } } }),
+    manifest: restore({
+      target: { cluster: { name: 'demo', safetyStoreName: 'archives', undoHours: 48, restoreUsers: true } },
+    }),
   },
   {
     title: 'keys of a prefix that are put back from the history of the members',

@@ -511,7 +511,7 @@ const firstColumns = (file: string, heading: string): string[] =>
 
 const all = pages.map((file) => ({ file, page: read(file) }));
 const blocks = all.flatMap(({ page }) => page.blocks);
-const inline = all.flatMap(({ file, page }) => (file === 'docs/internals/conformance.md' ? [] : page.inline));
+const inline = all.flatMap(({ file, page }) => (file === 'test/architecture/conformance.md' ? [] : page.inline));
 const located = (at: string, problems: readonly string[]) => problems.map((problem) => `${at}: ${problem}`);
 
 describe('the README and the pages under docs/', () => {

@@ -2,7 +2,7 @@
  * Every statement that a test of this repository must prove: what the five sources of the project say about snapshots,
  * logs and elections, their defects, and what other trusted systems promise. The wording is Raftsman's own.
  * `differences` says where the engine deliberately does something else. Then a test proves what the engine does.
- * docs/internals/conformance.md has both.
+ * test/architecture/conformance.md has both.
  *
  * A test proves a statement if its title names the ID, or the title of a describe around it, or the first line of a
  * story in test/member/raft/testdata. `conformance.ts` compares the two.

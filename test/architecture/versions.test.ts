@@ -32,7 +32,7 @@ test('image, chart, manual and changelog name the version of package.json', () =
   expect(found('charts/raftsman/Chart.yaml', /^(?:appVersion|version): (.*)$/gm)).toEqual([version, version]);
   for (const page of [
     'README.md',
-    ...['install', 'release', 'tutorial', 'upgrade'].map((name) => `docs/start/${name}.md`),
+    ...['install', 'tutorial', 'upgrade'].map((name) => `docs/start/${name}.md`),
     'docs/reference/plugin.md',
     'docs/reference/standalone.md',
   ])

@@ -109,7 +109,7 @@ test.concurrent('with one member damaged and one behind, every acknowledged writ
     await reader.type(startMembers!);
     await expectShown(reader, [`2/2 ${all.revision}`, '1/2 unusable', `2/2 ${all.revision}`]);
 
-    const [describeTheirs] = commandsOf(pageOf('docs/external/statefulset.md'), 'Tell Raftsman where it is');
+    const [describeTheirs] = commandsOf(pageOf('docs/external/README.md#a-helm-chart'), 'Tell Raftsman where it is');
     // As that page says for a chart without users.
     await reader.type(describeTheirs!.replace(/^.*(password|etcd-access).*\n/gm, ''));
     await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
@@ -130,7 +130,7 @@ test.concurrent('two emptied members form no cluster, and the file of the third 
     const survivor = expect.stringMatching(`^1/2 (${beforeLast.revision}|${all.revision})$`);
     await expectShown(reader, [survivor, '1/2 unusable', '1/2 unusable']);
 
-    const page = 'docs/external/file.md';
+    const page = 'docs/external/moving.md#from-a-snapshot-file';
     const restore = parse(manifestOn(page));
     restore.spec.target = parseAllDocuments(moveFile)[1]!.toJS().spec.target;
     restore.spec.source.archive.key = `${kubectl.namespace}/my-etcd-0.db`;

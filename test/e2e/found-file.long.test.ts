@@ -12,7 +12,7 @@ import { pageOf, Reader } from './pages.ts';
 import { onCluster } from './target.ts';
 import { upload } from './theirs/upload.ts';
 
-const page = 'docs/external/file.md';
+const page = 'docs/external/moving.md#from-a-snapshot-file';
 const [, , older] = etcdVersions;
 
 beforeAll(() => bringEtcd([older]));

@@ -91,7 +91,7 @@ async function kubeadm(): Promise<void> {
 }
 
 async function chart(): Promise<void> {
-  const page = 'docs/external/statefulset.md';
+  const page = 'docs/external/README.md#a-helm-chart';
   const kubectl = await newNamespace('shop');
   const theirs = await installBitnami(kubectl);
   const written = await writeData(theirs.target, 'orders', 200);
@@ -166,7 +166,7 @@ async function recoverAsAsked(kubectl: Kubectl, clusterName: string): Promise<vo
 }
 
 async function kamaji(): Promise<void> {
-  const page = 'docs/external/kamaji.md';
+  const page = 'docs/external/README.md#kamaji';
   const kubectl = await newNamespace('kamaji-etcd');
   const theirs = await installKamaji(kubectl);
   const written = await writeData(theirs.target, '/tenant-a/registry/configmaps', 200);
@@ -186,7 +186,7 @@ async function kamaji(): Promise<void> {
 }
 
 async function machines(): Promise<void> {
-  const page = 'docs/external/machines.md';
+  const page = 'docs/external/README.md#machines';
   const kubectl = anywhere().in('machines');
   const theirs = await startMachines(kubeconfig());
   const { tls, url } = theirs.target;

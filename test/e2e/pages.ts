@@ -8,7 +8,17 @@ import { newFolder } from '../setup/folder.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-export const pageOf = (file: string): string => readFileSync(join(root, file), 'utf8');
+const toAnchor = (heading: string): string => heading.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
+
+/** With an anchor, only that section, as if it were a page of its own. */
+export function pageOf(link: string): string {
+  const [file = '', anchor] = link.split('#');
+  const page = readFileSync(join(root, file), 'utf8');
+  if (anchor === undefined) return page;
+  const section = page.split(/^## /m).find((text) => toAnchor(text.split('\n', 1)[0]!) === anchor);
+  if (section === undefined) throw new Error(`${file} has no section #${anchor}`);
+  return `# ${section.replace(/^#(?=##+ )/gm, '')}`;
+}
 
 /** The blocks of commands below a heading of a page. */
 export function commandsOf(page: string, heading: string): string[] {

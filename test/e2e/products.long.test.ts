@@ -16,7 +16,7 @@ import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.
 import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { ProductPod } from './theirs/products.ts';
 
-const restoring = 'docs/external/product-restore.md';
+const restoring = 'docs/external/products.md#restoring-them';
 const patienceMs = 600_000;
 
 /**
@@ -40,7 +40,7 @@ const chapters: Readonly<Record<Product, { readonly access: string; readonly los
 /** Describes the servers, with the changes that their page names for TLS. */
 async function describeServers(reader: Reader, product: Product, pod: ProductPod): Promise<void> {
   const name = product.toLowerCase();
-  const [plain] = commandsOf(pageOf(`docs/external/${name}.md`), 'Tell Raftsman where it is');
+  const [plain] = commandsOf(pageOf(`docs/external/products.md#${name === 'vault' ? 'vault-and-openbao' : name}`), 'Tell Raftsman where it is');
   const block = plain!.replace(/http:[^\]]+/, pod.url);
   if (product === 'Nomad') return void (await reader.typeTwice(block));
   // As Consul's chart stores its CA. Vault's page has no commands for that, so they are the same here.

@@ -17,7 +17,7 @@ import { type Reader, startMilvus, startTraefik, startVault } from './programs/r
 import { onCluster, type Target } from './target.ts';
 
 const objects = ['patroni', 'vault', 'traefik', 'milvus'].flatMap((page) =>
-  parseAllDocuments(/^```yaml\n(apiVersion.*?)^```/ms.exec(pageOf(`docs/applications/${page}.md`))![1]!).map((one) =>
+  parseAllDocuments(/^```yaml\n(apiVersion.*?)^```/ms.exec(pageOf(`docs/external/applications.md#${page}`))![1]!).map((one) =>
     one.toJS(),
   ),
 );

@@ -150,7 +150,7 @@ test.each(['Embedded', 'Etcd'])(
     const bulkNow = () => until('the bulk of the data to be read', () => withClient(digestOfBulk));
     try {
       await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
-      const [restore, undo] = commandsOf(pageOf('docs/recover/undo.md'), 'With manifests');
+      const [restore, undo] = commandsOf(pageOf('docs/recover/restore.md#undo-a-wrong-write'), 'With manifests');
       const bulk = await until('the bulk of the data to be written', () => withClient(writeBulk), {
         withinMs: 600_000,
       });

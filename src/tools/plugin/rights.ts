@@ -27,7 +27,7 @@ export async function expectRights<T extends KubeObject>(
   const lacking = verbs.filter((_, at) => denied[at]);
   if (lacking.length > 0)
     throw new Failure(
-      `you may not ${lacking.join(' or ')} ${type.plural} in namespace ${namespace}, so nothing was created. docs/run/roles.md has a Role for this`,
+      `you may not ${lacking.join(' or ')} ${type.plural} in namespace ${namespace}, so nothing was created. docs/reference/security.md#roles-for-people has a Role for this`,
     );
 }
 

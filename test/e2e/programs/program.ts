@@ -18,7 +18,7 @@ const MOUNTED = '/proc/self/fd/3';
 
 /** The block of an application's page whose first line names this file. */
 export function fileOf(application: string, name: string): string {
-  const blocks = [...pageOf(`docs/applications/${application}.md`).matchAll(/^```\w+\n(.*?)^```/gms)];
+  const blocks = [...pageOf(`docs/external/applications.md#${application}`).matchAll(/^```\w+\n(.*?)^```/gms)];
   const found = blocks.find(([, text]) => text!.startsWith(`# ${name}\n`));
   if (found === undefined) throw new Error(`the page of ${application} has no ${name}`);
   return found[1]!.replaceAll('/etc/etcd', MOUNTED);

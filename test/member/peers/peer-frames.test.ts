@@ -350,6 +350,7 @@ describe('messages', () => {
 describe('greetings', () => {
   const good = {
     protocol: 1,
+    process: 'p1',
     version: '1',
     clusterId: 'c1',
     from: 'a1',

@@ -1,5 +1,5 @@
 /** What narrow accounts can order under the chart's admission policies, and with the Roles of the manual. */
-import { readFileSync } from 'node:fs';
+
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
@@ -13,6 +13,7 @@ import { accesses } from '../../../src/kube/reviews.ts';
 import { snapshots } from '../../../src/tools/plugin/inspect/snapshots.ts';
 import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
+import { pageOf } from '../../e2e/pages.ts';
 import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
@@ -127,7 +128,7 @@ beforeAll(async () => {
   const flags = ['--kubeconfig', server.kubeconfig, '--namespace', 'default', '--set', 'crds.install=false'];
   await run(await tool('helm'), ['install', 'raftsman', `${root}/charts/raftsman`, ...flags]);
   here = await Place.in(server, 'authors');
-  const page = readFileSync(`${root}/docs/run/roles.md`, 'utf8');
+  const page = pageOf('docs/reference/security.md#roles-for-people');
   const [reader, restorer] = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) => parse(text!).rules);
   const others = Object.values(kinds).flatMap(({ plural }) => (plural === 'raftclusters' ? [] : [plural]));
   const ownSecret = { apiGroups: [''], resources: ['secrets'], resourceNames: ['own'], verbs: ['get'] };

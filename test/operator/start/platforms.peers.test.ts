@@ -1,5 +1,5 @@
 /**
- * The objects of the chart and the operator, against the rules in docs/run/platforms.md.
+ * The objects of the chart and the operator, against the rules in docs/run/pods.md#autopilot-eks-aks-and-openshift.
  *
  * @needs conda
  */

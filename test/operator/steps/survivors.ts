@@ -41,6 +41,7 @@ export class Survivors {
   readonly engine: Partial<Engine> = {
     status: async () => this.#statusOf(this.#running[0]!),
     fingerprint: async (_, revision = 0) => ({ revision, keys: 5, hash: 'aa' }),
+    volume: async () => undefined,
     open: async () => {
       this.#isShut = false;
     },

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 
 const checkers = ['world'] as const;
 const ofClients = 'docs/run/clients.md';
-const ofNamespaces = 'docs/recover/velero.md';
+const ofNamespaces = 'docs/recover/rebuild.md#a-namespace-from-velero';
 
 export const clients: readonly Mutant[] = [
   {

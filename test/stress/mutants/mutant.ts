@@ -25,7 +25,7 @@ export interface Mutant {
   readonly name: string;
   /** The rule that the mutant breaks. */
   readonly rule: string;
-  /** The source of the rule: the thesis, or an ID from docs/internals/conformance.md. */
+  /** The source of the rule: the thesis, or an ID from test/architecture/conformance.md. */
   readonly source: string;
   readonly changes: readonly Change[];
   /**

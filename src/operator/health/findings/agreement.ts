@@ -10,7 +10,7 @@ export const diverged = defineTrouble({
   id: 'Diverged',
   weight: { ...NEEDS_YOU, check: 'agreement' },
   manual:
-    'A member has stopped, since [it has writes that the others lack](equal-data.md#volumes-from-different-times).',
+    'A member has stopped, since [it has writes that the others lack](../recover/lost-majority.md#volumes-from-different-times).',
   /** The cure holds only while a majority serves. */
   find(cluster: AnyCluster) {
     const members = nameMembers(cluster, (member) => member.diverged);
@@ -28,7 +28,7 @@ export const diverged = defineTrouble({
 export const dataDiffer = defineTrouble({
   id: 'DataDiffer',
   weight: { ...NEEDS_YOU, check: 'agreement' },
-  manual: '[Members have different data](equal-data.md).',
+  manual: '[Members have different data](../recover/lost-majority.md#members-whose-data-differ).',
   find(cluster: AnyCluster) {
     const { message } = findDifference(cluster) ?? {};
     if (message === undefined) return undefined;

@@ -81,7 +81,7 @@ export const archiveMissing = defineTrouble({
   id: 'ArchiveMissing',
   // HEALTH reports a lost archive until a person accepts the loss. A silence that long would hide the operator's death.
   weight: { ...NEEDS_YOU, stopsHeartbeat: false, check: 'data', followsOutage: false },
-  manual: '[An archive is missing](../back-up/missing-archives.md).',
+  manual: '[An archive is missing](../back-up/stores.md#missing-and-cold-archives).',
   /** Newer snapshots do not end this trouble: what has deleted one archive may delete the next. */
   find(cluster: AnyCluster, runs: readonly Run[]) {
     const missing = listNewest(runs, (snapshot) => judgeArchive(snapshot) === 'Missing');

@@ -131,7 +131,7 @@ export const notBackedUpYet = defineFinding({
 export const keysDropped = defineFinding({
   id: 'KeysDropped',
   weight: { ...NOTE, check: 'keys', isInWhy: true },
-  manual: '[Many keys are gone](../back-up/key-drops.md).',
+  manual: '[Many keys are gone](../back-up/snapshots.md#when-most-keys-vanish).',
   find(policy: RaftSnapshotPolicy, snapshots: readonly RaftSnapshot[]) {
     const drop = describeKeyDrops(policy, snapshots);
     const [first, ...steps] = drop?.steps ?? [];

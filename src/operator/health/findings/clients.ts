@@ -22,7 +22,7 @@ export const certificatesFaulty = defineTrouble({
 export const usersFaulty = defineTrouble({
   id: 'UsersFaulty',
   weight: { ...NEEDS_YOU, followsOutage: false },
-  manual: '[Users](users.md) are not in order.',
+  manual: '[Users](clients.md#users-and-roles) are not in order.',
   find: (cluster: AnyCluster) =>
     quoteCondition(cluster, 'Users are not in order', findWithStatus(cluster, 'UsersReady', 'False'), 'describe'),
 });
@@ -74,7 +74,7 @@ export const certificatesEnd = defineFinding({
 export const rootPassword = defineFinding({
   id: 'RootPassword',
   weight: { ...NOTE, place: 'clients' },
-  manual: "Root's Secret is [missing or wrong](users.md#changing-roots-password).",
+  manual: "Root's Secret is [missing or wrong](clients.md#changing-roots-password).",
   find(cluster: AnyCluster) {
     const { words, steps: [first, ...steps] = [] } = findAdvice(cluster, 'UsersReady');
     return first && { title: "Root's password", message: `${words}:`, command: first.command, steps };

@@ -45,7 +45,7 @@ export const heartbeatFails = defineTrouble({
   id: 'HeartbeatFails',
   // Only another call can end this.
   weight: { ...NEEDS_YOU, stopsHeartbeat: false, check: 'heartbeat' },
-  manual: '[Its heartbeat](heartbeat.md) has failed for 15 minutes.',
+  manual: '[Its heartbeat](monitoring.md#the-heartbeat) has failed for 15 minutes.',
   find(policy: Policy, patience: Patience) {
     const failed = findFailedHeartbeat(policy);
     if (!failed || !patience.hasRunOut(limitsMs.heartbeat, failed.lastTransitionTime)) return undefined;
@@ -58,7 +58,7 @@ export const heartbeatFails = defineTrouble({
 export const heartbeatNotSent = defineFinding({
   id: 'HeartbeatNotSent',
   weight: { ...NOTE, place: 'backups', check: 'heartbeat' },
-  manual: '[Its heartbeat](heartbeat.md) is withheld, or has just failed.',
+  manual: '[Its heartbeat](monitoring.md#the-heartbeat) is withheld, or has just failed.',
   find(own: readonly Policy[], all: readonly Policy[]) {
     const { isSent = true, message = '' } = describeHeartbeat(own, all) ?? {};
     return isSent ? undefined : { title: 'heartbeat', message: `not sent by ${message}`, follows: ['heartbeat'] };

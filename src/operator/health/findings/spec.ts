@@ -15,7 +15,7 @@ import { defineTrouble, NEEDS_YOU } from './entry.ts';
 export const namespaceCopy = defineTrouble({
   id: 'NamespaceCopy',
   weight: NEEDS_YOU,
-  manual: 'It is [a duplicate from another namespace](../recover/velero.md#into-a-second-namespace).',
+  manual: 'It is [a duplicate from another namespace](../recover/rebuild.md#into-a-second-namespace).',
   find(cluster: AnyCluster) {
     const { reason, message = '' } = findCondition(cluster.status?.conditions, 'Stalled') ?? {};
     if (reason !== NAMESPACE_COPY) return undefined;

@@ -45,7 +45,7 @@ test('a second API server reads a Secret from a snapshot, after the KMS has move
     process.env['PATH'],
   ].join(':');
   const start = recipe('start-second-api-server');
-  const read = commandsOf(pageOf('docs/recover/look.md'), 'Objects behind a KMS')[1]!;
+  const read = commandsOf(pageOf('docs/recover/what-changed.md#look-at-any-moment'), 'Objects behind a KMS')[1]!;
   const kubectl = read.replace(/get .* yaml /, '').trim();
   const serve = async (archive: string, commands: string) => {
     const cwd = newFolder();

@@ -45,7 +45,7 @@ test('an object that was not written does not hide its namesake of another group
 
 test('a changed object gets no put-back, which would leave it as it is', () => {
   expect(adviseAfter('changed', builtIn)).not.toMatch(/put-back|take all data back/);
-  expect(explainPutBackReason('Exists')).toContain('kubectl replace');
+  expect(explainPutBackReason('Exists')).toContain('add --diff');
 });
 
 test('archive log names a custom resource with its group', () => {
