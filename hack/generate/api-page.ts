@@ -1,4 +1,4 @@
-/** docs/reference/api.md: every field of every kind, from the CRDs. */
+/** docs/reference/api.md: the spec of every kind, from the CRDs. */
 import { describeBounds, describeType, type Schema } from './json-schema.ts';
 import { escapeText, formatCode, formatPage, formatTable } from './markdown.ts';
 
@@ -28,7 +28,7 @@ const kubernetesTypes: readonly (readonly [RegExp, string, string])[] = [
 const KUBERNETES_API = 'https://kubernetes.io/docs/reference/generated/kubernetes-api/v1.34/';
 
 /** Fields that many kinds have, with the heading of their own section. */
-const sharedFields: Readonly<Record<string, string>> = { podTemplate: 'Pod template', conditions: 'Conditions' };
+const sharedFields: Readonly<Record<string, string>> = { podTemplate: 'Pod template' };
 
 const HEADINGS = ['field', 'type', 'default', 'bounds', 'description'];
 const linkTo = (heading: string) => `[${heading}](#${heading.toLowerCase().replaceAll(' ', '-')})`;
@@ -104,22 +104,21 @@ export function formatApiPage(crds: readonly Crd[]): string {
   const kinds = crds.flatMap((crd) => {
     const { kind } = crd.spec.names;
     const schema = schemaOf(crd);
-    const parts = (['spec', 'status'] as const).flatMap((part) => {
-      const [object, heading] = [schema.properties![part]!, `${kind} ${part}`];
-      const rows = listFields(object, part, { ...page, heading });
-      return [`### ${heading}`, formatTable(HEADINGS, rows), ...formatRules(listRules(object, ''))];
-    });
+    const [spec, heading] = [schema.properties!['spec']!, `${kind} spec`];
+    const rows = listFields(spec, 'spec', { ...page, heading });
+    const parts = [`### ${heading}`, formatTable(HEADINGS, rows), ...formatRules(listRules(spec, ''))];
     return [`## ${kind}`, escapeText(schema.description ?? ''), ...formatRules(listRules(schema, '')), ...parts];
   });
   const shared = [...page.shared].flatMap(([name, [object, path]]) => {
     const heading = sharedFields[name]!;
-    const rows = listFields(object, name === 'conditions' ? `${path}[]` : path, { ...page, heading });
+    const rows = listFields(object, path, { ...page, heading });
     return [`## ${heading}`, formatTable(HEADINGS, rows)];
   });
   const { group, versions } = crds[0]!.spec;
   return formatPage('the schemas in src/api', [
     '# API reference',
-    `All kinds have \`apiVersion: ${group}/${versions[0]!.name}\`, and belong to a namespace. \`kubectl explain raftcluster.spec\` shows the same descriptions.
+    `All kinds have \`apiVersion: ${group}/${versions[0]!.name}\`, and belong to a namespace. \`kubectl explain raftcluster.spec\` shows the same descriptions,
+and \`kubectl explain raftcluster.status\` those of a status.
 A field that is "required" must be set if its parent is. The API server checks the bounds, and the rules listed beside each table.
 [Reasons and error codes](../troubleshoot/codes.md) explains what conditions report.`,
     formatTable(

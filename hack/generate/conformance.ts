@@ -89,7 +89,7 @@ export function report(): string {
     [
       differences[id],
       disputed.has(id) ? '[Sources disagree](#where-the-sources-disagree).' : undefined,
-      discussed.has(id) ? '[Discussed](divergence.md).' : undefined,
+      discussed.has(id) ? '[Discussed](../../docs/internals/divergence.md).' : undefined,
     ]
       .filter((part) => part !== undefined)
       .join(' ');
@@ -107,7 +107,7 @@ export function report(): string {
     `The embedded engine is held to these ${ids.length} statements. Most are what five other programs do with Raft's snapshots and logs; the`,
     "rest comes from Raft's thesis and from what trusted systems promise. The letters of an id stand for the source, which the headings",
     'name. Where the engine does something else than a source on purpose, the last column says so, and the tests prove what the engine',
-    "does. How it differs from Raft's thesis and from etcd as it is today is in [divergence.md](divergence.md).",
+    "does. How it differs from Raft's thesis and from etcd as it is today is in [divergence.md](../../docs/internals/divergence.md).",
     '',
     'Every statement has a test that bears its id in the title:',
     '',

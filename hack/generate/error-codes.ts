@@ -118,7 +118,8 @@ export const families: Vocabulary['families'] = [
       JOB_SEVERAL_FOUND: 'Several archives have this name. Restore the one that you want by its key.',
       DATA_DIFFER:
         'The restored data differ from those of the archive. Do not use them, and [report it](README.md#bug-reports).',
-      VAULT_STAYS_SEALED: 'The [unseal keys](../external/products.md#vault-and-openbao) do not open the archive in a restore test.',
+      VAULT_STAYS_SEALED:
+        'The [unseal keys](../external/products.md#vault-and-openbao) do not open the archive in a restore test.',
       SERVER_CANNOT_DECRYPT:
         'The server of a restore test lacks a setting, or cannot reach its KMS. This says nothing about the archive.',
     },

@@ -330,10 +330,12 @@ export const reasons: Vocabulary['reasons'] = {
       'The same, but the entry was removed before the upgrade to 0.9.0, and the newest backup opened then. HEALTH stays as it is.',
   },
   'RaftSnapshot: `Outvoted`': {
-    MembersDiffer: 'The archive comes from a [member whose data differ](../recover/lost-majority.md#members-whose-data-differ). Use another snapshot.',
+    MembersDiffer:
+      'The archive comes from a [member whose data differ](../recover/lost-majority.md#members-whose-data-differ). Use another snapshot.',
   },
   'RaftSnapshot: `Stored`': {
-    ArchiveCold: 'The archive is in [cold storage](../back-up/stores.md#missing-and-cold-archives). Thaw it before a restore.',
+    ArchiveCold:
+      'The archive is in [cold storage](../back-up/stores.md#missing-and-cold-archives). Thaw it before a restore.',
     ArchiveWrongSize:
       'The archive is damaged: it has another size than was written. See [the runbook](../operations/alerts.md#raftarchivedamaged).',
     ArchiveUnconfirmed:

@@ -105,6 +105,8 @@ const pages = [
   'CONTRIBUTING.md',
   'test/README.md',
   'hack/kubernetes/README.md',
+  'hack/bench/README.md',
+  'src/archives/changes/README.md',
   'CHANGELOG.md',
   'SECURITY.md',
   'examples/README.md',
@@ -511,7 +513,7 @@ const firstColumns = (file: string, heading: string): string[] =>
 
 const all = pages.map((file) => ({ file, page: read(file) }));
 const blocks = all.flatMap(({ page }) => page.blocks);
-const inline = all.flatMap(({ file, page }) => (file === 'test/architecture/conformance.md' ? [] : page.inline));
+const inline = all.flatMap(({ page }) => page.inline);
 const located = (at: string, problems: readonly string[]) => problems.map((problem) => `${at}: ${problem}`);
 
 describe('the README and the pages under docs/', () => {

@@ -8,7 +8,11 @@ import { newFolder } from '../setup/folder.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-const toAnchor = (heading: string): string => heading.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
+const toAnchor = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
 
 /** With an anchor, only that section, as if it were a page of its own. */
 export function pageOf(link: string): string {

@@ -40,7 +40,10 @@ const chapters: Readonly<Record<Product, { readonly access: string; readonly los
 /** Describes the servers, with the changes that their page names for TLS. */
 async function describeServers(reader: Reader, product: Product, pod: ProductPod): Promise<void> {
   const name = product.toLowerCase();
-  const [plain] = commandsOf(pageOf(`docs/external/products.md#${name === 'vault' ? 'vault-and-openbao' : name}`), 'Tell Raftsman where it is');
+  const [plain] = commandsOf(
+    pageOf(`docs/external/products.md#${name === 'vault' ? 'vault-and-openbao' : name}`),
+    'Tell Raftsman where it is',
+  );
   const block = plain!.replace(/http:[^\]]+/, pod.url);
   if (product === 'Nomad') return void (await reader.typeTwice(block));
   // As Consul's chart stores its CA. Vault's page has no commands for that, so they are the same here.

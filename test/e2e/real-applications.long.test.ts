@@ -17,8 +17,8 @@ import { type Reader, startMilvus, startTraefik, startVault } from './programs/r
 import { onCluster, type Target } from './target.ts';
 
 const objects = ['patroni', 'vault', 'traefik', 'milvus'].flatMap((page) =>
-  parseAllDocuments(/^```yaml\n(apiVersion.*?)^```/ms.exec(pageOf(`docs/external/applications.md#${page}`))![1]!).map((one) =>
-    one.toJS(),
+  parseAllDocuments(/^```yaml\n(apiVersion.*?)^```/ms.exec(pageOf(`docs/external/applications.md#${page}`))![1]!).map(
+    (one) => one.toJS(),
   ),
 );
 const [cluster, ...clients] = objects;

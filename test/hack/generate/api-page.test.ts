@@ -62,7 +62,7 @@ test('an object with the same fields refers to the first, and one that differs i
   ]);
 });
 
-test('every field of every kind has a row, or is below a row that says where it is described', () => {
+test('every field of a spec has a row, or is below a row that says where it is described', () => {
   const crds = kinds.map((kind) => customResourceDefinition(kind) as unknown as Crd);
   const page = formatApiPage(crds);
   const findMissing = (schema: Schema, path: string, section: string): string[] =>
@@ -75,10 +75,9 @@ test('every field of every kind has a row, or is below a row that says where it 
   for (const { spec } of crds) {
     const section = page.split(/^## /m).find((text) => text.startsWith(`${spec.names.kind}\n`))!;
     const { properties } = spec.versions[0]!.schema.openAPIV3Schema;
-    expect(['spec', 'status'].flatMap((part) => findMissing(properties![part]!, part, section))).toEqual([]);
+    expect(findMissing(properties!['spec']!, 'spec', section)).toEqual([]);
   }
   expect(page.match(/podTemplate\.nodeSelector` \|/g)).toHaveLength(1);
-  expect(page.match(/conditions\[\]\.reason` \|/g)).toHaveLength(1);
   expect(page).toContain('#toleration-v1-core');
   expect(page).not.toContain('tolerations[]');
 });

@@ -82,7 +82,8 @@ export const comeBack: Deed = (scene, chance) => {
   const { world } = scene;
   const { api, time, story } = world;
   if (!world.cluster()?.status?.formed || scene.isRecreating) return;
-  // Members that were about to read an archive would wait for a person: docs/recover/rebuild.md#a-namespace-from-velero.
+  // Members that were about to read an archive would wait for a person:
+  // docs/recover/rebuild.md#a-namespace-from-velero.
   if (api.all(raftRestore).some((one) => !hasEnded(one) && one.status?.replacement?.lineage?.origin?.archive)) return;
   const [isInOrder, isOperatorAway] = [chance.next() < 0.5, chance.next() < 0.3];
   const present = listNamespace(world);

@@ -182,7 +182,8 @@ export const disturbingDeeds = {
     story.say(`>   ${keepsVolumes ? 'on the same volumes' : `with new volumes and ${engine}`}`);
     scene.isRecreating = true;
     api.delete(raftCluster, CLUSTER);
-    // A paused cluster has not taken back what Velero restored, so the user deletes that too: docs/recover/rebuild.md#a-namespace-from-velero.
+    // A paused cluster has not taken back what Velero restored, so the user deletes that too:
+    // docs/recover/rebuild.md#a-namespace-from-velero.
     const set = api.find(statefulSets, CLUSTER);
     if (cluster.spec.paused && set && !controllerOf(set)) {
       api.delete(statefulSets, CLUSTER);

@@ -1,4 +1,7 @@
-/** The Secrets that a user has to create again before a rebuild in an empty namespace: docs/recover/rebuild.md#prepare-for-a-rebuild. */
+/**
+ * The Secrets that a user has to create again before a rebuild in an empty namespace:
+ * docs/recover/rebuild.md#prepare-for-a-rebuild.
+ */
 import { type AnyCluster, isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
