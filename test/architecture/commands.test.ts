@@ -106,6 +106,9 @@ const pages = [
   'test/README.md',
   'hack/kubernetes/README.md',
   'hack/bench/README.md',
+  'hack/release/README.md',
+  'src/archives/state/README.md',
+  'src/engines/products/README.md',
   'src/archives/changes/README.md',
   'CHANGELOG.md',
   'SECURITY.md',
@@ -694,7 +697,7 @@ describe('the README and the pages under docs/', () => {
 });
 
 test('every manifest in examples/ would be accepted by the API server, and is in the table', () => {
-  const files = filesIn('examples').filter((file) => file.endsWith('.yaml'));
+  const files = filesIn('examples').filter((file) => /^examples\/[^/]+\.yaml$/.test(file));
   const wrong = files.flatMap((file) =>
     parseAllDocuments(textOf(file)).flatMap((document) => located(file, wrongObject(document.toJS()))),
   );

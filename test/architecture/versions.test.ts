@@ -24,7 +24,7 @@ test('the image runs on the Node that the tests run on', () => {
   // Dependabot reads only FROM lines.
   const images = new Set(found('Dockerfile', /^FROM .*\/node:(\S+) AS /gm));
   expect([...images].map((image) => image!.split('-')[0])).toEqual(nodes);
-  expect(new Set(found('docs/start/install.md', /node:([\w.]+)-/g))).toEqual(new Set(nodes));
+  expect(new Set(found('hack/release/README.md', /node:([\w.]+)-/g))).toEqual(new Set(nodes));
 });
 
 test('image, chart, manual and changelog name the version of package.json', () => {
@@ -33,6 +33,7 @@ test('image, chart, manual and changelog name the version of package.json', () =
   for (const page of [
     'README.md',
     ...['install', 'tutorial', 'upgrade'].map((name) => `docs/start/${name}.md`),
+    'hack/release/README.md',
     'docs/reference/plugin.md',
     'docs/reference/standalone.md',
   ])

@@ -16,8 +16,9 @@ import { secretPod } from '../stubborn-application.ts';
 /** The program gets the mounted Secret as an open folder, since it may not look into the pod's files. */
 const MOUNTED = '/proc/self/fd/3';
 
-/** The block of an application's page whose first line names this file. */
+/** The block of an application's page whose first line names this file, or its chart's values. */
 export function fileOf(application: string, name: string): string {
+  if (name.endsWith('-values.yaml')) return pageOf(`examples/values/${name}`).replaceAll('/etc/etcd', MOUNTED);
   const blocks = [...pageOf(`docs/external/applications.md#${application}`).matchAll(/^```\w+\n(.*?)^```/gms)];
   const found = blocks.find(([, text]) => text!.startsWith(`# ${name}\n`));
   if (found === undefined) throw new Error(`the page of ${application} has no ${name}`);

@@ -11,10 +11,10 @@ import { freePort } from '../../../setup/ports.ts';
 import type { Ground } from '../../resources/plane.ts';
 
 const recipes = {
-  Node: ['run/clients.md', '```js\n'],
-  NodeWatch: ['run/clients.md', 'does not sign in again:\n\n```js\n'],
-  CoreDNS: ['external/applications.md#coredns', '# coredns-values.yaml\n'],
-  Patroni: ['external/applications.md#patroni', '# container.yaml\n'],
+  Node: ['docs/run/clients.md', '```js\n'],
+  NodeWatch: ['docs/run/clients.md', 'does not sign in again:\n\n```js\n'],
+  CoreDNS: ['examples/values/coredns-values.yaml', '# coredns-values.yaml\n'],
+  Patroni: ['docs/external/applications.md#patroni', '# container.yaml\n'],
 } as const;
 
 /** The code from the manual, with a folder in place of the mounted Secret. */
@@ -22,7 +22,7 @@ export function codeOf(name: keyof typeof recipes, { data = {} }: Secret): strin
   const folder = newFolder();
   for (const [key, value] of Object.entries(data)) writeFileSync(join(folder, key), value, 'base64');
   const [page, start] = recipes[name];
-  const [code] = pageOf(`docs/${page}`).split(start)[1]!.split('```');
+  const [code] = pageOf(page).split(start)[1]!.split('```');
   return code!.replaceAll('/etc/etcd', folder);
 }
 
