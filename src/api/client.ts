@@ -92,7 +92,7 @@ export const clientSpec = Type.Object(
     access: {
       ...listOf(Type.Object(right, { description: 'A right to the keys with one prefix.' }), {
         description:
-          "The keys that the application may use. In another namespace than its cluster's, it gets the part that the cluster's spec.allowedClients allows.",
+          "The keys that the application may use. In another namespace than its cluster's, it gets the part that the cluster's spec.allowedClients allows. A prefix is plain text, not a pattern. Rights that root adds by hand stay until this field changes or the operator restarts.",
         maxItems: 32,
         keys: ['prefix'],
       }),
@@ -100,13 +100,13 @@ export const clientSpec = Type.Object(
     },
     authentication: choice(
       ['Certificate', 'Password'],
-      'How members recognize the application. Clients of the JSON API, such as Patroni, need Password. So do all clients of a cluster whose spec.tls.mode is not Managed.',
+      'How members recognize the application. Clients of the JSON API, such as Patroni, need Password. So do all clients of a cluster whose spec.tls.mode is not Managed. With Password, the certificate alone opens no key.',
       { default: 'Certificate' },
     ),
     secretTemplate: Type.Optional(secretTemplate),
     restoreMarker: Type.Optional(
       flag(
-        'Whether the Secret has the key restore-marker. Its value changes after each restore, undo or recovery of the cluster, and after keys below these prefixes are put back. A tool such as Reloader can then restart the application. Default: false.',
+        'Whether the Secret has the key restore-marker. Its value changes after each restore, undo or recovery of the cluster, and after keys below these prefixes are put back. It also changes if the cluster is created again without its disks, or a failed restore has returned to the earlier data. A tool such as Reloader can then restart the application. Default: false.',
       ),
     ),
   },

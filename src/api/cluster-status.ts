@@ -332,13 +332,13 @@ export const clusterStatus = Type.Object(
     heapBytes: Type.Optional(count('The heap that keys, versions and leases take in an embedded member, in bytes.')),
     versionsPercent: Type.Optional(
       count(
-        'How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.',
+        'How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused. The limit is 45 % of the heap, after a reserve of up to 128 MiB. A version counts as 128 bytes, a key as 160 more plus its name, and a lease as 320.',
       ),
     ),
     quotaBytes: Type.Optional(count('The smallest quota that the members of an external etcd report, in bytes.')),
     fullTime: Type.Optional(
       time(
-        'The time when the data reach the quota at their present rate. Absent unless they grow steadily, and it is within a week.',
+        'The time when the data reach the quota at their present rate. Absent unless they grow steadily, and it is within a week. The estimate starts over after a large compaction, and when the operator restarts.',
       ),
     ),
     version: Type.Optional(

@@ -188,7 +188,7 @@ const maintenanceWindow = Type.Object(
   },
   {
     description:
-      'The time window in which members may be restarted after an update of the operator. Default: at any time. Changes to spec and repairs do not wait for this window.',
+      'The time window in which members may be restarted after an update of the operator. Default: at any time. Changes to spec and repairs do not wait for this window. A member that they replace also gets the update. When the window closes, the remaining members wait for the next one.',
   },
 );
 

@@ -90,7 +90,7 @@ const nearQuota = Type.Object(
   },
   {
     description:
-      'The compaction that starts at once when a member nears its quota, or the alarm NoSpace is raised. It also defragments members of etcd. Default: {}. An external cluster gets it only if this field is set.',
+      'The compaction that starts at once when a member nears its quota, or the alarm NoSpace is raised. It also defragments members of etcd. Default: {}. An external cluster gets it only if this field is set. If a cluster has several policies, one acts: first one with this field, then one that deletes old revisions, then the oldest.',
     ...rules({
       rule: '!(has(self.keepRevisions) && has(self.keepSeconds))',
       message: 'spec.nearQuota must have at most one of keepRevisions and keepSeconds',

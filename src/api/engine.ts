@@ -31,7 +31,7 @@ const users = Type.Optional(
   Type.Object(
     {
       enabled: flag(
-        'Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It creates the user root, with a password in the Secret NAME-root, and a user for itself. false: the operator turns authentication off.',
+        'Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It creates the user root, with a password in the Secret NAME-root, and a user for itself. false: the operator turns authentication off. Users and roles stay.',
       ),
     },
     { description: 'Authentication of clients by users and roles. Default: the operator changes nothing.' },
@@ -97,7 +97,7 @@ export const engine = Type.Object(
     ),
     quotaBytes: Type.Optional(
       integer(
-        'The largest size of the data with their old revisions, in bytes. Beyond it, writes are refused. Default: 2 GiB.',
+        'The largest size of the data with their old revisions, in bytes. Beyond it, writes are refused. Default: 2 GiB. Embedded counts the space in use. Etcd counts the size of its file, which only a defragmentation reduces. A change restarts the members once all serve. A lower quota that the data do not fit holds back all updates.',
         {
           minimum: 16_777_216,
           maximum: 1_099_511_627_776,

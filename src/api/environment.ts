@@ -78,7 +78,7 @@ const variable = Type.Object(
 
 export const env = listOf(variable, {
   description:
-    "Environment variables for all containers, such as HTTPS_PROXY. They cannot replace the operator's own variables. Names that begin with ETCD_ or RAFTSMAN_ are refused, because flags of the engine belong into spec.engine.flags. The exception is RAFTSMAN_STORE_PATIENCE: how long pods wait for a store that does not answer, in seconds. Default: 60.",
+    "Environment variables for all containers, such as HTTPS_PROXY. They cannot replace the operator's own variables. Names that begin with ETCD_ or RAFTSMAN_ are refused, because flags of the engine belong into spec.engine.flags. The exception is RAFTSMAN_STORE_PATIENCE: how long pods wait for a store that does not answer, in seconds. Default: 60. etcd itself never uses a proxy, but its init container and embedded members do.",
   maxItems: 64,
   keys: ['name'],
 });

@@ -44,7 +44,7 @@ export const inheritedMetadata = (whose: string) =>
       ),
     },
     {
-      description: `Labels and annotations for every object that Raftsman makes for ${whose}. A change reaches the existing objects, and restarts no member. Keys of Raftsman, Argo CD, Flux and Velero are refused.`,
+      description: `Labels and annotations for every object that Raftsman makes for ${whose}. A change reaches the existing objects, and restarts no member. For the same key, the store wins over the cluster, and podTemplate.metadata and clientService win over both. On claims and Secrets, the field takes over a key that you had set by hand. Existing Jobs keep an entry that you remove. Keys of Raftsman, Argo CD, Flux and Velero are refused.`,
       ...rules(...listRules('labels'), ...listRules('annotations')),
     },
   );

@@ -59,7 +59,8 @@ export const networkPolicy = Type.Object(
     ),
   },
   {
-    description: 'Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies.',
+    description:
+      'Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies. The policy covers only ingress. Members listen on IPv4 and IPv6.',
     default: {},
   },
 );

@@ -119,7 +119,8 @@ export const affinity = Type.Object(
     ),
   },
   {
-    description: 'Scheduling rules for the pods. Default: members run on different nodes if possible.',
+    description:
+      'Scheduling rules for the pods. Default: members run on different nodes if possible. podAntiAffinity replaces that rule, and {} removes it.',
   },
 );
 

@@ -15,7 +15,7 @@ export const resources = Type.Object(
   },
   {
     description:
-      'CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their cluster.',
+      'CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their cluster. The exception is the CPU limit of the members, which most Jobs get up to 500m.',
   },
 );
 
@@ -95,7 +95,11 @@ const fields = {
   ),
   resources: Type.Optional(resources),
   nodeSelector: Type.Optional(
-    mapOf(labelValue, { description: 'Labels that a node must have to run the pods.', maxProperties: 32 }),
+    mapOf(labelValue, {
+      description:
+        'Labels that a node must have to run the pods. Jobs for a store on a volume do not use those of their cluster, nor its nodeAffinity.',
+      maxProperties: 32,
+    }),
   ),
   tolerations: Type.Optional(
     listOf(toleration, { description: 'Taints of nodes that the pods tolerate.', maxItems: 32 }),
@@ -104,7 +108,7 @@ const fields = {
   topologySpreadConstraints: Type.Optional(
     listOf(topologySpreadConstraint, {
       description:
-        'Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones if possible. Jobs take only the rules of their RaftSnapshotStore.',
+        'Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones if possible. Jobs take only the rules of their RaftSnapshotStore. An empty list removes the default.',
       maxItems: 16,
       keys: ['topologyKey', 'whenUnsatisfiable'],
     }),

@@ -139,7 +139,7 @@ const extraNames = listOf(
   }),
   {
     description:
-      'Extra names for the members\' certificates, such as that of a load balancer: DNS names, which may begin with "*.", and IP addresses. In the modes Managed and CertManager, certificates are renewed with these names, without a restart. In mode Secrets, the condition CertificatesReady lists names that your certificate lacks.',
+      'Extra names for the members\' certificates, such as that of a load balancer: DNS names, which may begin with "*.", and IP addresses. In the modes Managed and CertManager, certificates are renewed with these names, without a restart. In mode Secrets, the condition CertificatesReady lists names that your certificate lacks. Certificates that the operator orders always cover localhost, MEMBER.NAME-peers.NAMESPACE.svc, and all names of the Service NAME-client.',
     maxItems: 64,
   },
 );
@@ -165,7 +165,8 @@ export const tlsSpec = Type.Object(
     secrets: Type.Optional(secrets),
   },
   {
-    description: 'Encryption and authentication between clients, members, the operator and its Jobs.',
+    description:
+      'Encryption and authentication between clients, members, the operator and its Jobs, with TLS 1.2 or newer. In the modes Managed and CertManager, members use the Secret NAME-server-tls towards clients and NAME-peer-tls among themselves, and the operator uses NAME-operator-tls. The flags peer-cert-allowed-cn and peer-cert-allowed-hostname change which peers a member accepts.',
     default: {},
     ...rules(
       {

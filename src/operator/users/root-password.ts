@@ -5,6 +5,9 @@
  * The operator cannot remove the annotation: the Secret may belong to another tool, which would put it back. So it
  * records the values that it has used, in two places. A Secret of its own outlives the RaftCluster and a restore of
  * older data. The members' data outlive the namespace.
+ *
+ * With a new password, the Secret's previous one is recorded too, so a saved Secret cannot bring it back. Unless the
+ * operator had set that one, it knows it only from its memory, which a restart loses.
  */
 import { scrypt } from 'node:crypto';
 import { promisify } from 'node:util';

@@ -4,6 +4,9 @@
  *
  * A running member counts time by its steady clock. It needs the time of day only for what it learns late: from a
  * snapshot, or while it catches up after its start.
+ *
+ * A member that was cut off counts a use from when it learns of it. That can bring back a token that has expired
+ * meanwhile.
  */
 import { hash } from 'node:crypto';
 import type { SignInWatcher } from '../../state/kv.ts';

@@ -30,7 +30,8 @@ export const usersFaulty = defineTrouble({
 export const clientsRefused = defineTrouble({
   id: 'ClientsRefused',
   weight: NEEDS_YOU,
-  manual: "Embedded members keep [refusing a client's certificate](connect.md#refused-certificates).",
+  manual:
+    "Embedded members keep [refusing a client's certificate](connect.md#refused-certificates). It takes three refusals from one address. A member forgets an address after ten minutes, or when it accepts a connection from it. So behind a proxy, a good client can hide a refused one. A client that shows no certificate does not count.",
   find({ status }: AnyCluster) {
     const { refused = [] } = status?.clientCertificates ?? {};
     if (refused[0] === undefined) return undefined;
@@ -63,7 +64,8 @@ export const noClientReady = defineFinding({
 export const certificatesEnd = defineFinding({
   id: 'CertificatesEnd',
   weight: { ...NOTE, place: 'clients' },
-  manual: "A client's certificate ends within a week.",
+  manual:
+    "A client's certificate ends within a week. Only embedded members report this, and they log its user and address.",
   find({ status }: AnyCluster) {
     const { expiringUsers = [] } = status?.clientCertificates ?? {};
     const message = `Connected with a certificate that ends within a week, or has ended: ${expiringUsers.join(', ')}. Restart those that do not read renewed files.`;

@@ -15,7 +15,8 @@ export const claimDeleted = defineTrouble({
   id: 'ClaimDeleted',
   // An outage makes it worse: a person may delete pods to end that.
   weight: { ...NEEDS_YOU, check: 'member', followsOutage: false },
-  manual: "[A running member's claim is being deleted](disks.md#a-claim-that-is-being-deleted).",
+  manual:
+    "[A running member's claim is being deleted](disks.md#a-claim-that-is-being-deleted). Restarts, scale-downs, hibernation, restores and recoveries wait if they would lose its data, unless the restore or recovery has begun.",
   find(cluster: AnyCluster, related: Related) {
     const serves = isTrue(cluster.status?.conditions, 'Available');
     // A scale-down takes the others away, and `replace` does not know them.
@@ -67,7 +68,8 @@ const shortageTitles: Readonly<Record<string, string>> = {
 export const undersized = defineTrouble({
   id: 'Undersized',
   weight: NEEDS_YOU,
-  manual: "The data have outgrown the members' [memory or disks](../start/production.md#sizing).",
+  manual:
+    "The data have outgrown the members' [memory or disks](../start/production.md#sizing). A memory limit from a LimitRange counts too. A restore in place must fit the smallest present volume, and one onto new disks `spec.storage.size`.",
   find(cluster: AnyCluster) {
     const { reason, message } = findCondition(cluster.status?.conditions, 'Undersized') ?? {};
     if (message === undefined || !isLasting(cluster)) return undefined;

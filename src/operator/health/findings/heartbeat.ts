@@ -45,7 +45,8 @@ export const heartbeatFails = defineTrouble({
   id: 'HeartbeatFails',
   // Only another call can end this.
   weight: { ...NEEDS_YOU, stopsHeartbeat: false, check: 'heartbeat' },
-  manual: '[Its heartbeat](monitoring.md#the-heartbeat) has failed for 15 minutes.',
+  manual:
+    "[Its heartbeat](monitoring.md#the-heartbeat) has failed for 15 minutes. The call is a GET, and needs a status from 200 to 299 within ten seconds. Redirects and login pages count as failures. It obeys the operator's `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.",
   find(policy: Policy, patience: Patience) {
     const failed = findFailedHeartbeat(policy);
     if (!failed || !patience.hasRunOut(limitsMs.heartbeat, failed.lastTransitionTime)) return undefined;

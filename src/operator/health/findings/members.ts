@@ -18,7 +18,8 @@ import { type Absence, describeAbsent, hasLasted, type Obstacle } from './obstac
 export const restoreStuck = defineTrouble({
   id: 'RestoreStuck',
   weight: DOWN,
-  manual: 'A restore keeps clients out for too long.',
+  manual:
+    'A restore has kept clients out for a minute, and 5 more per GiB of data. While a volume moves to another node, it gets 4 minutes longer.',
   /** No client can write, which is usual for some seconds. */
   find(cluster: AnyCluster, { message, command }: Absence, obstacle: Obstacle, patience: Patience) {
     const { operation, conditions, members = [], sizeBytes } = cluster.status ?? {};
@@ -83,7 +84,8 @@ export const membersUnseen = defineTrouble({
 export const membersNotServing = defineTrouble({
   id: 'MembersNotServing',
   weight: NEEDS_YOU,
-  manual: 'A member does not serve, or cannot start.',
+  manual:
+    'A member does not serve, or cannot start. If its volume has turned read-only, the operator deletes its pod after two restarts, and keeps the disk.',
   describe: (cluster: AnyCluster, absence: Absence, obstacle: Obstacle) => ({
     title: obstacle?.title ?? 'Not all members serve',
     ...absence,

@@ -52,7 +52,7 @@ const storeTitles: Readonly<Record<string, string>> = {
 export const standstill = defineTrouble({
   id: 'Standstill',
   weight: NEEDS_YOU,
-  manual: 'A change makes no progress.',
+  manual: 'A change has made no progress for 10 minutes, and 5 more per GiB of data.',
   /** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
   find(cluster: AnyCluster, { stores = [] }: Related, patience: Patience) {
     const { conditions = [], operation, sizeBytes } = cluster.status ?? {};

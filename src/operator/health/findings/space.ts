@@ -35,7 +35,7 @@ export function isBelowQuota(cluster: AnyCluster): boolean {
 export const full = defineTrouble({
   id: 'Full',
   weight: DOWN,
-  manual: 'The alarm `NoSpace` refuses writes.',
+  manual: 'The alarm `NoSpace` refuses writes. `/health` of the members then fails, but `/readyz` does not.',
   atQuota: (cluster: AnyCluster, message: string) => ({
     title: 'It is full, and refuses writes',
     message,
@@ -97,7 +97,8 @@ export const full = defineTrouble({
 export const nearQuota = defineTrouble({
   id: 'NearQuota',
   weight: NEEDS_YOU,
-  manual: 'It is [near its quota](compaction.md#near-the-quota), and compaction cannot make room.',
+  manual:
+    'It is [near its quota](compaction.md#near-the-quota), and compaction cannot make room. A running snapshot goes first, and so does a restore that needs old revisions. No member of etcd is defragmented while a voting member is down.',
   /** Why compaction near the quota has not made room. Without a policy, the cluster's own status tells it. */
   find(cluster: AnyCluster, policy?: Policy) {
     const { reason = '', message = '' } =

@@ -42,7 +42,7 @@ export const wrongUnit = defineTrouble({
 export const tightSpread = defineTrouble({
   id: 'TightSpread',
   weight: { ...NEEDS_YOU, followsOutage: false },
-  manual: '`spec.podTemplate` has [too few `minDomains`](pods.md).',
+  manual: '`spec.podTemplate` has [too few `minDomains`](pods.md#nodes-and-zones).',
   /** With fewer nodes than `minDomains`, the scheduler allows only `maxSkew` members on each. */
   find(cluster: AnyCluster) {
     if (isExternal(cluster)) return undefined;

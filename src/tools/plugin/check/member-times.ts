@@ -1,4 +1,9 @@
-/** Reads how long a member's syncs and round trips take, from the metrics that it keeps anyway. */
+/**
+ * Reads how long a member's syncs and round trips take, from the metrics that it keeps anyway.
+ *
+ * etcd probes its links only now and then, so a network that has just become slow can go unnoticed. The embedded engine
+ * times its heartbeats.
+ */
 
 import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';

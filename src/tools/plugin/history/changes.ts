@@ -1,6 +1,10 @@
 /**
  * `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. Only
  * `--diff` prints values.
+ *
+ * The time beside a change is the last at which it had certainly not been made. That relies on clocks that agree to a
+ * second, and on a pod for changes that catches up after a pause in less time than the pause took. The operator saves
+ * times once a minute, so the newest changes may have none yet.
  */
 
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';

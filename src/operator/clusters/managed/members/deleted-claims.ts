@@ -1,6 +1,10 @@
 /**
  * Kubernetes keeps a deleted claim only while a pod uses it. So the operator ends no such pod unless a majority has the
  * data without it.
+ *
+ * A restart needs a majority that serves without the member. Hibernation and a restore in place need a majority that
+ * keeps its claims, and a scale-down such a majority of the members that stay. A recovery needs the claims of all
+ * members that are left.
  */
 import { quorumOf } from '../../../../engines/engine.ts';
 import { profileOf } from '../../../../engines/register.ts';

@@ -1,6 +1,10 @@
 /**
- * Gives members new disks. It has no state of its own: it asks membership.ts for one member more, and names
- * those that leave. Their places are filled like any that are missing.
+ * Gives members new disks. It has no state of its own: it asks membership.ts for one member more, and names those that
+ * leave. Their places are filled like any that are missing.
+ *
+ * The rules that spread members do not count the extra member, so each member returns to an empty zone. A cluster of
+ * one always needs the extra member. Continuous backup pauses while only that one serves. If a user takes the change
+ * back, a member that has already left still needs a new disk.
  */
 
 import { timestamp } from '../../../../api/timestamp.ts';

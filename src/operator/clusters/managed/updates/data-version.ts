@@ -1,6 +1,9 @@
 /**
  * The versions that members last ran, as their disks note them, and with which version members may start on these
  * disks. A cluster that is created again has no status that could tell. A stored note may be out of date.
+ *
+ * With another patch release in spec, members start with the former one, and are then updated. With another minor
+ * version or image, they do not start.
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
