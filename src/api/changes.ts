@@ -26,7 +26,7 @@ export const changesSpec = Type.Object(
   },
   {
     description:
-      'Archives every change between snapshots, so that any moment can be restored. {} turns it on, and spec.suspend pauses it. It works with the embedded engine and etcd, but not with Vault, Nomad or Consul.',
+      'Archives every change between snapshots, so that any moment can be restored. {} turns it on, and spec.suspend pauses it. It works with the embedded engine and etcd, but not with Vault, Nomad or Consul. Two policies for one cluster and store share the shortest everySeconds and the longest keepDays.',
   },
 );
 

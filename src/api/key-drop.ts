@@ -15,7 +15,7 @@ export const BACK_PERCENT = 90;
 
 export const holdBelowPercent = Type.Optional(
   integer(
-    `If a snapshot has less than this share of the keys of the one before, and at least ${MIN_DROPPED_KEYS} fewer, retention holds the earlier one and its copies for ${HOLD_DAYS} days. 0 turns this off, and ends all holds. Default: ${DEFAULT_HOLD_PERCENT}.`,
+    `If a snapshot has less than this share of the keys of the one before, and at least ${MIN_DROPPED_KEYS} fewer, retention holds the earlier one and its copies for ${HOLD_DAYS} days. At most ${MAX_HOLDS} snapshots are held. Keys with a lease do not count. 0 turns this off, and ends all holds. Default: ${DEFAULT_HOLD_PERCENT}.`,
     { minimum: 0, maximum: 100 },
   ),
 );

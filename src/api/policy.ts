@@ -40,7 +40,7 @@ export const policySpec = Type.Object(
       }),
     ),
     clusterSelector: labelSelector(
-      'The RaftClusters to take snapshots of, in this namespace, by their labels. {} selects all. The operator creates a RaftSnapshotPolicy for each of them, with the settings of this one. Set either this or clusterName.',
+      'The RaftClusters to take snapshots of, in this namespace, by their labels. {} selects all. The operator creates a RaftSnapshotPolicy for each of them, with the settings of this one. The snapshots of a cluster that is no longer selected stay. Set either this or clusterName.',
     ),
     spreadMinutes: Type.Optional(
       integer(

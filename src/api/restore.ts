@@ -47,7 +47,11 @@ const moment = Type.Object(
       ...count('The last revision to restore. kubectl raftsman changes lists revisions.'),
       minimum: 1,
     }),
-    time: Type.Optional(time('Restore the newest revision that was certainly reached by this time.')),
+    time: Type.Optional(
+      time(
+        'Restore the newest revision that was certainly reached by this time. The operator saves its notes of times once a minute, in the ConfigMap CLUSTER-revision-times. If its last note is over ten minutes earlier, and the cluster has changed since, the restore is rejected.',
+      ),
+    ),
     before: Type.Optional(
       Type.Object(
         {
@@ -62,14 +66,14 @@ const moment = Type.Object(
     last: Type.Optional(
       Type.Boolean({
         description:
-          'Restore the newest revision, with all archived changes. Data that a restore has given up do not count.',
+          'Restore the newest revision, with all archived changes. Data that a restore has given up do not count. It is rejected if there is a gap between the last snapshot and the newest changes.',
         enum: [true],
       }),
     ),
   },
   {
     description:
-      'The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and last. The archive that contains the moment is found in the store, or the archive before it and the archived changes up to it.',
+      'The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and last. The archive that contains the moment is found in the store, or the archive before it and the archived changes up to it. If the lease of a key has ended since, a new cluster gives that key 60 seconds.',
     ...rules(
       {
         rule: '[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)',
@@ -91,7 +95,10 @@ const moment = Type.Object(
 const source = exactlyOne(
   'spec.source',
   {
-    snapshotName: nameOf('The RaftSnapshot to restore, in this namespace.', { maxLength: 63 }),
+    snapshotName: nameOf(
+      'The RaftSnapshot to restore, in this namespace. If its store or archive fails, a copy is used.',
+      { maxLength: 63 },
+    ),
     archive: Type.Object(
       {
         storeName: nameOf('The RaftSnapshotStore with the archive, in this namespace.', { maxLength: 63 }),
@@ -148,7 +155,10 @@ const newCluster = Type.Object(
     }),
     spec: newClusterSpec,
   },
-  { description: 'A new RaftCluster. Existing ones stay as they are.' },
+  {
+    description:
+      "A new RaftCluster. Existing ones stay as they are. The new one never gets the archive's member list or alarms. The version of etcd defaults to the newest known patch release of the archive's minor version. Archives of 3.6 also restore into 3.5.",
+  },
 );
 
 const existingCluster = Type.Object(
@@ -170,12 +180,15 @@ const existingCluster = Type.Object(
     ),
     undoHours: Type.Optional(
       integer(
-        'For how many hours the members keep the data that the cluster had before, on their volumes. Until then a RaftRestore with source.undoOf brings them back. Default: 24.',
+        'For how many hours the members keep the data that the cluster had before, on their volumes. Until then a RaftRestore with source.undoOf brings them back. They do not expire while the cluster is down. Default: 24.',
         { minimum: 1, maximum: 8760 },
       ),
     ),
   },
-  { description: 'An existing RaftCluster. Only its data are replaced.' },
+  {
+    description:
+      'An existing RaftCluster. Only its data are replaced. Members get a pending change of its spec after the restore.',
+  },
 );
 
 type NewCluster = Type.Static<typeof newCluster>;

@@ -11,7 +11,7 @@ const periods = (description: string) => Type.Optional(integer(description, { mi
 export const maxTotalSize = (path: string) =>
   Type.Optional(
     quantity(
-      "The largest total size of a cluster's archives, such as 500Gi. Beyond it, the oldest are deleted, even if another field keeps them. The last successful and the last verified snapshot are never deleted. Default: no limit.",
+      "The largest total size of a cluster's archives, such as 500Gi. Beyond it, the oldest are deleted, even if another field keeps them. Interim snapshots are deleted first. The last successful and the last verified snapshot are never deleted. Default: no limit.",
       rules({
         rule: atLeastMebibytes(1),
         message: `${path}.maxTotalSize must be at least 1Mi: write an amount with its unit, such as 500Gi`,
@@ -23,7 +23,7 @@ export const maxTotalSize = (path: string) =>
 export const retentionFields = {
   last: Type.Optional(
     integer(
-      `The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is never deleted. If the cluster was created again under the same name, the last successful snapshot of each earlier cluster is kept too, up to this many. Default: ${DEFAULT_LAST}.`,
+      `The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is never deleted. If the cluster was created again under the same name, the last successful snapshot of each earlier cluster is kept too, up to this many. That of a cluster whose data no restore has continued is kept for at least seven such clusters. Default: ${DEFAULT_LAST}.`,
       { minimum: 1, maximum: 10_000 },
     ),
   ),
@@ -31,7 +31,7 @@ export const retentionFields = {
     'The number of hourly snapshots to keep: the newest successful one of each hour. Hours without a snapshot do not count. All periods are in the time zone of spec.timeZone.',
   ),
   daily: periods(
-    'The number of daily snapshots to keep: the newest successful one of each day. Days without a snapshot do not count.',
+    'The number of daily snapshots to keep: the newest successful one of each day. Days without a snapshot do not count. A snapshot belongs to the day on which it was due.',
   ),
   weekly: periods(
     'The number of weekly snapshots to keep: the newest successful one of each week. Weeks without a snapshot do not count, and weeks begin on Monday.',

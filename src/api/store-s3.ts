@@ -74,7 +74,8 @@ const encryption = Type.Object(
     ),
   },
   {
-    description: "Server-side encryption, which each upload requests. Default: the bucket's own settings.",
+    description:
+      "Server-side encryption, which each upload requests. Set it only if the bucket's policy requires that. The parts of a large archive lack the header, so use StringNotEqualsIfExists in that policy, and turn on the bucket's default encryption. SSE-C is not supported. Default: the bucket's own settings.",
     ...rules(
       {
         rule: "self.algorithm != 'AES256' || !has(self.kmsKeyId)",
@@ -167,7 +168,11 @@ export const s3 = Type.Object(
             'The key in the Secret that has the secret access key.',
             'AWS_SECRET_ACCESS_KEY',
           ),
-          sessionTokenKey: Type.Optional(secretKey('The key in the Secret that has a session token. Default: none.')),
+          sessionTokenKey: Type.Optional(
+            secretKey(
+              'The key in the Secret that has a session token, as temporary credentials do. Renew them before they expire. Default: none.',
+            ),
+          ),
         },
         { description: 'The credentials for the bucket. Default: the cloud identity of the pods.' },
       ),

@@ -66,13 +66,13 @@ type EncryptionSpec = NonNullable<Type.Static<typeof encryption>>;
 const earlierArchives = Type.Optional(
   choice(
     ['Kept', 'Owned', 'Ignored'],
-    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again. Their archives are never deleted, because the old Kubernetes cluster may still need them. Archived changes from that time stay too. Owned: as Kept, but retention and the annotation raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
+    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster, and 2,000 in all, get a RaftSnapshot again. Their archives are never deleted, because the old Kubernetes cluster may still need them. Archived changes from that time stay too. Owned: as Kept, but retention and the annotation raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. It does not cover a bucket or prefix that you set later. Ignored: they get no RaftSnapshots. Default: Kept.',
   ),
 );
 
 const readOnly = Type.Optional(
   flag(
-    'If true, Raftsman neither writes nor deletes in this store, and policies that would write to it rest. Restores work as usual. Use it to rehearse a rebuild with the backups of production. Default: false.',
+    'If true, Raftsman neither writes nor deletes in this store, and policies that would write to it rest. Restores work as usual. Jobs that have begun finish, except the one for changes. Use it to rehearse a rebuild with the backups of production. Default: false.',
   ),
 );
 
@@ -81,7 +81,7 @@ const place = exactlyOne('spec', places, {
 });
 
 const pods = podTemplate(
-  'Extra settings for the pods of Jobs that use this store, such as resources or a ServiceAccount with a cloud identity. These are merged with podTemplate of the RaftCluster: maps are merged, lists are replaced.',
+  'Extra settings for the pods of Jobs that use this store, such as resources or a ServiceAccount with a cloud identity. These are merged with podTemplate of the RaftCluster: maps are merged, lists are replaced. A Job that restores a moment unpacks the data in /tmp, on the disk of its node: mount a volume there if that is too small. The pod of a copy gets the settings of both stores, and those of the second win.',
 );
 
 export const storeSpec = Type.Unsafe<

@@ -52,14 +52,18 @@ export const verificationSpec = Type.Object(
     storage: Type.Optional(
       Type.Object(
         {
-          size: Type.Optional(quantity("The size of the volume. Default: that of the cluster's members.")),
+          size: Type.Optional(
+            quantity(
+              "The size of the volume. Default: that of the cluster's members. For an external etcd: three times the data, and at least 10Gi.",
+            ),
+          ),
           storageClassName: Type.Optional(
             nameOf("The StorageClass of the volume. Default: that of the cluster's members."),
           ),
         },
         {
           description:
-            'The volume of the cluster that a restore test starts. It is deleted with that cluster. If its StorageClass would retain it, the test uses the disk of its node instead.',
+            'The volume of the cluster that a restore test starts. It is deleted with that cluster. If its StorageClass would retain it, the test uses the disk of its node instead. It does so too if the operator cannot read the class, unless you name that here.',
         },
       ),
     ),

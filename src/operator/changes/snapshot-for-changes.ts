@@ -1,4 +1,10 @@
-/** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. */
+/**
+ * Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one.
+ *
+ * A restore takes longer with each change since its snapshot. So an interim snapshot is due when those changes,
+ * unpacked, exceed both the data and 64 MiB. It waits longer if its archive would stay, as with locks. Retention keeps
+ * the newest three for up to `keepDays`, and earlier moments build on the regular snapshots.
+ */
 
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';

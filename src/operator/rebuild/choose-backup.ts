@@ -1,4 +1,12 @@
-/** Which data a cluster gets when it is created again without disks. The one rule for the operator and `check`. */
+/**
+ * Which data a cluster gets when it is created again without disks. The one rule for the operator and `check`.
+ *
+ * Of several histories it takes the newest, if that began with a restore: those data were chosen to replace the earlier
+ * ones. It leaves the choice to a person if two ran at the same time, if the later one started empty, or if
+ * `autoRestore` began the later one and a store now shows writes that it did not get.
+ *
+ * The backup is not verified here. If its changes have a gap, the restore fails, and names the other stores.
+ */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';

@@ -1,6 +1,9 @@
 /**
  * Decides when a policy takes an interim snapshot because the number of keys has fallen, or has come back. The snapshot
  * tells whether that is a drop, or the end of one.
+ *
+ * If falls keep coming, as from a queue, the pauses between these snapshots double. They push no scheduled snapshot out
+ * of retention.
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';

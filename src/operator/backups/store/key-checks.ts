@@ -1,6 +1,9 @@
 /**
  * Has a store's encryption keys tried on its archives, whenever the Secret changes. The operator does that for buckets
  * whose credentials it may use, and the store's Job for the others.
+ *
+ * Each archive is read once for each version of the Secret, so trials keep no archive out of a tier that goes by last
+ * access. A cold or refused archive keeps the state that it had.
  */
 import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';

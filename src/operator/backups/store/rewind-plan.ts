@@ -1,4 +1,12 @@
-/** Plans what a look at a store means for RaftSnapshots that went back in time: the store is the truth. */
+/**
+ * Plans what a look at a store means for RaftSnapshots that went back in time: the store is the truth.
+ *
+ * An archive from after that time gets a RaftSnapshot again, unless a user has chosen to keep it, or a second cluster
+ * has written it. If no policy took it, it is retained. A RaftSnapshot whose archive was deleted meanwhile is missing
+ * at first, and is deleted once its cluster has a newer good archive in that store.
+ *
+ * A rollback can bring back a copy that was still waiting. That RaftSnapshot can fail, and its archive then has none.
+ */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RecordLedger } from '../../../api/store.ts';
 import type { Presence } from '../../../archives/stores/archive-presence.ts';

@@ -28,7 +28,8 @@ export const diverged = defineTrouble({
 export const dataDiffer = defineTrouble({
   id: 'DataDiffer',
   weight: { ...NEEDS_YOU, check: 'agreement' },
-  manual: '[Members have different data](../recover/lost-majority.md#members-whose-data-differ).',
+  manual:
+    '[Members have different data](../recover/lost-majority.md#members-whose-data-differ). An outvoted member gives up the lead, and sends no more backups. Changes that were archived from it stay, and the next verification tests them. The last verdict counts, so overwriting the wrong value ends this finding.',
   find(cluster: AnyCluster) {
     const { message } = findDifference(cluster) ?? {};
     if (message === undefined) return undefined;

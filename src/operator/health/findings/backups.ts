@@ -131,7 +131,8 @@ export const notBackedUpYet = defineFinding({
 export const keysDropped = defineFinding({
   id: 'KeysDropped',
   weight: { ...NOTE, check: 'keys', isInWhy: true },
-  manual: '[Many keys are gone](../back-up/snapshots.md#when-most-keys-vanish).',
+  manual:
+    '[Many keys are gone](../back-up/snapshots.md#when-most-keys-vanish). If your own restore has removed them, the snapshot is held without this finding. A full store does not end the hold.',
   find(policy: RaftSnapshotPolicy, snapshots: readonly RaftSnapshot[]) {
     const drop = describeKeyDrops(policy, snapshots);
     const [first, ...steps] = drop?.steps ?? [];

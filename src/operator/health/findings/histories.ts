@@ -67,7 +67,8 @@ export const secondWriter = defineTrouble({
   id: 'SecondWriter',
   // Backups of this cluster still work, and a silence that long would hide the operator's death.
   weight: { ...NEEDS_YOU, stopsHeartbeat: false, check: 'archives', followsOutage: false },
-  manual: '[A second cluster](../recover/histories.md) writes to its store.',
+  manual:
+    '[A second cluster](../recover/histories.md) writes to its store. Their backups must overlap by over a minute. Otherwise the second looks like a successor.',
   /** The count of a store notices snapshots, and the pod of a policy notices changes. Either may be first. */
   find({ metadata }: AnyCluster, store: RaftSnapshotStore, policies: readonly Policy[]) {
     // The archives in a read-only store are expected to be another cluster's.
@@ -89,7 +90,8 @@ export const secondWriter = defineTrouble({
 export const lostHistory = defineFinding({
   id: 'LostHistory',
   weight: { ...NOTE, check: 'history' },
-  manual: 'A store has [the data of an earlier cluster](../recover/histories.md) with its name.',
+  manual:
+    'A store has [the data of an earlier cluster](../recover/histories.md) with its name. Deleting their RaftSnapshots ends this finding, but `last` needs an ID until you [delete the history](../recover/histories.md#deleting-a-history).',
   describe: ({ clusterId, message, command }: ReturnType<typeof listLostHistories>[number]) => ({
     title: `Lost history ${clusterId}`,
     message,

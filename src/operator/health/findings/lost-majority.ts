@@ -15,7 +15,8 @@ import type { Absence } from './obstacles.ts';
 export const majorityLost = defineTrouble({
   id: 'MajorityLost',
   weight: DOWN,
-  manual: '[A majority of the members](../recover/lost-majority.md) does not answer.',
+  manual:
+    '[A majority of the members](../recover/lost-majority.md) does not answer. With users and no TLS, signing in needs a majority, so the member that is left may show as `Hung` or `Starting`. A recovery then waits until its pod is no longer ready.',
   /** A recovery needs new pods too, and these members return with their data. */
   byRefusedPods: (absence: Absence) => ({ title: 'The majority is lost: Kubernetes refuses pods', ...absence }),
   describe(cluster: AnyCluster, { members, since }: QuorumLoss) {
@@ -88,7 +89,8 @@ export const outOfResources = defineTrouble({
 export const onlyMemberDown = defineTrouble({
   id: 'OnlyMemberDown',
   weight: DOWN,
-  manual: 'Its only member does not answer.',
+  manual:
+    'Its only member does not answer. After a rollback of Kubernetes to before the cluster grew, [recover it](../recover/lost-majority.md) all the same.',
   /** `ways`: what the operator has advised, which knows more of the pod. */
   find(cluster: AnyCluster, { members, since, message: ways }: QuorumLoss, { message, command }: Absence) {
     if (members.length !== 1 || listLost(cluster).length > 0 || members[0]!.diverged || !isOwn(cluster))

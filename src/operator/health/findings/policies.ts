@@ -22,7 +22,7 @@ export const policyFails = defineTrouble({
   id: 'PolicyFails',
   weight: NEEDS_YOU,
   manual:
-    'Copies, retention or compaction fail, or [a verification cannot run](../back-up/verification.md#a-test-that-cannot-run).',
+    'Copies, retention or compaction fail, or [a verification cannot run](../back-up/verification.md#a-test-that-cannot-run). A single interruption of a test, such as an eviction, does not count.',
   /** Problems that the condition `BackedUp` leaves out: with copies, retention and compaction. */
   find({ status }: AnyCluster, policy: Policy) {
     const { reason, message = '' } = findPolicyProblem(policy) ?? {};

@@ -1,6 +1,9 @@
 /**
  * Whether a restore that has not begun would still replace the data that its author had before them. It may have waited
  * for days, or a GitOps tool may have created it once more.
+ *
+ * The cluster remembers the names and sources of its last 32 restores. So do the members' claims, in case the
+ * RaftCluster is created again on them.
  */
 
 import { hasDamagedData, hasLostAllData } from '../../../api/cluster.ts';

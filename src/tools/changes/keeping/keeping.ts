@@ -1,4 +1,10 @@
-/** Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore. */
+/**
+ * Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore.
+ *
+ * Some servers call a list complete that ends early, which hides the newest changes. So the list is checked against
+ * what was stored, and the policy takes a snapshot if changes are missing. The operator also refuses a restore of
+ * `last` that finds less than it knows to be archived, but that guard is lost with Kubernetes.
+ */
 import { MAX_EARLIER_PERIODS, MAX_GAPS } from '../../../api/changes.ts';
 import { findRuns, type Link } from '../../../archives/changes/change-chain.ts';
 import { isMarker, parseChangeKey, parseFolder } from '../../../archives/changes/change-keys.ts';

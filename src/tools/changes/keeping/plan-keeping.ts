@@ -3,6 +3,9 @@
  *
  * Two pods may carry out their plans at the same time. So an object that has not expired is deleted only in favour of
  * one that replaces it, and no chain of replacements leads back to where it began.
+ *
+ * A full store takes no write that would tell its time, and a wrong clock must not expire changes early. So the time
+ * there is that of the store's last write, plus how long this pod has run since.
  */
 import { findRuns } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';

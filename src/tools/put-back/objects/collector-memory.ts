@@ -5,6 +5,10 @@
  *
  * The collector examines each object that names an absent owner. Raftsman writes Roles without rules for that, since
  * they grant nothing.
+ *
+ * These Roles name more absent owners than the collector remembers, which pushes the old uids out. To test that, each
+ * undeleted owner then gets such a Role as a dependent, and the collector has to keep it. If the test fails or cannot
+ * run, as with encrypted Roles, only a restart of kube-controller-manager helps.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';

@@ -1,4 +1,9 @@
-/** Decides which selected objects come back, and why the others do not. */
+/**
+ * Decides which selected objects come back, and why the others do not.
+ *
+ * The API server's encryption keys are known only by their names. With aesgcm and secretbox, a value under a removed
+ * key `a:1` therefore looks like one under a present key `a`.
+ */
 import { kmsAdvice, type LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
