@@ -110,7 +110,8 @@ spec:
                           message: 'spec.cluster.namespace must be the name of one namespace: lower-case letters, digits and "-"'
                 access:
                   description: The keys that the application may use. In another namespace than its cluster's, it gets the part that the
-                    cluster's spec.allowedClients allows.
+                    cluster's spec.allowedClients allows. A prefix is plain text, not a pattern. Rights that root adds
+                    by hand stay until this field changes or the operator restarts.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -137,7 +138,8 @@ spec:
                           - ReadWrite
                 authentication:
                   description: "How members recognize the application. Clients of the JSON API, such as Patroni, need Password. So do all
-                    clients of a cluster whose spec.tls.mode is not Managed. Default: Certificate."
+                    clients of a cluster whose spec.tls.mode is not Managed. With Password, the certificate alone opens
+                    no key. Default: Certificate."
                   type: string
                   enum:
                     - Certificate
@@ -184,8 +186,9 @@ spec:
                         maxLength: 4096
                 restoreMarker:
                   description: "Whether the Secret has the key restore-marker. Its value changes after each restore, undo or recovery of
-                    the cluster, and after keys below these prefixes are put back. A tool such as Reloader can then
-                    restart the application. Default: false."
+                    the cluster, and after keys below these prefixes are put back. It also changes if the cluster is
+                    created again without its disks, or a failed restore has returned to the earlier data. A tool such
+                    as Reloader can then restart the application. Default: false."
                   type: boolean
             status:
               description: The state of the user and of the Secret.

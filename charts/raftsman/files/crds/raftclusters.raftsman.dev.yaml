@@ -239,7 +239,9 @@ spec:
                         maxLength: 4096
                     quotaBytes:
                       description: "The largest size of the data with their old revisions, in bytes. Beyond it, writes are refused. Default: 2
-                        GiB."
+                        GiB. Embedded counts the space in use. Etcd counts the size of its file, which only a
+                        defragmentation reduces. A change restarts the members once all serve. A lower quota that the
+                        data do not fit holds back all updates."
                       type: integer
                       format: int64
                       minimum: 16777216
@@ -264,7 +266,7 @@ spec:
                             enabled:
                               description: "Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It
                                 creates the user root, with a password in the Secret NAME-root, and a user for itself.
-                                false: the operator turns authentication off."
+                                false: the operator turns authentication off. Users and roles stay."
                               type: boolean
                         compareMembers:
                           description: "Whether the operator compares each member's data with a snapshot, at most once a day. Default: true."
@@ -304,7 +306,7 @@ spec:
                             enabled:
                               description: "Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It
                                 creates the user root, with a password in the Secret NAME-root, and a user for itself.
-                                false: the operator turns authentication off."
+                                false: the operator turns authentication off. Users and roles stay."
                               type: boolean
                         heartbeatMilliseconds:
                           description: "The interval between heartbeats of the leader, in milliseconds. Default: 100."
@@ -412,7 +414,10 @@ spec:
                       maximum: 1000000000
                       default: 10240
                 tls:
-                  description: Encryption and authentication between clients, members, the operator and its Jobs.
+                  description: Encryption and authentication between clients, members, the operator and its Jobs, with TLS 1.2 or newer.
+                    In the modes Managed and CertManager, members use the Secret NAME-server-tls towards clients and
+                    NAME-peer-tls among themselves, and the operator uses NAME-operator-tls. The flags
+                    peer-cert-allowed-cn and peer-cert-allowed-hostname change which peers a member accepts.
                   type: object
                   default:
                     mode: Managed
@@ -457,7 +462,8 @@ spec:
                       description: "Extra names for the members' certificates, such as that of a load balancer: DNS names, which may begin
                         with \"*.\", and IP addresses. In the modes Managed and CertManager, certificates are renewed
                         with these names, without a restart. In mode Secrets, the condition CertificatesReady lists
-                        names that your certificate lacks."
+                        names that your certificate lacks. Certificates that the operator orders always cover localhost,
+                        MEMBER.NAME-peers.NAMESPACE.svc, and all names of the Service NAME-client."
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: atomic
@@ -672,7 +678,7 @@ spec:
                             maxLength: 16384
                     resources:
                       description: CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their
-                        cluster.
+                        cluster. The exception is the CPU limit of the members, which most Jobs get up to 500m.
                       type: object
                       properties:
                         requests:
@@ -708,7 +714,8 @@ spec:
                                 message: spec.podTemplate.resources.limits must be an amount such as 10Gi, 500M or (for CPU) 250m, without a space and
                                   without B
                     nodeSelector:
-                      description: Labels that a node must have to run the pods.
+                      description: Labels that a node must have to run the pods. Jobs for a store on a volume do not use those of their
+                        cluster, nor its nodeAffinity.
                       type: object
                       maxProperties: 32
                       additionalProperties:
@@ -751,7 +758,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                     affinity:
-                      description: "Scheduling rules for the pods. Default: members run on different nodes if possible."
+                      description: "Scheduling rules for the pods. Default: members run on different nodes if possible. podAntiAffinity
+                        replaces that rule, and {} removes it."
                       type: object
                       properties:
                         nodeAffinity:
@@ -1491,7 +1499,8 @@ spec:
                                           maxLength: 317
                     topologySpreadConstraints:
                       description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                        if possible. Jobs take only the rules of their RaftSnapshotStore."
+                        if possible. Jobs take only the rules of their RaftSnapshotStore. An empty list removes the
+                        default."
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: map
@@ -1741,7 +1750,8 @@ spec:
                       description: "Environment variables for all containers, such as HTTPS_PROXY. They cannot replace the operator's own
                         variables. Names that begin with ETCD_ or RAFTSMAN_ are refused, because flags of the engine
                         belong into spec.engine.flags. The exception is RAFTSMAN_STORE_PATIENCE: how long pods wait for
-                        a store that does not answer, in seconds. Default: 60."
+                        a store that does not answer, in seconds. Default: 60. etcd itself never uses a proxy, but its
+                        init container and embedded members do."
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: map
@@ -2298,7 +2308,10 @@ spec:
                 inheritedMetadata:
                   description: Labels and annotations for every object that Raftsman makes for this cluster, such as pods, claims,
                     Services, Secrets, Jobs, snapshots and restore tests. A change reaches the existing objects, and
-                    restarts no member. Keys of Raftsman, Argo CD, Flux and Velero are refused.
+                    restarts no member. For the same key, the store wins over the cluster, and podTemplate.metadata and
+                    clientService win over both. On claims and Secrets, the field takes over a key that you had set by
+                    hand. Existing Jobs keep an entry that you remove. Keys of Raftsman, Argo CD, Flux and Velero are
+                    refused.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.labels) || self.labels.all(key,
@@ -2364,7 +2377,8 @@ spec:
                         type: string
                         maxLength: 4096
                 networkPolicy:
-                  description: Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies.
+                  description: Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies. The
+                    policy covers only ingress. Members listen on IPv4 and IPv6.
                   type: object
                   default:
                     enabled: true
@@ -2547,7 +2561,8 @@ spec:
                         maxLength: 4096
                 maintenanceWindow:
                   description: "The time window in which members may be restarted after an update of the operator. Default: at any time.
-                    Changes to spec and repairs do not wait for this window."
+                    Changes to spec and repairs do not wait for this window. A member that they replace also gets the
+                    update. When the window closes, the remaining members wait for the next one."
                   type: object
                   required:
                     - schedule
@@ -3201,6 +3216,8 @@ spec:
                   maximum: 9007199254740991
                 versionsPercent:
                   description: How much of its limit on versions the fullest embedded member uses, in percent. At 100, writes are refused.
+                    The limit is 45 % of the heap, after a reserve of up to 128 MiB. A version counts as 128 bytes, a
+                    key as 160 more plus its name, and a lease as 320.
                   type: integer
                   format: int64
                   minimum: 0
@@ -3213,7 +3230,7 @@ spec:
                   maximum: 9007199254740991
                 fullTime:
                   description: The time when the data reach the quota at their present rate. Absent unless they grow steadily, and it is
-                    within a week.
+                    within a week. The estimate starts over after a large compaction, and when the operator restarts.
                   type: string
                   format: date-time
                 version:

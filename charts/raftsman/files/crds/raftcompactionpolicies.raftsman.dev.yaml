@@ -222,7 +222,9 @@ spec:
                   default: true
                 nearQuota:
                   description: "The compaction that starts at once when a member nears its quota, or the alarm NoSpace is raised. It also
-                    defragments members of etcd. Default: {}. An external cluster gets it only if this field is set."
+                    defragments members of etcd. Default: {}. An external cluster gets it only if this field is set. If
+                    a cluster has several policies, one acts: first one with this field, then one that deletes old
+                    revisions, then the oldest."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!(has(self.keepRevisions) && has(self.keepSeconds))"

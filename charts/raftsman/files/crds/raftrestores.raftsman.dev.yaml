@@ -124,7 +124,7 @@ spec:
                       reason: FieldValueForbidden
                   properties:
                     snapshotName:
-                      description: The RaftSnapshot to restore, in this namespace.
+                      description: The RaftSnapshot to restore, in this namespace. If its store or archive fails, a copy is used.
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -221,7 +221,8 @@ spec:
                     moment:
                       description: "The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and
                         last. The archive that contains the moment is found in the store, or the archive before it and
-                        the archived changes up to it."
+                        the archived changes up to it. If the lease of a key has ended since, a new cluster gives that
+                        key 60 seconds."
                       type: object
                       x-kubernetes-validations:
                         - rule: "[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)"
@@ -278,7 +279,9 @@ spec:
                           minimum: 1
                           maximum: 9007199254740991
                         time:
-                          description: Restore the newest revision that was certainly reached by this time.
+                          description: Restore the newest revision that was certainly reached by this time. The operator saves its notes of times
+                            once a minute, in the ConfigMap CLUSTER-revision-times. If its last note is over ten minutes
+                            earlier, and the cluster has changed since, the restore is rejected.
                           type: string
                           format: date-time
                         before:
@@ -293,7 +296,8 @@ spec:
                               type: string
                               maxLength: 4096
                         last:
-                          description: Restore the newest revision, with all archived changes. Data that a restore has given up do not count.
+                          description: Restore the newest revision, with all archived changes. Data that a restore has given up do not count. It
+                            is rejected if there is a gap between the last snapshot and the newest changes.
                           type: boolean
                           enum:
                             - true
@@ -324,7 +328,9 @@ spec:
                       reason: FieldValueForbidden
                   properties:
                     newCluster:
-                      description: A new RaftCluster. Existing ones stay as they are.
+                      description: A new RaftCluster. Existing ones stay as they are. The new one never gets the archive's member list or
+                        alarms. The version of etcd defaults to the newest known patch release of the archive's minor
+                        version. Archives of 3.6 also restore into 3.5.
                       type: object
                       required:
                         - name
@@ -401,7 +407,9 @@ spec:
                                     maxLength: 4096
                                 quotaBytes:
                                   description: "The largest size of the data with their old revisions, in bytes. Beyond it, writes are refused. Default: 2
-                                    GiB."
+                                    GiB. Embedded counts the space in use. Etcd counts the size of its file, which only
+                                    a defragmentation reduces. A change restarts the members once all serve. A lower
+                                    quota that the data do not fit holds back all updates."
                                   type: integer
                                   format: int64
                                   minimum: 16777216
@@ -426,7 +434,8 @@ spec:
                                         enabled:
                                           description: "Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It
                                             creates the user root, with a password in the Secret NAME-root, and a user
-                                            for itself. false: the operator turns authentication off."
+                                            for itself. false: the operator turns authentication off. Users and roles
+                                            stay."
                                           type: boolean
                                     compareMembers:
                                       description: "Whether the operator compares each member's data with a snapshot, at most once a day. Default: true."
@@ -466,7 +475,8 @@ spec:
                                         enabled:
                                           description: "Whether clients must authenticate as users. true: the operator turns authentication on and keeps it on. It
                                             creates the user root, with a password in the Secret NAME-root, and a user
-                                            for itself. false: the operator turns authentication off."
+                                            for itself. false: the operator turns authentication off. Users and roles
+                                            stay."
                                           type: boolean
                                     heartbeatMilliseconds:
                                       description: "The interval between heartbeats of the leader, in milliseconds. Default: 100."
@@ -575,7 +585,11 @@ spec:
                                   maximum: 1000000000
                                   default: 10240
                             tls:
-                              description: Encryption and authentication between clients, members, the operator and its Jobs.
+                              description: Encryption and authentication between clients, members, the operator and its Jobs, with TLS 1.2 or newer.
+                                In the modes Managed and CertManager, members use the Secret NAME-server-tls towards
+                                clients and NAME-peer-tls among themselves, and the operator uses NAME-operator-tls. The
+                                flags peer-cert-allowed-cn and peer-cert-allowed-hostname change which peers a member
+                                accepts.
                               type: object
                               default:
                                 mode: Managed
@@ -616,7 +630,9 @@ spec:
                                   description: "Extra names for the members' certificates, such as that of a load balancer: DNS names, which may begin
                                     with \"*.\", and IP addresses. In the modes Managed and CertManager, certificates
                                     are renewed with these names, without a restart. In mode Secrets, the condition
-                                    CertificatesReady lists names that your certificate lacks."
+                                    CertificatesReady lists names that your certificate lacks. Certificates that the
+                                    operator orders always cover localhost, MEMBER.NAME-peers.NAMESPACE.svc, and all
+                                    names of the Service NAME-client."
                                   type: array
                                   maxItems: 64
                                   x-kubernetes-list-type: atomic
@@ -833,7 +849,8 @@ spec:
                                         maxLength: 16384
                                 resources:
                                   description: CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their
-                                    cluster.
+                                    cluster. The exception is the CPU limit of the members, which most Jobs get up to
+                                    500m.
                                   type: object
                                   properties:
                                     requests:
@@ -869,7 +886,8 @@ spec:
                                             message: spec.target.newCluster.spec.podTemplate.resources.limits must be an amount such as 10Gi, 500M or (for CPU)
                                               250m, without a space and without B
                                 nodeSelector:
-                                  description: Labels that a node must have to run the pods.
+                                  description: Labels that a node must have to run the pods. Jobs for a store on a volume do not use those of their
+                                    cluster, nor its nodeAffinity.
                                   type: object
                                   maxProperties: 32
                                   additionalProperties:
@@ -912,7 +930,8 @@ spec:
                                         minimum: 0
                                         maximum: 2147483647
                                 affinity:
-                                  description: "Scheduling rules for the pods. Default: members run on different nodes if possible."
+                                  description: "Scheduling rules for the pods. Default: members run on different nodes if possible. podAntiAffinity
+                                    replaces that rule, and {} removes it."
                                   type: object
                                   properties:
                                     nodeAffinity:
@@ -1652,7 +1671,8 @@ spec:
                                                       maxLength: 317
                                 topologySpreadConstraints:
                                   description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                                    if possible. Jobs take only the rules of their RaftSnapshotStore."
+                                    if possible. Jobs take only the rules of their RaftSnapshotStore. An empty list
+                                    removes the default."
                                   type: array
                                   maxItems: 16
                                   x-kubernetes-list-type: map
@@ -1903,7 +1923,8 @@ spec:
                                   description: "Environment variables for all containers, such as HTTPS_PROXY. They cannot replace the operator's own
                                     variables. Names that begin with ETCD_ or RAFTSMAN_ are refused, because flags of
                                     the engine belong into spec.engine.flags. The exception is RAFTSMAN_STORE_PATIENCE:
-                                    how long pods wait for a store that does not answer, in seconds. Default: 60."
+                                    how long pods wait for a store that does not answer, in seconds. Default: 60. etcd
+                                    itself never uses a proxy, but its init container and embedded members do."
                                   type: array
                                   maxItems: 64
                                   x-kubernetes-list-type: map
@@ -2464,7 +2485,10 @@ spec:
                             inheritedMetadata:
                               description: Labels and annotations for every object that Raftsman makes for this cluster, such as pods, claims,
                                 Services, Secrets, Jobs, snapshots and restore tests. A change reaches the existing
-                                objects, and restarts no member. Keys of Raftsman, Argo CD, Flux and Velero are refused.
+                                objects, and restarts no member. For the same key, the store wins over the cluster, and
+                                podTemplate.metadata and clientService win over both. On claims and Secrets, the field
+                                takes over a key that you had set by hand. Existing Jobs keep an entry that you remove.
+                                Keys of Raftsman, Argo CD, Flux and Velero are refused.
                               type: object
                               x-kubernetes-validations:
                                 - rule: "!has(self.labels) || self.labels.all(key,
@@ -2530,7 +2554,8 @@ spec:
                                     type: string
                                     maxLength: 4096
                             networkPolicy:
-                              description: Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies.
+                              description: Network access to the members. It has an effect only if the network plugin enforces NetworkPolicies. The
+                                policy covers only ingress. Members listen on IPv4 and IPv6.
                               type: object
                               default:
                                 enabled: true
@@ -2714,7 +2739,8 @@ spec:
                                     maxLength: 4096
                             maintenanceWindow:
                               description: "The time window in which members may be restarted after an update of the operator. Default: at any time.
-                                Changes to spec and repairs do not wait for this window."
+                                Changes to spec and repairs do not wait for this window. A member that they replace also
+                                gets the update. When the window closes, the remaining members wait for the next one."
                               type: object
                               required:
                                 - schedule
@@ -2763,7 +2789,8 @@ spec:
                               type: boolean
                               default: false
                     cluster:
-                      description: An existing RaftCluster. Only its data are replaced.
+                      description: An existing RaftCluster. Only its data are replaced. Members get a pending change of its spec after the
+                        restore.
                       type: object
                       required:
                         - name
@@ -2794,7 +2821,8 @@ spec:
                           type: boolean
                         undoHours:
                           description: "For how many hours the members keep the data that the cluster had before, on their volumes. Until then a
-                            RaftRestore with source.undoOf brings them back. Default: 24."
+                            RaftRestore with source.undoOf brings them back. They do not expire while the cluster is
+                            down. Default: 24."
                           type: integer
                           format: int32
                           minimum: 1

@@ -156,8 +156,8 @@ spec:
                       message: 'spec.clusterName must be the name of an object, as kubectl prints it: lower-case letters, digits, "-" and "."'
                 clusterSelector:
                   description: The RaftClusters to take snapshots of, in this namespace, by their labels. {} selects all. The operator
-                    creates a RaftSnapshotPolicy for each of them, with the settings of this one. Set either this or
-                    clusterName.
+                    creates a RaftSnapshotPolicy for each of them, with the settings of this one. The snapshots of a
+                    cluster that is no longer selected stay. Set either this or clusterName.
                   type: object
                   properties:
                     matchLabels:
@@ -281,7 +281,8 @@ spec:
                     last:
                       description: "The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is
                         never deleted. If the cluster was created again under the same name, the last successful
-                        snapshot of each earlier cluster is kept too, up to this many. Default: 7."
+                        snapshot of each earlier cluster is kept too, up to this many. That of a cluster whose data no
+                        restore has continued is kept for at least seven such clusters. Default: 7."
                       type: integer
                       format: int32
                       minimum: 1
@@ -295,7 +296,7 @@ spec:
                       maximum: 10000
                     daily:
                       description: "The number of daily snapshots to keep: the newest successful one of each day. Days without a snapshot do
-                        not count."
+                        not count. A snapshot belongs to the day on which it was due."
                       type: integer
                       format: int32
                       minimum: 0
@@ -331,8 +332,8 @@ spec:
                       maximum: 36500
                     maxTotalSize:
                       description: "The largest total size of a cluster's archives, such as 500Gi. Beyond it, the oldest are deleted, even if
-                        another field keeps them. The last successful and the last verified snapshot are never deleted.
-                        Default: no limit."
+                        another field keeps them. Interim snapshots are deleted first. The last successful and the last
+                        verified snapshot are never deleted. Default: no limit."
                       anyOf:
                         - type: integer
                         - type: string
@@ -352,8 +353,8 @@ spec:
                       type: boolean
                 holdBelowPercent:
                   description: "If a snapshot has less than this share of the keys of the one before, and at least 10 fewer, retention
-                    holds the earlier one and its copies for 30 days. 0 turns this off, and ends all holds. Default:
-                    50."
+                    holds the earlier one and its copies for 30 days. At most 3 snapshots are held. Keys with a lease do
+                    not count. 0 turns this off, and ends all holds. Default: 50."
                   type: integer
                   format: int32
                   minimum: 0
@@ -420,7 +421,7 @@ spec:
                             digits, "-" and "."'
                     resources:
                       description: CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their
-                        cluster.
+                        cluster. The exception is the CPU limit of the members, which most Jobs get up to 500m.
                       type: object
                       properties:
                         requests:
@@ -457,11 +458,13 @@ spec:
                                   without B
                     storage:
                       description: The volume of the cluster that a restore test starts. It is deleted with that cluster. If its StorageClass
-                        would retain it, the test uses the disk of its node instead.
+                        would retain it, the test uses the disk of its node instead. It does so too if the operator
+                        cannot read the class, unless you name that here.
                       type: object
                       properties:
                         size:
-                          description: "The size of the volume. Default: that of the cluster's members."
+                          description: "The size of the volume. Default: that of the cluster's members. For an external etcd: three times the
+                            data, and at least 10Gi."
                           anyOf:
                             - type: integer
                             - type: string
@@ -555,7 +558,8 @@ spec:
                           last:
                             description: "The number of newest successful snapshots to keep, whatever else is set. The last successful snapshot is
                               never deleted. If the cluster was created again under the same name, the last successful
-                              snapshot of each earlier cluster is kept too, up to this many. Default: 7."
+                              snapshot of each earlier cluster is kept too, up to this many. That of a cluster whose
+                              data no restore has continued is kept for at least seven such clusters. Default: 7."
                             type: integer
                             format: int32
                             minimum: 1
@@ -569,7 +573,7 @@ spec:
                             maximum: 10000
                           daily:
                             description: "The number of daily snapshots to keep: the newest successful one of each day. Days without a snapshot do
-                              not count."
+                              not count. A snapshot belongs to the day on which it was due."
                             type: integer
                             format: int32
                             minimum: 0
@@ -605,8 +609,8 @@ spec:
                             maximum: 36500
                           maxTotalSize:
                             description: "The largest total size of a cluster's archives, such as 500Gi. Beyond it, the oldest are deleted, even if
-                              another field keeps them. The last successful and the last verified snapshot are never
-                              deleted. Default: no limit."
+                              another field keeps them. Interim snapshots are deleted first. The last successful and the
+                              last verified snapshot are never deleted. Default: no limit."
                             anyOf:
                               - type: integer
                               - type: string
@@ -635,7 +639,8 @@ spec:
                 changes:
                   description: Archives every change between snapshots, so that any moment can be restored. {} turns it on, and
                     spec.suspend pauses it. It works with the embedded engine and etcd, but not with Vault, Nomad or
-                    Consul.
+                    Consul. Two policies for one cluster and store share the shortest everySeconds and the longest
+                    keepDays.
                   type: object
                   properties:
                     everySeconds:

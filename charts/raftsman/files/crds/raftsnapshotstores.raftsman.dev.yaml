@@ -210,7 +210,8 @@ spec:
                               message: 'spec.s3.credentialsSecret.secretAccessKeyKey must be the name of a key, as kubectl describe prints it:
                                 letters, digits, "-", "_" and "."'
                         sessionTokenKey:
-                          description: "The key in the Secret that has a session token. Default: none."
+                          description: "The key in the Secret that has a session token, as temporary credentials do. Renew them before they
+                            expire. Default: none."
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -304,7 +305,10 @@ spec:
                             minLength: 1
                             maxLength: 253
                     encryption:
-                      description: "Server-side encryption, which each upload requests. Default: the bucket's own settings."
+                      description: "Server-side encryption, which each upload requests. Set it only if the bucket's policy requires that. The
+                        parts of a large archive lack the header, so use StringNotEqualsIfExists in that policy, and
+                        turn on the bucket's default encryption. SSE-C is not supported. Default: the bucket's own
+                        settings."
                       type: object
                       x-kubernetes-validations:
                         - rule: self.algorithm != 'AES256' || !has(self.kmsKeyId)
@@ -496,11 +500,12 @@ spec:
                             "."'
                 earlierArchives:
                   description: "What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after
-                    the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster get a RaftSnapshot again.
-                    Their archives are never deleted, because the old Kubernetes cluster may still need them. Archived
-                    changes from that time stay too. Owned: as Kept, but retention and the annotation
-                    raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if the old
-                    Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept."
+                    the loss of a Kubernetes cluster. Kept: the newest 500 of each cluster, and 2,000 in all, get a
+                    RaftSnapshot again. Their archives are never deleted, because the old Kubernetes cluster may still
+                    need them. Archived changes from that time stay too. Owned: as Kept, but retention and the
+                    annotation raftsman.dev/expired delete such archives, and changes expire by keepDays. Choose this if
+                    the old Kubernetes cluster is gone for good. It does not cover a bucket or prefix that you set
+                    later. Ignored: they get no RaftSnapshots. Default: Kept."
                   type: string
                   enum:
                     - Kept
@@ -508,13 +513,15 @@ spec:
                     - Ignored
                 readOnly:
                   description: "If true, Raftsman neither writes nor deletes in this store, and policies that would write to it rest.
-                    Restores work as usual. Use it to rehearse a rebuild with the backups of production. Default:
-                    false."
+                    Restores work as usual. Jobs that have begun finish, except the one for changes. Use it to rehearse
+                    a rebuild with the backups of production. Default: false."
                   type: boolean
                 podTemplate:
                   description: "Extra settings for the pods of Jobs that use this store, such as resources or a ServiceAccount with a
                     cloud identity. These are merged with podTemplate of the RaftCluster: maps are merged, lists are
-                    replaced."
+                    replaced. A Job that restores a moment unpacks the data in /tmp, on the disk of its node: mount a
+                    volume there if that is too small. The pod of a copy gets the settings of both stores, and those of
+                    the second win."
                   type: object
                   properties:
                     metadata:
@@ -537,7 +544,7 @@ spec:
                             maxLength: 16384
                     resources:
                       description: CPU and memory of the main container. Init containers get the same. Jobs do not use the values of their
-                        cluster.
+                        cluster. The exception is the CPU limit of the members, which most Jobs get up to 500m.
                       type: object
                       properties:
                         requests:
@@ -573,7 +580,8 @@ spec:
                                 message: spec.podTemplate.resources.limits must be an amount such as 10Gi, 500M or (for CPU) 250m, without a space and
                                   without B
                     nodeSelector:
-                      description: Labels that a node must have to run the pods.
+                      description: Labels that a node must have to run the pods. Jobs for a store on a volume do not use those of their
+                        cluster, nor its nodeAffinity.
                       type: object
                       maxProperties: 32
                       additionalProperties:
@@ -616,7 +624,8 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                     affinity:
-                      description: "Scheduling rules for the pods. Default: members run on different nodes if possible."
+                      description: "Scheduling rules for the pods. Default: members run on different nodes if possible. podAntiAffinity
+                        replaces that rule, and {} removes it."
                       type: object
                       properties:
                         nodeAffinity:
@@ -1356,7 +1365,8 @@ spec:
                                           maxLength: 317
                     topologySpreadConstraints:
                       description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                        if possible. Jobs take only the rules of their RaftSnapshotStore."
+                        if possible. Jobs take only the rules of their RaftSnapshotStore. An empty list removes the
+                        default."
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: map
@@ -1606,7 +1616,8 @@ spec:
                       description: "Environment variables for all containers, such as HTTPS_PROXY. They cannot replace the operator's own
                         variables. Names that begin with ETCD_ or RAFTSMAN_ are refused, because flags of the engine
                         belong into spec.engine.flags. The exception is RAFTSMAN_STORE_PATIENCE: how long pods wait for
-                        a store that does not answer, in seconds. Default: 60."
+                        a store that does not answer, in seconds. Default: 60. etcd itself never uses a proxy, but its
+                        init container and embedded members do."
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: map
@@ -2162,8 +2173,10 @@ spec:
                             type: boolean
                 inheritedMetadata:
                   description: Labels and annotations for every object that Raftsman makes for this store, such as Jobs, snapshots and
-                    restore tests. A change reaches the existing objects, and restarts no member. Keys of Raftsman, Argo
-                    CD, Flux and Velero are refused.
+                    restore tests. A change reaches the existing objects, and restarts no member. For the same key, the
+                    store wins over the cluster, and podTemplate.metadata and clientService win over both. On claims and
+                    Secrets, the field takes over a key that you had set by hand. Existing Jobs keep an entry that you
+                    remove. Keys of Raftsman, Argo CD, Flux and Velero are refused.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.labels) || self.labels.all(key,
