@@ -149,7 +149,7 @@ describe.each(['Embedded', 'Etcd'] as const)('a Kubernetes in a member of %s', (
     expect(outcome).toHaveProperty('checksum');
     expect(await momentBefore(key, '--prefix=ns/demo/')).toMatchObject({ key: saved, revision });
     const { out } = await archive('log', join(store, saved), `--prefix=${key}`, '--what=delete');
-    expect(out.split('\n').at(-2)).toContain(`--restore-until=${revision} `);
+    expect(out.split('\n').at(-2)).toContain(`--at ${revision} --into`);
   });
 
   test('archive get and diff show what the API server wrote, and hide Secrets in lists', async () => {
