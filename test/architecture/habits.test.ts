@@ -1,5 +1,5 @@
 /** Habits that make code hard to read for a stranger. The linter has no rule for them. */
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { filesBelow } from './imports.ts';
@@ -30,4 +30,12 @@ test('no comment only calls its file pure: the page on the architecture says whi
 
 test('a contributor reads at most 1,200 words before the first change', () => {
   expect(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(1200);
+});
+
+test('the manual for users stays short', () => {
+  const written = globSync('docs/**/*.md', { cwd: root, exclude: ['docs/internals/**'] })
+    .map((file) => readFileSync(join(root, file), 'utf8'))
+    .filter((page) => !page.startsWith('<!-- Generated'));
+  expect(written.length).toBeLessThanOrEqual(50);
+  expect(written.join('\n').split(/\s+/).length).toBeLessThanOrEqual(44_000);
 });

@@ -13,7 +13,7 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { isSound } from '../resources/backups/restorable.ts';
 import { BASE } from '../resources/labels.ts';
-import { continueSeries, elapsed, MAX_PAUSE_MS } from './snapshot-series.ts';
+import { continueSeries, MAX_PAUSE_MS, msSince } from './snapshot-series.ts';
 
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
@@ -54,7 +54,7 @@ export function planSnapshotForChanges(
     const unnoticed = complete
       .filter(({ revision = -1 }) => revision >= (needsSnapshotAfter ?? Number.POSITIVE_INFINITY))
       .map(
-        ({ completionTime: time = '' }) => (time < lastTransitionTime ? NOTIFIED_MS : NOTICED_MS) - elapsed(time, now),
+        ({ completionTime: time = '' }) => (time < lastTransitionTime ? NOTIFIED_MS : NOTICED_MS) - msSince(time, now),
       );
     const own = (series?.historyId ?? historyId) === historyId ? series : undefined;
     const { notBefore, next } = continueSeries(own, unnoticed, now);
@@ -65,7 +65,7 @@ export function planSnapshotForChanges(
   if (wantsSnapshotFor === undefined || series === undefined) return undefined;
   if (wantsSnapshotFor === 'Size') return planInterim({ spec, status }, runs, now);
   // A series of its own: users that change all day must not delay the snapshot after a gap.
-  const unnoticed = complete.map(({ completionTime }) => NOTIFIED_MS - elapsed(completionTime, now));
+  const unnoticed = complete.map(({ completionTime }) => NOTIFIED_MS - msSince(completionTime, now));
   const { notBefore, next } = continueSeries(series.wanted, unnoticed, now);
   const why = wantsSnapshotFor === 'Users' ? 'users or roles have changed' : 'some archived changes lack their times';
   return { notBefore, why, status: { snapshotsForChanges: { ...series, wanted: next } } };
@@ -86,7 +86,7 @@ function planInterim(
   const pauseMs = archivesStay ? MAX_PAUSE_MS : INTERIM_PAUSE_MS;
   const ends = [status?.lastFailedTime, ...runs.map((run) => run.status?.completionTime)];
   return {
-    notBefore: new Date(now.getTime() + Math.max(0, ...ends.map((time) => pauseMs - elapsed(time, now)))),
+    notBefore: new Date(now.getTime() + Math.max(0, ...ends.map((time) => pauseMs - msSince(time, now)))),
     why: 'the changes since the last snapshot are larger than the data',
     isInterim: true,
     status: {},

@@ -12,14 +12,14 @@ interface Series {
   readonly lastTime: string;
 }
 
-export const elapsed = (time: string | undefined, now: Date): number =>
+export const msSince = (time: string | undefined, now: Date): number =>
   time ? Math.abs(now.getTime() - Date.parse(time)) : Number.POSITIVE_INFINITY;
 
 export function continueSeries(series: Series | undefined, waitsMs: readonly number[], now: Date) {
   // As long as the series has lasted, so that the pauses double.
   const lastedMs = series ? Date.parse(series.lastTime) - Date.parse(series.firstTime) : 0;
   const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, lastedMs));
-  const sinceMs = elapsed(series?.lastTime, now);
+  const sinceMs = msSince(series?.lastTime, now);
   const continues = series !== undefined && sinceMs < pauseMs + CALM_MS;
   return {
     notBefore: new Date(now.getTime() + Math.max(0, pauseMs - sinceMs, ...waitsMs)),

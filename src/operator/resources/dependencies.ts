@@ -201,12 +201,12 @@ function markUnknownFields<T extends KubeObject>(kind: AnyKind): (object: Live<T
 }
 
 /**
- * The reason of `Verified` while a Job or a restore runs for a proof. The operator limits how many run at the same
- * time.
+ * The reason of `Verified` while a Job or a restore runs for a verification. The operator limits how many run at the
+ * same time.
  */
 export const PROVING = 'Proving';
 
-/** An index with one value: the snapshots whose proof is running. */
+/** An index with one value: the snapshots whose verification is running. */
 export function isProving(snapshot: Live<RaftSnapshot> | undefined): readonly string[] {
   return findCondition(snapshot?.status?.conditions, 'Verified')?.reason === PROVING ? [PROVING] : [];
 }

@@ -27,7 +27,7 @@ export const FLEET = 'raftsman.dev/fleet';
 export const declaredNameOf = ({ metadata }: KubeObject): string => metadata.labels?.[FLEET] ?? metadata.name;
 /** Set by users on a RaftCluster: policies with a `clusterSelector` leave it out, unless the value is `false`. */
 export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
-/** On all objects that are created to prove the archive of a snapshot: the name of that snapshot. */
+/** On all objects that are created to verify the archive of a snapshot: the name of that snapshot. */
 export const VERIFIED_SNAPSHOT = 'raftsman.dev/proof';
 /** On the RaftRestore of a restore test whose member gets no claim. */
 export const NO_CLAIM = 'raftsman.dev/no-claim';

@@ -118,7 +118,7 @@ const VERIFICATION_PREFIX = 'proof-';
 /** A user's cluster may have such a name too. */
 export const mayBeVerificationName = (cluster: string): boolean => cluster.startsWith(VERIFICATION_PREFIX);
 
-/** The one name of all objects that are created to prove a snapshot's archive. It is short enough for a cluster. */
+/** The one name of all objects that are created to verify a snapshot's archive. It is short enough for a cluster. */
 export function verificationName(snapshot: string): string {
   const name = VERIFICATION_PREFIX + snapshot;
   if (name.length <= maxClusterName) return name;

@@ -12,7 +12,7 @@ import {
 } from '../../api/restore.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
-import { describeRestoredData } from '../health/past-words.ts';
+import { describeRestoredData } from '../health/restore-words.ts';
 import type { RunReason } from '../resources/conditions/run-reasons.ts';
 import { expiries } from '../resources/jobs/job-state.ts';
 import { describePart } from '../resources/words/restored-part.ts';

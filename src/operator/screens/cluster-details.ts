@@ -29,9 +29,9 @@ import { describeRecentStart } from '../health/first-start-words.ts';
 import { type Health, judgeCluster } from '../health/health.ts';
 import { describeKeyDrops } from '../health/key-drop-words.ts';
 import { listLostHistories, markLost } from '../health/lost-histories.ts';
-import { describeRestore } from '../health/past-words.ts';
 import { areOfKubernetes, formatPutBacks } from '../health/put-back-words.ts';
 import { type Related, selectOwn } from '../health/related.ts';
+import { describeRestore } from '../health/restore-words.ts';
 import { outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from '../health/rows.ts';
 import type {
   ClusterDetails,
@@ -69,7 +69,7 @@ const MAX_RESTORES = 3;
 /**
  * The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts.
  */
-export function clusterLine(
+export function toListedCluster(
   cluster: AnyCluster,
   runs: readonly Run[],
   now: number,

@@ -29,7 +29,7 @@ export const certificates: ResourceType<Certificate> = {
 const usageNames = { server: 'server auth', client: 'client auth' } as const;
 const keyBits = { ECDSA: 256, RSA: 2048 } as const;
 
-export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDomain?: string): Manifest {
+export function buildCertificate(role: Role, cluster: Live<RaftCluster>, clusterDomain?: string): Manifest {
   const { name, namespace = 'default' } = cluster.metadata;
   const { issuerRef, certificateDays, renewBeforeDays, keyAlgorithm = 'ECDSA' } = cluster.spec.tls.certManager!;
   const { extraNames, clientWithoutName } = cluster.spec.tls;

@@ -18,7 +18,7 @@ import type { Cache } from '../runtime/runtime-types.ts';
 import { NameTakenError } from '../runtime/writes.ts';
 import type { AuthorityState } from './authority.ts';
 import { carryTrust } from './carry-trust.ts';
-import { certificateOf, certificates, findOfOldCa, renewalOf, whyNotIssued } from './cert-manager.ts';
+import { buildCertificate, certificates, findOfOldCa, renewalOf, whyNotIssued } from './cert-manager.ts';
 import { type Finding, inspect } from './inspect-secret.ts';
 import { type Issuer, withData } from './issue-certificates.ts';
 import { keepCopy } from './keep-copy.ts';
@@ -216,7 +216,7 @@ async function applyCertificates(
       const there = await deps.client.find(certificates, { namespace, name: names[role] }, { signal });
       if (there && !mayManage(cluster, there, clusterMarks(cluster.metadata.name))) throw new NameTakenError(there);
       if (!cluster.spec.paused) {
-        const wanted = certificateOf(role, cluster, deps.settings.clusterDomain);
+        const wanted = buildCertificate(role, cluster, deps.settings.clusterDomain);
         await deps.applier.apply(certificates, wanted, there);
       }
       if (ownSecrets[role] === undefined) pending ??= whyNotIssued(there, names[role]);

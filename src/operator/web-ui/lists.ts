@@ -23,7 +23,7 @@ import { allClusters, anyCluster, type Views } from '../resources/dependencies.t
 import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import type { Latest } from '../runtime/latest.ts';
-import { clusterDetails, clusterLine, type Surroundings } from '../screens/cluster-details.ts';
+import { clusterDetails, type Surroundings, toListedCluster } from '../screens/cluster-details.ts';
 import { describeDeletedCluster } from '../screens/deleted-cluster.ts';
 import { eventRows, selectEvents } from '../screens/event-rows.ts';
 import type { Backups, Clusters, DeletedCluster, Events, Hit, Listed } from '../screens/web-ui-answers.ts';
@@ -78,7 +78,7 @@ export class Lists {
         ? policies.cache.byIndex('cluster', keyOf(cluster))
         : [];
       const changes = chooseChanges(asking, this.#now, { cluster, reported: archived(keyOf(cluster)) });
-      rows.push({ ...clusterLine(cluster, [...own, ...taken], this.#now), changes });
+      rows.push({ ...toListedCluster(cluster, [...own, ...taken], this.#now), changes });
     }
     const counts = Object.fromEntries(
       groups.map((group) => [group, rows.filter((row) => findGroup(row) === group).length]),
@@ -196,7 +196,7 @@ export class Lists {
       await othersTurn();
       const { kind, metadata, status } = object;
       const owner = ownerOf(object);
-      const line = object.kind === 'RaftCluster' ? clusterLine(object, [], this.#now) : undefined;
+      const line = object.kind === 'RaftCluster' ? toListedCluster(object, [], this.#now) : undefined;
       const health = line && { state: line.state, summary: line.summary };
       const searched = [
         health && `${describeState(health.state)} ${health.summary ?? ''}`,

@@ -8,7 +8,7 @@ import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesHealth, recordHealth } from '../../../src/operator/health/health.ts';
 import type { Policy, Run } from '../../../src/operator/health/rows.ts';
 import { SKIP_SNAPSHOTS, VERIFIED_SNAPSHOT } from '../../../src/operator/resources/labels.ts';
-import { clusterDetails, clusterLine } from '../../../src/operator/screens/cluster-details.ts';
+import { clusterDetails, toListedCluster } from '../../../src/operator/screens/cluster-details.ts';
 import {
   clusterOf,
   condition,
@@ -150,11 +150,15 @@ test.each(scenes)('%s: %s, %s', (state, summary, start, scene) => {
   const { about: _, ...health } = recorded.health;
   expect(health).toEqual({ state: state === 'Warning' ? 'NeedsYou' : state, summary, command });
   // A user who may list nothing but clusters gets the same answer.
-  expect(clusterLine({ ...cluster, status: recorded }, [], now.getTime())).toMatchObject({ state, summary, command });
+  expect(toListedCluster({ ...cluster, status: recorded }, [], now.getTime())).toMatchObject({
+    state,
+    summary,
+    command,
+  });
 });
 
 test('a cluster without a status needs an operator', () => {
-  expect(clusterLine(clusterOf(), [], now.getTime())).toMatchObject({
+  expect(toListedCluster(clusterOf(), [], now.getTime())).toMatchObject({
     state: 'Warning',
     summary: 'No operator manages it',
   });

@@ -5,7 +5,7 @@ import { findingEntries } from '../../../src/operator/health/findings/list-findi
 import { recordHealth } from '../../../src/operator/health/health.ts';
 import { describeState } from '../../../src/operator/health/shown.ts';
 import { explainSilence } from '../../../src/operator/heartbeat/heartbeat-plan.ts';
-import { clusterDetails, clusterLine, type Surroundings } from '../../../src/operator/screens/cluster-details.ts';
+import { clusterDetails, type Surroundings, toListedCluster } from '../../../src/operator/screens/cluster-details.ts';
 import type { CheckFacts } from '../../../src/tools/plugin/check/finding.ts';
 import { checkCluster } from '../../../src/tools/plugin/check/report.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
@@ -27,7 +27,7 @@ export function readScreens(given: AnyCluster, around: Surroundings, now: number
     health,
     details,
     // The list of clusters is made without runs and policies.
-    listed: clusterLine(cluster, [], now, around.unattendedSince),
+    listed: toListedCluster(cluster, [], now, around.unattendedSince),
     status: clusterLines(details, now, screen, []).join('\n'),
     check: checkCluster({ cluster, around, details, ...unseen, hidden, now, ...more }),
     silence: explainSilence(policyOf(), [{ cluster, related: around }], now),

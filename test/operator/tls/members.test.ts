@@ -8,7 +8,7 @@ import { memberTemplate } from '../../../src/operator/clusters/managed/objects/m
 import { outdated } from '../../../src/operator/clusters/managed/updates/template-revision.ts';
 import { type Labels, TEMPLATE, TRUST } from '../../../src/operator/resources/labels.ts';
 import { secretsOf } from '../../../src/operator/resources/tls/certificates.ts';
-import { certificateOf } from '../../../src/operator/tls/cert-manager.ts';
+import { buildCertificate } from '../../../src/operator/tls/cert-manager.ts';
 import { leafOf } from '../../../src/operator/tls/certificate-names.ts';
 import { clusterOf, settings, snapshotOf, storeOf } from '../resources/objects.ts';
 
@@ -149,13 +149,13 @@ describe('the requests to cert-manager', () => {
   ])('ask for the keys of keyAlgorithm %s', (keyAlgorithm, privateKey) => {
     const certManager = { issuerRef: { name: 'ours' }, keyAlgorithm };
     const cluster = clusterOf('demo', { tls: { mode: 'CertManager', certManager } });
-    expect(certificateOf('server', cluster)['spec']).toMatchObject({ privateKey });
+    expect(buildCertificate('server', cluster)['spec']).toMatchObject({ privateKey });
   });
 
   test('are for a certificate that peers use on both sides, with a label by which the operator finds the Secret', () => {
     const certManager = { issuerRef: { name: 'ours', kind: 'ClusterIssuer' } };
     const cluster = clusterOf('demo', { tls: { mode: 'CertManager', certManager } });
-    expect(certificateOf('peer', cluster)['spec']).toMatchObject({
+    expect(buildCertificate('peer', cluster)['spec']).toMatchObject({
       secretName: 'demo-peer-tls',
       secretTemplate: { labels: { 'raftsman.dev/cluster': 'demo', 'app.kubernetes.io/managed-by': 'raftsman' } },
       commonName: 'demo-peer',
@@ -165,32 +165,32 @@ describe('the requests to cert-manager', () => {
       renewBefore: '720h0m0s',
       issuerRef: { name: 'ours', kind: 'ClusterIssuer', group: 'cert-manager.io' },
     });
-    expect(certificateOf('client', cluster)['spec']).not.toHaveProperty('dnsNames');
-    expect(certificateOf('server', cluster)['spec']).not.toHaveProperty('ipAddresses');
+    expect(buildCertificate('client', cluster)['spec']).not.toHaveProperty('dnsNames');
+    expect(buildCertificate('server', cluster)['spec']).not.toHaveProperty('ipAddresses');
   });
 
   test('contain the names of spec.tls.extraNames for clients, with addresses in their own field', () => {
     const certManager = { issuerRef: { name: 'ours' } };
     const extraNames = ['db.example.com', '203.0.113.7', '[2001:db8::1]'];
     const cluster = clusterOf('demo', { tls: { mode: 'CertManager', certManager, extraNames } });
-    const { spec } = certificateOf('server', cluster, 'k8s.example');
+    const { spec } = buildCertificate('server', cluster, 'k8s.example');
     expect(spec).toMatchObject({
       dnsNames: expect.arrayContaining(['db.example.com', 'demo-client.default.svc.k8s.example', 'localhost']),
       ipAddresses: ['203.0.113.7', '2001:db8::1'],
     });
-    expect(certificateOf('peer', cluster)['spec']).toMatchObject({ dnsNames: ['*.demo-peers.default.svc'] });
+    expect(buildCertificate('peer', cluster)['spec']).toMatchObject({ dnsNames: ['*.demo-peers.default.svc'] });
   });
 
   test('name clients by a URI where spec wants no common name', () => {
     const tls = { mode: 'CertManager', certManager: { issuerRef: { name: 'ours' } }, clientWithoutName: true };
-    const { spec } = certificateOf('client', clusterOf('demo', { tls }));
+    const { spec } = buildCertificate('client', clusterOf('demo', { tls }));
     expect(spec).not.toHaveProperty('commonName');
     expect(spec).toMatchObject({ uris: ['urn:raftsman:default:demo-client-tls'] });
   });
 
   test('keep Argo CD from deleting the Secret, which gets neither an application’s label nor an owner', () => {
     const certManager = { issuerRef: { name: 'ours' } };
-    const { spec } = certificateOf('peer', clusterOf('demo', { tls: { mode: 'CertManager', certManager } }));
+    const { spec } = buildCertificate('peer', clusterOf('demo', { tls: { mode: 'CertManager', certManager } }));
     const { secretTemplate } = spec as { secretTemplate: { labels: object; annotations: object } };
     expect(secretTemplate.labels).not.toHaveProperty(['app.kubernetes.io/instance']);
     expect(secretTemplate.annotations).toEqual({ 'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false' });

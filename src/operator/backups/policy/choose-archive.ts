@@ -14,7 +14,7 @@ import type { PolicyObserved, Step } from './policy-types.ts';
 
 type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;
 
-/** Marks the snapshot whose archive is due, and says in the policy's status when one was last proven good. */
+/** Marks the snapshot whose archive is due, and says in the policy's status when one was last verified as good. */
 export function chooseArchive({ policy, runs }: Observed, now: Date): Step {
   const { spec, status } = policy;
   if (!spec.verification && !status?.verification) return {};
@@ -79,7 +79,7 @@ function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapsho
     .sort(newestFirst);
   const verdict = ({ status }: Live<RaftSnapshot>) => findCondition(status?.conditions, VERIFIED)?.status;
   if (here.some((snapshot) => verdict(snapshot) === 'Unknown')) return undefined;
-  // Another proof of an archive that is known to be bad would tell nothing new.
+  // Another verification of an archive that is known to be bad would tell nothing new.
   if (spec.verification?.schedule !== undefined) return here.find((snapshot) => verdict(snapshot) !== 'False');
   const since = here.findIndex((snapshot) => verdict(snapshot) !== undefined);
   if (since < 0 || since >= (spec.verification?.every ?? 1)) return here[0];
@@ -88,8 +88,8 @@ function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapsho
 }
 
 /**
- * When the next proof is due by the number of archives since `last` (`every`), if that was before `until`. Retention
- * may have deleted some of these archives, so the scheduled times are counted.
+ * When the next verification is due by the number of archives since `last` (`every`), if that was before `until`.
+ * Retention may have deleted some of these archives, so the scheduled times are counted.
  */
 export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Date): Date | undefined {
   try {
@@ -101,7 +101,7 @@ export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Dat
 }
 
 /**
- * When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is
+ * When an archive of the policy's cluster was last verified as good. The policy keeps this time after the snapshot is
  * deleted.
  */
 function findLastVerified(

@@ -16,7 +16,7 @@ import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { listHeld } from './holds-plan.ts';
-import { keptOf, rulesOf } from './kept-runs.ts';
+import { keptOf, toRetention } from './kept-runs.ts';
 import { good, hasEnded } from './policy-failures.ts';
 import type { PolicyVerdict } from './policy-status.ts';
 import type { ObservedCopies, PolicyAction, PolicyObserved, Step } from './policy-types.ts';
@@ -124,7 +124,7 @@ function planStore(
 
 function readRules(policy: Live<RaftSnapshotPolicy>, entry: CopiesEntry): Retention | ScheduleError {
   try {
-    return rulesOf(retentionOf(entry, policy.spec.retention), policy);
+    return toRetention(retentionOf(entry, policy.spec.retention), policy);
   } catch (error) {
     if (error instanceof ScheduleError) return error;
     throw error;

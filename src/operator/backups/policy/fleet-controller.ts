@@ -29,8 +29,8 @@ export function fleetPolicyController(deps: Dependencies): ControllerDefinition<
    * What was compared when a part was found to be as its policy wants it. The key is the part's labels object, which no
    * other part shares: caches keep the same object as long as nothing changes.
    */
-  const compared = new WeakMap<object, ReturnType<typeof sidesOf>>();
-  const sidesOf = ({ spec, metadata }: Live<RaftSnapshotPolicy>, policy: Live<FleetPolicy>) =>
+  const compared = new WeakMap<object, ReturnType<typeof listCompared>>();
+  const listCompared = ({ spec, metadata }: Live<RaftSnapshotPolicy>, policy: Live<FleetPolicy>) =>
     [spec, metadata.ownerReferences, policy.spec] as const;
 
   async function reconcile(key: Key, { now, log, signal }: ReconcileContext): Promise<ReconcileResult> {
@@ -43,7 +43,7 @@ export function fleetPolicyController(deps: Dependencies): ControllerDefinition<
     const left = single && single.metadata.unknownFields === undefined ? planDeletions(parts) : [];
     const isAsWanted = (part: Live<RaftSnapshotPolicy>): boolean => {
       const before = compared.get(part.metadata.labels ?? {});
-      return before !== undefined && sidesOf(part, policy!).every((side, at) => side === before[at]);
+      return before !== undefined && listCompared(part, policy!).every((side, at) => side === before[at]);
     };
     const actions = policy
       ? planFleet({ policy, clusters: allClusters(views).filter(near), parts, isAsWanted }, new Date(now))
@@ -55,7 +55,7 @@ export function fleetPolicyController(deps: Dependencies): ControllerDefinition<
           if (action.there) {
             const { part, there } = action;
             const isSent = await deps.applier.apply(raftSnapshotPolicy, part as never, there);
-            if (!isSent) compared.set(there.metadata.labels ?? {}, sidesOf(there, policy));
+            if (!isSent) compared.set(there.metadata.labels ?? {}, listCompared(there, policy));
           } else {
             await createOnce(client, raftSnapshotPolicy, views.policies, policy, action.part);
             log.info('policy made', { policy: key, for: action.part.metadata.name });

@@ -19,7 +19,7 @@ import { good, hasEnded } from './policy-failures.ts';
  * `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time
  * zone is unknown.
  */
-export function rulesOf(spec: FilledRetention, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
+export function toRetention(spec: FilledRetention, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
   const { timeZone, failedHistoryLimit: failed, changes } = policy.spec;
   const { clusterId, lastGaps } = policy.status?.changes ?? {};
   const gapEnds = lastGaps?.map(({ nextRevision }) => ({ of: clusterId, revision: nextRevision }));
@@ -80,7 +80,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>, restores = usesWithKey(snap
     isBase: metadata.annotations?.[BASE] !== undefined || lacksKey(snapshot),
     isInterim: metadata.annotations?.[INTERIM] !== undefined,
     proven: verified === 'True',
-    // The archive is being proven.
+    // The archive is being verified.
     inUse: verified === 'Unknown',
     lockedUntil: lockedUntil === undefined ? undefined : new Date(lockedUntil),
   };

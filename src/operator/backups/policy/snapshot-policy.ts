@@ -33,7 +33,7 @@ import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { setFormerAside } from './former-cluster.ts';
 import { listHeld, planHolds } from './holds-plan.ts';
-import { keptOf, rulesOf } from './kept-runs.ts';
+import { keptOf, toRetention } from './kept-runs.ts';
 import { listAfterDrops } from './key-drops.ts';
 import { awaitsKey, listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
@@ -48,7 +48,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
   scheduledReason: 'SnapshotScheduled',
   lastName: 'lastSnapshotName',
-  retention: (policy) => rulesOf(fillRetention(policy.spec.retention), policy),
+  retention: (policy) => toRetention(fillRetention(policy.spec.retention), policy),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
   kept: (observed, now) => {

@@ -8,7 +8,7 @@ import type { Live } from '../../../kube/objects.ts';
 import type { Reference } from '../../resources/stores/secret-references.ts';
 import type { StoreFinding } from './store-plan.ts';
 
-export function keysReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {
+export function listKeySecrets({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {
   return spec.encryption ? [{ kind: 'Secret', namespace, name: spec.encryption.secretName }] : [];
 }
 
@@ -23,7 +23,7 @@ export async function readKeys(
 }
 
 /** Undefined if there is a key for new archives. */
-export async function lackingKey(
+export async function findLackOfKey(
   client: KubeClient,
   store: Live<RaftSnapshotStore>,
   signal: AbortSignal,

@@ -22,7 +22,7 @@ import { awaitedSince } from './existing-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
 import { notesOn } from './store-look.ts';
 import { jobPace, type KeyQuestion, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
-import type { Awaited } from './waiting-for-store.ts';
+import type { StoreWaiters } from './waiting-for-store.ts';
 
 /** How often to look while a Job runs: its pods have no watch here. */
 const JOB_POLL_MS = 2_000;
@@ -64,16 +64,16 @@ export interface JobInputs {
 
 export class StoreCheckJobs {
   readonly #deps: Dependencies;
-  readonly #awaited: Awaited;
+  readonly #waiters: StoreWaiters;
   readonly #report: Report;
   readonly #refusedPods: PodRefusals;
   readonly #looked = new Map<Key, LookedByJob>();
   /** Stores that were doubted after their last Job was created. That Job may have looked too early. */
   readonly #stale = new Set<Key>();
 
-  constructor(deps: Dependencies, controller: string, awaited: Awaited, report: Report) {
+  constructor(deps: Dependencies, controller: string, waiters: StoreWaiters, report: Report) {
     this.#deps = deps;
-    this.#awaited = awaited;
+    this.#waiters = waiters;
     this.#report = report;
     this.#refusedPods = new PodRefusals(deps, controller);
   }
@@ -92,7 +92,7 @@ export class StoreCheckJobs {
     const known = before?.of === of ? before : undefined;
     const conclude = async (finding: StoreFinding): Promise<ReconcileResult> => {
       const failures = finding.kind === 'ready' ? 0 : (known?.failures ?? 0) + 1;
-      const afterMs = nextLookMs(jobPace, failures, this.#awaited.by(key) !== '');
+      const afterMs = nextLookMs(jobPace, failures, this.#waiters.findNewest(key) !== '');
       const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
       this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
       await this.#report(store, finding, looked, context);
@@ -102,7 +102,7 @@ export class StoreCheckJobs {
     if (!job) {
       this.#refusedPods.of(key, []);
       const waitMs = this.#stale.has(key) ? 0 : this.#waitMs(known, volume);
-      const awaited = known && known.finding.kind !== 'ready' && this.#awaited.isNewly(key);
+      const awaited = known && known.finding.kind !== 'ready' && this.#waiters.isNewly(key);
       if (known && waitMs > 0 && !awaited) {
         // The report on a working store also depends on which fields of its spec this operator knows.
         if (known.finding.kind === 'ready') await this.#report(store, known.finding, known, context);

@@ -28,7 +28,7 @@ import {
 import { writeStatus } from '../../runtime/writes.ts';
 import { listExpected, planMarks, type Sightings } from './archive-marks.ts';
 import { advanceSearch } from './earlier-search.ts';
-import { keysReferences } from './encryption-keys.ts';
+import { listKeySecrets } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { KeyChecks } from './key-checks.ts';
 import { planUnrecorded } from './other-writers.ts';
@@ -48,7 +48,7 @@ import {
   planStore,
   type StoreFinding,
 } from './store-plan.ts';
-import { Awaited } from './waiting-for-store.ts';
+import { StoreWaiters } from './waiting-for-store.ts';
 import { writeMarks } from './write-marks.ts';
 
 const STORE_CONTROLLER = 'store';
@@ -87,10 +87,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     concurrency: CONCURRENCY,
     wake,
   });
-  const awaited = new Awaited(views);
+  const waiters = new StoreWaiters(views);
   const totals = new StoreTotals(views);
   const contents = new ContentsPolls(deps, secrets, totals, wake);
-  const byJob = new StoreCheckJobs(deps, STORE_CONTROLLER, awaited, reportJob);
+  const byJob = new StoreCheckJobs(deps, STORE_CONTROLLER, waiters, reportJob);
   const keys = new KeyChecks(deps, secrets, wake);
   const countAgain = (key: Key) => {
     byJob.markStale(key);
@@ -129,7 +129,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const reference = referenceOf(store);
     const version = references.follow(
       key,
-      [...(reference ? [reference] : []), ...trustReferences(store), ...keysReferences(store)],
+      [...(reference ? [reference] : []), ...trustReferences(store), ...listKeySecrets(store)],
       context.log,
     );
     if (version === undefined) return {};
@@ -195,7 +195,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     }
     // The store may come back with other contents.
     contents.forget(key);
-    if (awaited.isNewly(key)) statusPolls.refresh(key);
+    if (waiters.isNewly(key)) statusPolls.refresh(key);
     await report(store, looked.finding, looked, context);
     return {};
   }
@@ -248,7 +248,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const before = last?.failures ?? 0;
     const failures = finding.kind === 'ready' ? 0 : before + 1;
     lookedAt.set(key, at);
-    const afterMs = nextLookMs(ownPace, failures, awaited.by(key) !== '');
+    const afterMs = nextLookMs(ownPace, failures, waiters.findNewest(key) !== '');
     return { finding, failures, afterMs, nextAt: clock.now() + afterMs };
   }
 
@@ -359,7 +359,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   function forget(key: Key): void {
     references.forget(key);
     statusPolls.ask(key, []);
-    for (const memory of [byJob, awaited, contents, totals, keys, rewinds]) memory.forget(key);
+    for (const memory of [byJob, waiters, contents, totals, keys, rewinds]) memory.forget(key);
     for (const memory of [lookedAt, stale, requests]) memory.delete(key);
   }
 
@@ -375,20 +375,20 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     watch({
       kind: raftSnapshot,
       selector: own,
-      keys: (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key)),
+      keys: (snapshot) => waiters.storesOf(snapshot).filter((key) => !isUsableNow(key)),
       changed: () => false,
     }),
     watch({
       kind: raftSnapshot,
       selector: own,
-      keys: (snapshot) => awaited.storesOf(snapshot),
+      keys: (snapshot) => waiters.storesOf(snapshot),
       changed: (before, after) => summarizeArchive(before) !== summarizeArchive(after),
       waitMs: SUMS_WAIT_MS,
     }),
     watch({
       kind: raftRestore,
       selector: own,
-      keys: (restore) => awaited.storeOf(restore),
+      keys: (restore) => waiters.storeOf(restore),
       changed: (before, after) => before.status?.completionTime !== after.status?.completionTime,
     }),
   ];
@@ -402,7 +402,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       reconcile,
     },
     recheck(snapshot) {
-      for (const key of awaited.storesOf(snapshot)) {
+      for (const key of waiters.storesOf(snapshot)) {
         markStale(key);
         wake(key);
       }

@@ -7,7 +7,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
 
-export class Awaited {
+export class StoreWaiters {
   readonly #views: Views;
   /** For each store: the newest object that needed it when it was last checked out of turn. */
   readonly #seen = new Map<Key, string>();
@@ -17,11 +17,11 @@ export class Awaited {
   }
 
   /** The newest snapshot, restore or cluster that still needs this store; empty if there is none. */
-  by(key: Key): string {
+  findNewest(key: Key): string {
     const { snapshots, clusters, restores } = this.#views;
-    const held = snapshots.cache.byIndex('store', key);
+    const own = snapshots.cache.byIndex('store', key);
     const waiting = [
-      ...[...held, ...held.flatMap((snapshot) => snapshots.cache.byIndex('copyOf', keyOf(snapshot)))].filter(
+      ...[...own, ...own.flatMap((snapshot) => snapshots.cache.byIndex('copyOf', keyOf(snapshot)))].filter(
         ({ status }) => status?.completionTime === undefined,
       ),
       ...clusters.cache.byIndex('store', key).filter(({ status }) => status?.formed !== true),
@@ -37,7 +37,7 @@ export class Awaited {
 
   /** Whether another object has come to need the store since the last call. */
   isNewly(key: Key): boolean {
-    const newest = this.by(key);
+    const newest = this.findNewest(key);
     const known = this.#seen.get(key) ?? '';
     this.#seen.set(key, newest);
     return newest > known;

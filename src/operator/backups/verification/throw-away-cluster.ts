@@ -23,7 +23,7 @@ const DISK_FACTOR = 3;
 const MAX_QUOTA = 2 ** 40;
 
 /**
- * Pods of a proof run where those of the cluster may. They have none of the labels by which Services and users
+ * Pods of a verification run where those of the cluster may. They have none of the labels by which Services and users
  * recognize members. They do not have the cluster's priority either, so that no other pod has to make room for them.
  */
 export function podsOfVerification({ cluster, policy }: Pick<VerificationObserved, 'cluster' | 'policy'>): PodTemplate {

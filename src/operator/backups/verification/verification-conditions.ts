@@ -1,4 +1,4 @@
-/** The conditions and events of a proof, while it runs and when it ends. */
+/** The conditions and events of a verification, while it runs and when it ends. */
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -11,10 +11,10 @@ import { missingKeys } from './verification-outcome.ts';
 import { isBeingVerified, provenBad, provenGood, type Running, VERIFIED } from './verification-status.ts';
 import type { VerificationAction, VerificationObserved, VerificationPlan } from './verification-types.ts';
 
-/** Reasons of a proof that continues by itself. With any other, a user may have to do something. */
+/** Reasons of a verification that continues by itself. With any other, a user may have to do something. */
 const goesOn = new Set([PROVING, 'Waiting']);
 
-/** A waiting proof is woken when a slot is free (`Places`). It also looks by itself now and then. */
+/** A waiting verification is woken when a slot is free (`Places`). It also looks by itself now and then. */
 const TURN_MS = 60_000;
 
 export function planCondition(
@@ -76,7 +76,7 @@ export function lacksKeys(
   return isBad(observed, 'KeysMissing', message, now);
 }
 
-/** Why the proof cannot begin yet: its store is not ready, or too many other proofs are running. */
+/** Why the verification cannot begin yet: its store is not ready, or too many other verifications are running. */
 export function explainWait(
   observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,

@@ -35,7 +35,7 @@ import type { Counts, VerificationObserved } from './verification-types.ts';
 
 const VERIFICATION_CONTROLLER = 'proof';
 
-/** How many archives are proven at the same time, whatever policies ask for. */
+/** How many archives are verified at the same time, whatever policies ask for. */
 const AT_ONCE = 3;
 
 /** Counting millions of keys takes a member a moment. */
@@ -161,7 +161,7 @@ export function verificationController(deps: Dependencies): VerificationControll
       kind: raftSnapshot,
       selector: selections(deps.namespace).own,
       watches: watchesOf(deps),
-      // One at a time: otherwise two proofs could take the last slot.
+      // One at a time: otherwise two verifications could take the last slot.
       workers: 1,
       reconcile,
     },
@@ -185,7 +185,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
       changed: (before, after) => before.metadata.deletionTimestamp !== after.metadata.deletionTimestamp,
     }),
     watch({
-      // A proof that cannot run ends once its policy no longer asks for it.
+      // A verification that cannot run ends once its policy no longer asks for it.
       kind: raftSnapshotPolicy,
       selector: own,
       keys: (policy) =>
@@ -212,11 +212,11 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
   ];
 }
 
-/** Limits how many archives are proven at the same time. A waiting proof is woken when a slot is free. */
+/** Limits how many archives are verified at the same time. A waiting verification is woken when a slot is free. */
 export class Places {
   readonly #max: number;
   readonly #isProving: (key: Key) => boolean;
-  /** Snapshots whose proof has a slot, even if no watch has shown it yet. */
+  /** Snapshots whose verification has a slot, even if no watch has shown it yet. */
   readonly #taken = new Set<Key>();
   readonly #waiting = new Map<Key, string>();
 
@@ -226,8 +226,8 @@ export class Places {
   }
 
   /**
-   * Whether there is a slot for `key`. `since`: when its proof was wanted, if one is. `proving`: those that the watch
-   * shows.
+   * Whether there is a slot for `key`. `since`: when its verification was wanted, if one is. `proving`: those that the
+   * watch shows.
    */
   isFree(key: Key, since: string | undefined, proving: readonly Key[]): boolean {
     for (const running of proving) this.#taken.add(running);
@@ -235,7 +235,7 @@ export class Places {
     const free = this.#hasFreePlace();
     this.#waiting.delete(key);
     if (since === undefined) return free;
-    // A proof that does not use its slot loses it at the next look.
+    // A verification that does not use its slot loses it at the next look.
     if (free) this.#taken.add(key);
     else this.#waiting.set(key, since);
     return free;

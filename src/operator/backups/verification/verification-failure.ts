@@ -1,5 +1,5 @@
 /**
- * Why a proof has had no result so far, and whether that needs a person. The record outlives each try, since the
+ * Why a verification has had no result so far, and whether that needs a person. The record outlives each try, since the
  * condition `Verified` says `Proving` again during the next one.
  */
 import { upTo } from '../../../api/conditions.ts';

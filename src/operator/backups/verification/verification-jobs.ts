@@ -1,4 +1,4 @@
-/** The Jobs and the RaftRestore that prove an archive. */
+/** The Jobs and the RaftRestore that verify an archive. */
 import { isProduct } from '../../../api/external.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -99,7 +99,7 @@ export function buildTestRestore(observed: VerificationObserved): ManifestOf<AsW
   };
 }
 
-/** The restore that was created for this proof. A user's restore may have the same name. */
+/** The restore that was created for this verification. A user's restore may have the same name. */
 export function ownRestore({ snapshot, restore }: VerificationObserved): VerificationObserved['restore'] {
   return restore && controllerOf(restore)?.uid === snapshot.metadata.uid ? restore : undefined;
 }

@@ -1,4 +1,4 @@
-/** Plans the next step in the proof of a RaftSnapshot's archive. */
+/** Plans the next step in the verification of a RaftSnapshot's archive. */
 
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -16,7 +16,7 @@ import { planReading } from './verify-by-reading.ts';
 import { planRestoreTest } from './verify-by-restore.ts';
 import { planChangesVerification } from './verify-changes.ts';
 
-/** The ways to prove an archive that a user can ask for. */
+/** The ways to verify an archive that a user can ask for. */
 const modes: readonly VerificationMode[] = ['Checksum', 'Restore'];
 const knownModes = modes.join(' or ');
 
@@ -45,8 +45,8 @@ function planAbandoned(observed: VerificationObserved, why: string, now: Date): 
 }
 
 /**
- * A person answers a proof that cannot run: by a new request, since the next try may be hours away, or by no longer
- * asking for it.
+ * A person answers a verification that cannot run: by a new request, since the next try may be hours away, or by no
+ * longer asking for it.
  */
 function planAnswer(
   observed: VerificationObserved,
@@ -62,7 +62,7 @@ function planAnswer(
   return isWanted ? undefined : planAbandoned(observed, cause, now);
 }
 
-/** No proof is running: starts one if a user has asked for it. */
+/** No verification is running: starts one if a user has asked for it. */
 function planRequested(observed: VerificationObserved, now: Date): VerificationPlan {
   const { snapshot, jobs } = observed;
   const request = isOfOriginal(snapshot) ? undefined : requestOf(snapshot);
@@ -93,8 +93,8 @@ interface Request {
 }
 
 /**
- * The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a
- * new request.
+ * The verification that a user asks for by an annotation, unless it was already made. Each new value of the annotation
+ * is a new request.
  */
 function requestOf({ metadata, status }: Live<RaftSnapshot>): Request | undefined {
   const text = metadata.annotations?.[VERIFY]?.trim().slice(0, 253);

@@ -1,4 +1,4 @@
-/** The status of a RaftSnapshot, as far as it is about proofs. */
+/** The status of a RaftSnapshot, as far as it is about verifications. */
 import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
@@ -29,7 +29,7 @@ function withVerification(
   return { ...status, conditions, verification };
 }
 
-/** The archive is being proven, or about to be. Its snapshot is not deleted meanwhile. */
+/** The archive is being verified, or about to be. Its snapshot is not deleted meanwhile. */
 export function isBeingVerified(
   snapshot: Live<RaftSnapshot>,
   running: Running,
@@ -42,7 +42,8 @@ export function isBeingVerified(
 }
 
 /**
- * The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does.
+ * The status of a snapshot whose verification is wanted from now on. `request`: the annotation that asks for it, if one
+ * does.
  */
 export function markWanted(
   snapshot: Live<RaftSnapshot>,
@@ -89,7 +90,7 @@ export function provenBad(
   return withVerification(snapshot, { status: 'False', reason, message }, proofs, now);
 }
 
-/** The proof can never have a result, so the previous result counts again. */
+/** The verification can never have a result, so the previous result counts again. */
 export function markAbandoned(snapshot: Live<RaftSnapshot>, why: string, now: Date): RaftSnapshotStatus {
   const { status } = snapshot;
   const { running: _, ...proofs } = status?.verification ?? {};

@@ -1,4 +1,4 @@
-/** The input and the output of a proof's plan. */
+/** The input and the output of a verification's plan. */
 import type { AnyCluster, RaftCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
@@ -11,20 +11,20 @@ import type { Plan } from '../../runtime/carry-out.ts';
 
 export interface VerificationObserved extends JobsObserved {
   readonly snapshot: Live<RaftSnapshot>;
-  /** The policy of the snapshot, while it exists. It says which resources a proof may use. */
+  /** The policy of the snapshot, while it exists. It says which resources a verification may use. */
   readonly policy?: Live<RaftSnapshotPolicy>;
   /** The cluster that the data come from, while it exists. */
   readonly cluster?: Live<AnyCluster>;
   readonly store?: Live<RaftSnapshotStore>;
-  /** The RaftRestore of the proof. */
+  /** The RaftRestore of the verification. */
   readonly restore?: Live<RaftRestore>;
-  /** The RaftCluster with the name of the cluster that is started for the proof. */
+  /** The RaftCluster with the name of the cluster that is started for the verification. */
   readonly target?: Live<RaftCluster>;
   /** Objects without an owner that this cluster would take over, as kubectl names them. */
   readonly leftovers?: readonly string[];
   /** How many keys the restored cluster has of each kind that the policy expects. */
   readonly counts?: Counts;
-  /** Whether as many other proofs run as are allowed at the same time. */
+  /** Whether as many other verifications run as are allowed at the same time. */
   readonly full: boolean;
 }
 

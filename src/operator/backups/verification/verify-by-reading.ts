@@ -37,7 +37,7 @@ export function planReading(
   const { name, uid, deletionTimestamp } = job.metadata;
   const again = { actions: [{ kind: 'deleteJob', name, uid }] } as const;
   if (deletionTimestamp !== undefined) return { actions: [] };
-  // This is the Job of an earlier proof.
+  // This is the Job of an earlier verification.
   if (running.tried === undefined) return again;
   const where = `archive "${status?.key}" in RaftSnapshotStore "${snapshot.spec.storeName}"`;
   switch (state.kind) {

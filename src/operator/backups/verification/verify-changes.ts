@@ -1,7 +1,7 @@
 /**
- * The first step of a proof, if the policy archives changes: a Job builds the snapshot's state from the snapshot before
- * it and the changes. The result is a condition of its own, since the snapshot is as good as before. The proof of the
- * archive follows whatever the result.
+ * The first step of a verification, if the policy archives changes: a Job builds the snapshot's state from the snapshot
+ * before it and the changes. The result is a condition of its own, since the snapshot is as good as before. The
+ * verification of the archive follows whatever the result.
  */
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition, type Observation, setCondition } from '../../../api/conditions.ts';
@@ -42,7 +42,7 @@ export function planChangesVerification(
   const { name, uid, deletionTimestamp } = job.metadata;
   const again = { actions: [{ kind: 'deleteJob', name, uid }] } as const;
   if (deletionTimestamp !== undefined) return { actions: [] };
-  // This is the Job of an earlier proof.
+  // This is the Job of an earlier verification.
   if (running.changes === undefined) return again;
   switch (state.kind) {
     case 'starting':
@@ -93,7 +93,7 @@ function planStart(
   return { actions: [...reporting, { kind: 'createJob', job: rebuildingJob(observed, store) }] };
 }
 
-/** The proof of the archive takes this step's Job for that of an earlier proof, and deletes it. */
+/** The verification of the archive takes this step's Job for that of an earlier verification, and deletes it. */
 function planEnd({ snapshot }: VerificationObserved, running: Running, finding: Finding, now: Date): VerificationPlan {
   const next = isBeingVerified(snapshot, { ...running, changes: 'Done' }, PROVING, 'the archive is verified next', now);
   const observation = { ...finding, type: CHANGES_VERIFIED, observedGeneration: snapshot.metadata.generation };

@@ -7,13 +7,13 @@ import { type Answered, oneOf, serves } from '../../../engines/products/troubles
 import { counted } from '../words/units.ts';
 import type { ExternalMember, Seen } from './external-members.ts';
 
-type Heard = Answered & { readonly trouble: EngineError | undefined };
+type ServerAnswer = Answered & { readonly trouble: EngineError | undefined };
 
 export interface ServerAnswers {
   /** Of each endpoint, the leader first. */
-  readonly answers: readonly Heard[];
+  readonly answers: readonly ServerAnswer[];
   /** If none of them is the active server of Vault: the answer of the server that a standby names. */
-  readonly named?: Heard | undefined;
+  readonly named?: ServerAnswer | undefined;
   /** Absent if the operator has no token that may read it. */
   readonly autopilot?: Autopilot | undefined;
   /** Why the servers do not accept the token, or what it lacks to take snapshots. */
@@ -96,7 +96,7 @@ function formatVersions(versions: readonly (string | undefined)[], { isOpenBao }
 const healthOf = ({ isHealthy, tolerance }: Autopilot) =>
   `autopilot finds the cluster ${isHealthy ? 'healthy' : 'not healthy'}, and it survives the loss of ${counted(tolerance, 'more server')}`;
 
-function pilotedMember(server: PilotedServer, answers: readonly Heard[]): ExternalMember {
+function pilotedMember(server: PilotedServer, answers: readonly ServerAnswer[]): ExternalMember {
   const { id, name, isLeader, isVoter, isHealthy } = server;
   // Autopilot takes some seconds to notice what a server already says of itself.
   const own = answers.find(({ url, state }) => state?.role === 'Sealed' && nameIn(url) === name)?.trouble;
@@ -117,7 +117,7 @@ function pilotedMember(server: PilotedServer, answers: readonly Heard[]): Extern
  * Without autopilot, Nomad and Consul still list their servers. Of Vault only the leader is known, and what answers at
  * the endpoints.
  */
-function unpiloted({ leader, peers }: ServerState, answers: readonly Heard[]): ExternalMember[] {
+function unpiloted({ leader, peers }: ServerState, answers: readonly ServerAnswer[]): ExternalMember[] {
   const member = (address: string) => ({ id: '', name: nameIn(address) });
   // A listener of Vault may redact the address of its server.
   const leads: ExternalMember = { ...member(leader ?? answers[0]!.url), role: 'Leader', state: 'Serving' };
@@ -145,7 +145,7 @@ function nameIn(address: string): string {
   return name?.slice(0, 253) || 'unknown';
 }
 
-function silent(answers: readonly Heard[]): Seen {
+function silent(answers: readonly ServerAnswer[]): Seen {
   const { code, message } = oneOf(answers.flatMap(({ trouble }) => trouble ?? []));
   if (code === 'ENGINE_MISTAKEN') return no('WrongEngine', message);
   if (answers.some(({ state }) => state?.role === 'Sealed' || state?.role === 'Uninitialized'))

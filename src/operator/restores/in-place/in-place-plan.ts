@@ -22,7 +22,7 @@ import { goalOf } from './goal.ts';
 import { beginWithoutData } from './lost-disks.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
 import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
-import { outdatedOrder, questionOf, withoutCluster } from './order.ts';
+import { explainMissingCluster, outdatedOrder, questionOf } from './order.ts';
 import { acquireLock, planReplacement } from './replacing-data.ts';
 import { afterServerStart, keepServer } from './served-archive.ts';
 
@@ -41,7 +41,7 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
       `RaftCluster "${targetName(restore)}" was deleted while its data were replaced`,
       now,
     );
-  if (!isThere) return stop(observed, withoutCluster(restore), now);
+  if (!isThere) return stop(observed, explainMissingCluster(restore), now);
   const seen = { ...observed, target };
   if (status?.replacement) return keepServer(seen, now, (serverWait) => planReplacement(seen, now, { serverWait }));
   if (status?.orderedFor === undefined) return recordOrder(seen, now);

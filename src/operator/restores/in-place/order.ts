@@ -27,7 +27,7 @@ const AT_ONCE_MS = 2_000;
 /** The clock of the restore's author may be ahead by this much. */
 const AHEAD_MS = 5_000;
 
-export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
+export function explainMissingCluster(restore: Live<RaftRestore>): Obstacle {
   const name = targetName(restore);
   if (restore.status?.orderedFor)
     return {

@@ -28,34 +28,34 @@ import type { PutBackContext } from './put-back-types.ts';
 import { describeDifference, describeLeftOut, describePlan } from './put-back-words.ts';
 
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-export function makePreview(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
-  const { restore, cluster, target, refused } = putting;
+export function makePreview(context: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, target, refused } = context;
   if (restore.spec.source.newest && !isTrue(restore.status?.conditions, 'Verified'))
     return planSource(
-      putting,
+      context,
       { name: cluster.metadata.name, spec: target!.spec, takesPart: true, phrases: phrasesOfExisting },
       now,
     );
-  const named = readsStore(putting) ? lookUpSource(putting) : undefined;
-  if (named && named.kind !== 'archive') return planWithoutArchive(putting, named, now);
+  const named = readsStore(context) ? lookUpSource(context) : undefined;
+  if (named && named.kind !== 'archive') return planWithoutArchive(context, named, now);
   const archive = named?.archive;
   const name = nameJob(restore, putBack);
-  const [job, state] = currentJob(putting, [name], now);
+  const [job, state] = currentJob(context, [name], now);
   const report = (message: string, next: PutBack = { ...putBack, job: name }, facts?: RestoreFacts) =>
-    planProgress(putting, 'Planning', message, now, { started: true, archive, putBack: next, ...facts });
+    planProgress(context, 'Planning', message, now, { started: true, archive, putBack: next, ...facts });
   const source = putBack.olderSnapshot ? `RaftSnapshot "${putBack.olderSnapshot.name}"` : 'the source';
   const comparing = `a Job compares ${source} with the cluster. Nothing is changed yet`;
-  const found = archive && findReadableStore(putting, archive, phrasesOfExisting, now);
+  const found = archive && findReadableStore(context, archive, phrasesOfExisting, now);
   const wanted = () =>
-    putBackJob(putting, putBack, archive && found && 'store' in found ? { archive, ...found } : undefined);
+    putBackJob(context, putBack, archive && found && 'store' in found ? { archive, ...found } : undefined);
   if (!job || !state) {
-    const obstacle = findClusterObstacle(putting);
-    if (obstacle) return stopFor(putting, obstacle, now);
+    const obstacle = findClusterObstacle(context);
+    if (obstacle) return stopFor(context, obstacle, now);
     if (found && 'actions' in found) return found;
     const plan =
       refused === undefined
         ? report(comparing)
-        : planWait(putting, 'JobRefused', `the Job cannot be created, and the operator tries again: ${refused}`, now);
+        : planWait(context, 'JobRefused', `the Job cannot be created, and the operator tries again: ${refused}`, now);
     return { actions: [...plan.actions, { kind: 'createJob', job: wanted() }] };
   }
   const tryAgain = (message: string, changes: Partial<PutBack>, facts?: RestoreFacts): RestorePlan => ({
@@ -69,8 +69,8 @@ export function makePreview(putting: PutBackContext, putBack: PutBack, now: Date
     case 'starting': {
       const today = found && 'actions' in found ? undefined : wanted();
       const { actions } =
-        putting.refusedPods?.[job.metadata.uid] && state.obstacle
-          ? planWait(putting, 'JobRefused', state.obstacle, now)
+        context.refusedPods?.[job.metadata.uid] && state.obstacle
+          ? planWait(context, 'JobRefused', state.obstacle, now)
           : report(state.obstacle ?? comparing);
       return { actions: [...actions, ...remedy(job, state, today)] };
     }
@@ -80,23 +80,23 @@ export function makePreview(putting: PutBackContext, putBack: PutBack, now: Date
       return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
     case 'succeeded':
       return isPutBackResult(state.result)
-        ? ask(putting, { ...putBack, job: name }, state.result, now)
-        : giveUp(putting, 'Failed', 'the Job left the result of another task', now);
+        ? ask(context, { ...putBack, job: name }, state.result, now)
+        : giveUp(context, 'Failed', 'the Job left the result of another task', now);
     case 'lost':
     case 'failed': {
       const { code, message, permanent } =
         state.kind === 'failed' ? state : { code: undefined, message: 'the Job left no result', permanent: false };
-      const next = findNextPlace(putting, putBack, { code, message, isOfStore: archive !== undefined });
+      const next = findNextPlace(context, putBack, { code, message, isOfStore: archive !== undefined });
       if (next) return tryAgain(next.message, next.changes, next.facts);
-      const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
+      const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(context, archive, message, now);
       if (copied) return copied;
       const lost = (putBack.lost ?? 0) + 1;
       if (!permanent && lost < MAX_LOST) return tryAgain(`${message}. Another Job tries again`, { lost });
       const isFinal = code !== undefined && (isArchiveRefusal(code) || code.startsWith('PUT_BACK_'));
       return giveUp(
-        putting,
+        context,
         isFinal ? 'Rejected' : 'Failed',
-        code === undefined ? message : `${message} (${code})${describeMembersRefusal(putting)}`,
+        code === undefined ? message : `${message} (${code})${describeMembersRefusal(context)}`,
         now,
         { failureCode: code },
       );
@@ -113,12 +113,12 @@ export function readsStore({ restore: { spec, status } }: PutBackContext): boole
 const valueFor = ({ restore: { metadata, status } }: PutBackContext, { plan }: PutBack): string =>
   `put-back-${hashOf([metadata.uid, status?.orderedFor, plan]).slice(0, 8)}`;
 
-export const isAcknowledged = (putting: PutBackContext, putBack: PutBack): boolean =>
-  putting.restore.spec.acknowledge === valueFor(putting, putBack);
+export const isAcknowledged = (context: PutBackContext, putBack: PutBack): boolean =>
+  context.restore.spec.acknowledge === valueFor(context, putBack);
 
 /** Records the plan that a Job has made, and asks. A plan that writes nothing ends the restore. */
-export function ask(putting: PutBackContext, before: PutBack, result: PutBackResult, now: Date): RestorePlan {
-  const { restore, jobs } = putting;
+export function ask(context: PutBackContext, before: PutBack, result: PutBackResult, now: Date): RestorePlan {
+  const { restore, jobs } = context;
   const {
     revision,
     reachedAt = restore.status?.moment?.time,
@@ -138,7 +138,7 @@ export function ask(putting: PutBackContext, before: PutBack, result: PutBackRes
     ...(deletedBefore !== undefined && { deletedBefore }),
     ...(before.comesBack && before.plan !== plan && { difference: describeDifference(before.comesBack, comesBack) }),
     isAtomic,
-    affectedClients: putting.affectedClients,
+    affectedClients: context.affectedClients,
     comesBack: [...comesBack],
     leftOut: [...leftOut],
     warnings: [...warnings],
@@ -168,30 +168,30 @@ export function ask(putting: PutBackContext, before: PutBack, result: PutBackRes
   };
   if (comesBack.every(({ count }) => count === 0)) {
     const why = describeLeftOut(putBack) ?? `All that is selected is already as it was at revision ${revision}`;
-    return giveUp(putting, 'Rejected', `there is nothing to put back. ${why}`, now, {
+    return giveUp(context, 'Rejected', `there is nothing to put back. ${why}`, now, {
       ...facts,
       failureCode: 'PUT_BACK_NOTHING',
     });
   }
-  const acknowledge = valueFor(putting, putBack);
-  const question = formatRestoreQuestion(restore, describePlan(putting, putBack, moment, now), acknowledge);
-  const { actions } = planWait(putting, 'NeedsAcknowledgement', question, now, { ...facts, acknowledge });
+  const acknowledge = valueFor(context, putBack);
+  const question = formatRestoreQuestion(restore, describePlan(context, putBack, moment, now), acknowledge);
+  const { actions } = planWait(context, 'NeedsAcknowledgement', question, now, { ...facts, acknowledge });
   // The log of the last Job has the names, so it stays. But a pod that has a member's volume would keep that from being
   // replaced.
   const done = jobs.filter(({ metadata }) => metadata.name !== putBack.job || moment.lineage !== undefined);
-  return afterJobs(putting, { actions: [...actions, ...expiries(done, now)] }, now);
+  return afterJobs(context, { actions: [...actions, ...expiries(done, now)] }, now);
 }
 
-export function askAgain(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
-  const { restore } = putting;
+export function askAgain(context: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
+  const { restore } = context;
   const complete = findCondition(restore.status?.conditions, 'Complete');
   // While the restore waited for something else, its message said that instead.
   const facts =
     complete?.reason === 'NeedsAcknowledgement'
       ? parseQuestionFacts(complete.message)
-      : describePlan(putting, putBack, restore.status!.moment!, now);
-  const acknowledge = valueFor(putting, putBack);
-  return planWait(putting, 'NeedsAcknowledgement', formatRestoreQuestion(restore, facts, acknowledge), now, {
+      : describePlan(context, putBack, restore.status!.moment!, now);
+  const acknowledge = valueFor(context, putBack);
+  return planWait(context, 'NeedsAcknowledgement', formatRestoreQuestion(restore, facts, acknowledge), now, {
     acknowledge,
     putBack: { ...putBack, step: 'Asking' },
   });

@@ -23,7 +23,7 @@ export interface NextPlace {
 
 /** The order: the members, what they keep aside, the store, and for objects the snapshots from before the moment. */
 export function findNextPlace(
-  putting: PutBackContext,
+  context: PutBackContext,
   { readsAside, olderSnapshot }: PutBack,
   {
     code = '',
@@ -31,16 +31,16 @@ export function findNextPlace(
     isOfStore,
   }: { readonly code?: string | undefined; readonly message: string; readonly isOfStore: boolean },
 ): NextPlace | undefined {
-  const { spec, status } = putting.restore;
+  const { spec, status } = context.restore;
   const { moment } = spec.source;
   if (spec.target.objects ? !LACKS_OBJECTS.includes(code) : code !== 'ARCHIVE_MOMENT_MISSING') return undefined;
   // The RaftSnapshots in this namespace are not those of a cluster in another.
-  const isOpen = spec.target.objects && moment && !moment.last && otherNamespaceOf(putting.restore) === undefined;
-  const snapshots = isOpen ? listGood(putting.snapshots ?? [], moment) : [];
+  const isOpen = spec.target.objects && moment && !moment.last && otherNamespaceOf(context.restore) === undefined;
+  const snapshots = isOpen ? listGood(context.snapshots ?? [], moment) : [];
   if (!isOfStore) {
     const changesStoreName =
-      putting.changesStoreName ?? (isOpen ? (snapshots[0]?.archive.storeName ?? putting.usualStoreName) : undefined);
-    const turn = nextSource({ ...putting, changesStoreName }, readsAside ? 'keptAside' : 'members', message);
+      context.changesStoreName ?? (isOpen ? (snapshots[0]?.archive.storeName ?? context.usualStoreName) : undefined);
+    const turn = nextSource({ ...context, changesStoreName }, readsAside ? 'keptAside' : 'members', message);
     if (turn !== 'keptAside') return turn && { ...turn, changes: { readsAside: false } };
     return { message: 'the moment is looked for in the data that a member keeps aside', changes: { readsAside: true } };
   }

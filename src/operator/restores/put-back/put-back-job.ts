@@ -29,11 +29,11 @@ export interface StoredSource {
 }
 
 /** `source`: undefined for the history of the members. */
-export function putBackJob(putting: PutBackContext, putBack: PutBack, source: StoredSource | undefined): JobManifest {
-  const { restore, cluster, settings } = putting;
+export function putBackJob(context: PutBackContext, putBack: PutBack, source: StoredSource | undefined): JobManifest {
+  const { restore, cluster, settings } = context;
   const { plan, base, undoBase, readsAside, period } = putBack;
   const endpoints = isExternal(cluster) ? cluster.spec.external.endpoints : clientUrls(cluster);
-  const before = undoBase === undefined ? undefined : findSafetyArchive(putting);
+  const before = undoBase === undefined ? undefined : findSafetyArchive(context);
   const store = before?.store ?? source?.store;
   return jobManifest({
     name: nameJob(restore, putBack),
@@ -47,7 +47,7 @@ export function putBackJob(putting: PutBackContext, putBack: PutBack, source: St
       `--endpoints=${endpoints.join(',')}`,
       `--engine=${engineOf(cluster)}`,
       literal(`--selection=${formatSelection(restore, putBack)}`),
-      ...sourceFlags(putting, source?.archive),
+      ...sourceFlags(context, source?.archive),
       ...(period ? [`--until=${period.readUntil}`] : []),
       ...(undoBase === undefined ? [] : [`--undo=${undoBase}`]),
       ...(before ? [literal(`--before=${before.archive.key}`)] : []),
@@ -58,7 +58,7 @@ export function putBackJob(putting: PutBackContext, putBack: PutBack, source: St
     source: source?.store.metadata.name === store?.metadata.name ? undefined : source?.store.spec,
     worksFor: cluster.spec,
     speaksWith: cluster,
-    aside: readsAside || restore.status?.moment?.lineage !== undefined ? asideToRead(putting) : undefined,
+    aside: readsAside || restore.status?.moment?.lineage !== undefined ? asideToRead(context) : undefined,
     settings,
   });
 }
@@ -73,8 +73,8 @@ function formatSelection({ spec: { target } }: RaftRestore, { period }: PutBack)
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
-function sourceFlags(putting: PutBackContext, archive: Archive | undefined): string[] {
-  const { restore, cluster, revisions } = putting;
+function sourceFlags(context: PutBackContext, archive: Archive | undefined): string[] {
+  const { restore, cluster, revisions } = context;
   const { moment } = restore.spec.source;
   const found = restore.status?.moment;
   const key = baseKeyOf(archive);
@@ -82,7 +82,7 @@ function sourceFlags(putting: PutBackContext, archive: Archive | undefined): str
     key !== undefined
       ? [keyFlag(key), ...checksumFlag(archive?.checksum), ...changesFlag(archive?.changes?.folder)]
       : archive && moment
-        ? [prefixFlag(restore, moment), ...historyFlags(putting)]
+        ? [prefixFlag(restore, moment), ...historyFlags(context)]
         : [];
   if (found) return [...where, `--revision=${found.revision}`];
   if (!moment || restore.status?.putBack?.olderSnapshot) return where;

@@ -12,7 +12,7 @@ import type { PutBackContext } from './put-back-types.ts';
 
 const refuse = (message: string): Obstacle => ({ reason: 'Rejected', message, isFinal: true });
 
-export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
+export function explainMissingCluster(restore: Live<RaftRestore>): Obstacle {
   const name = targetName(restore);
   if (restore.status?.orderedFor)
     return refuse(

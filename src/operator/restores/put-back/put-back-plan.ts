@@ -13,7 +13,7 @@ import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { askAgain, isAcknowledged, makePreview } from './asking.ts';
-import { findClusterObstacle, findOrderObstacle, findUndone, withoutCluster } from './put-back-obstacles.ts';
+import { explainMissingCluster, findClusterObstacle, findOrderObstacle, findUndone } from './put-back-obstacles.ts';
 import { isWriting, stopFor } from './put-back-status.ts';
 import type { PutBackContext, PutBackObserved } from './put-back-types.ts';
 import { writePlan } from './writing.ts';
@@ -21,18 +21,19 @@ import { writePlan } from './writing.ts';
 export function planPutBackRestore(observed: PutBackObserved, now: Date): RestorePlan {
   const { restore, target } = observed;
   const cluster = target as Live<AnyCluster> | undefined;
-  if (!target || !cluster || !isOrderedFor(restore, target)) return stopFor(observed, withoutCluster(restore), now);
-  const putting = { ...observed, cluster };
+  if (!target || !cluster || !isOrderedFor(restore, target))
+    return stopFor(observed, explainMissingCluster(restore), now);
+  const context = { ...observed, cluster };
   const { putBack } = restore.status ?? {};
-  if (putBack && isWriting(putBack)) return writePlan(putting, putBack, now);
-  const wrong = findOrderObstacle(putting);
-  if (wrong) return stopFor(putting, wrong, now);
-  if (putBack === undefined) return recordOrder(putting, now);
-  if (putBack.step === 'Planning') return makePreview(putting, putBack, now);
-  if (!isAcknowledged(putting, putBack)) return askAgain(putting, putBack, now);
+  if (putBack && isWriting(putBack)) return writePlan(context, putBack, now);
+  const wrong = findOrderObstacle(context);
+  if (wrong) return stopFor(context, wrong, now);
+  if (putBack === undefined) return recordOrder(context, now);
+  if (putBack.step === 'Planning') return makePreview(context, putBack, now);
+  if (!isAcknowledged(context, putBack)) return askAgain(context, putBack, now);
   const storeName = restore.spec.target.keys?.safetyStoreName;
   const step = storeName === undefined || putBack.step === 'Saving' ? 'Writing' : 'Saving';
-  const saving = putBack.step === 'Saving' ? planSafetySnapshot(putting, storeName, now) : undefined;
+  const saving = putBack.step === 'Saving' ? planSafetySnapshot(context, storeName, now) : undefined;
   if (saving) return saving;
   const next = {
     ...putBack,
@@ -41,7 +42,7 @@ export function planPutBackRestore(observed: PutBackObserved, now: Date): Restor
     round: (putBack.round ?? 0) + (step === 'Writing' ? 1 : 0),
   } as const;
   return {
-    ...planProgress(putting, step, 'the plan is acknowledged', now, { putBack: next }),
+    ...planProgress(context, step, 'the plan is acknowledged', now, { putBack: next }),
     requeueAfterMs: REQUEUE_NOW,
   };
 }
@@ -50,14 +51,14 @@ export function planPutBackRestore(observed: PutBackObserved, now: Date): Restor
  * The plan is made for the data that the cluster has from now on. An undo reads the source of the restore that it takes
  * back.
  */
-function recordOrder(putting: PutBackContext, now: Date): RestorePlan {
-  const { restore, cluster } = putting;
-  const undone = restore.spec.source.undoOf === undefined ? undefined : findUndone(putting);
-  if (undone && isObstacle(undone)) return stopFor(putting, undone, now);
-  const obstacle = findClusterObstacle(putting);
-  if (obstacle) return stopFor(putting, obstacle, now);
+function recordOrder(context: PutBackContext, now: Date): RestorePlan {
+  const { restore, cluster } = context;
+  const undone = restore.spec.source.undoOf === undefined ? undefined : findUndone(context);
+  if (undone && isObstacle(undone)) return stopFor(context, undone, now);
+  const obstacle = findClusterObstacle(context);
+  if (obstacle) return stopFor(context, obstacle, now);
   const { clusterId, lineage = 1 } = cluster.status ?? {};
-  const plan = planProgress(putting, 'Planning', 'the source is compared with the cluster', now, {
+  const plan = planProgress(context, 'Planning', 'the source is compared with the cluster', now, {
     clusterName: cluster.metadata.name,
     orderedFor: { uid: cluster.metadata.uid, lineage },
     ...(undone && { archive: undone.archive, moment: undone.moment }),

@@ -9,7 +9,7 @@ import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { findDataTime } from '../../health/past-words.ts';
+import { findDataTime } from '../../health/restore-words.ts';
 import { formatUtc } from '../../health/time-words.ts';
 import { adviseRestart, mayAffectCaches } from '../../resources/clients/affected-clients.ts';
 import { compactsByFlag, findQuotaGuard, RETENTION_FLAG } from '../../resources/space/quota-guard.ts';
@@ -25,16 +25,16 @@ const nounOf = ({ restore }: PutBackContext): string => (restore.spec.target.key
 
 /** The facts of the question, as whole sentences. */
 export function describePlan(
-  putting: PutBackContext,
+  context: PutBackContext,
   putBack: PutBack,
   { revision, time }: NonNullable<RaftRestoreStatus['moment']>,
   now: Date,
 ): string {
-  const { restore, cluster } = putting;
+  const { restore, cluster } = context;
   const { comesBack = [], warnings = [], isAtomic, mayHaveWritten, job, period, olderSnapshot, difference } = putBack;
   const { undoOf } = restore.spec.source;
   const kinds = comesBack.slice(0, MAX_KINDS).map(({ kind, count }) => `${kind} ${count}`);
-  const what = `${counted(sum(comesBack), nounOf(putting))} of RaftCluster "${cluster.metadata.name}"`;
+  const what = `${counted(sum(comesBack), nounOf(context))} of RaftCluster "${cluster.metadata.name}"`;
   const moment = `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
   const from = period ? `right before their deletions, between ${moment} and revision ${period.until}` : moment;
   const lead =
@@ -55,7 +55,7 @@ export function describePlan(
         : 'Several transactions write it, so clients can see a part of it'),
     ...describeCaches(restore, putBack, 'afterwards'),
     `The names are in: kubectl logs job/${job} --namespace ${restore.metadata.namespace}`,
-    describeUndo(putting, now),
+    describeUndo(context, now),
   ];
   return `${sentences.filter(Boolean).join('. ')}.`;
 }
@@ -76,13 +76,13 @@ export function describeLeftOut({ leftOut = [] }: PutBack): string | undefined {
   return reasons.length === 0 ? undefined : `Left out: ${reasons.join(', ')}`;
 }
 
-export function describeResult(putting: PutBackContext, putBack: PutBack, now: Date): string {
+export function describeResult(context: PutBackContext, putBack: PutBack, now: Date): string {
   const { written, job, warnings } = putBack;
   const { count, alreadyThere, keptNewer, goneAgain, changedByOthers } = written!;
-  const { restore, inStore = [] } = putting;
+  const { restore, inStore = [] } = context;
   const time = findDataTime(restore, inStore);
   const sentences = [
-    `Restored ${counted(count + alreadyThere, nounOf(putting))}${time ? `, as of ${formatUtc(time)}` : ', as planned'}`,
+    `Restored ${counted(count + alreadyThere, nounOf(context))}${time ? `, as of ${formatUtc(time)}` : ', as planned'}`,
     warnings?.some(({ reason }) => reason === 'BackendNotReady') &&
       'Webhook configurations or APIServices without a ready endpoint were not written: undelete them alone when their pods run',
     keptNewer > 0 && `Clients had written ${keptNewer} more since the plan, and their values stay`,
@@ -91,7 +91,7 @@ export function describeResult(putting: PutBackContext, putBack: PutBack, now: D
     changedByOthers > 0 && `Seconds later, clients had changed ${changedByOthers}`,
     ...describeCaches(restore, putBack, 'now'),
     `The names are in: kubectl logs job/${job} --namespace ${restore.metadata.namespace}`,
-    describeUndo(putting, now),
+    describeUndo(context, now),
   ];
   return sentences.filter(Boolean).join('. ');
 }
@@ -105,14 +105,14 @@ export function describeCaches(
 }
 
 /** For how long an undo is possible. */
-function describeUndo(putting: PutBackContext, now: Date): string {
-  const { keys } = putting.restore.spec.target;
+function describeUndo(context: PutBackContext, now: Date): string {
+  const { keys } = context.restore.spec.target;
   if (!keys) return 'To undo it, delete the objects with kubectl';
-  if (putting.restore.spec.source.undoOf !== undefined) return 'To take the undo back, put the keys back again';
+  if (context.restore.spec.source.undoOf !== undefined) return 'To take the undo back, put the keys back again';
   const lasts =
     keys.safetyStoreName === undefined
-      ? `until the cluster's old revisions are compacted${describeCompaction(putting, now)}`
-      : `while RaftSnapshot "${safetyNameOf(putting)}" exists`;
+      ? `until the cluster's old revisions are compacted${describeCompaction(context, now)}`
+      : `while RaftSnapshot "${safetyNameOf(context)}" exists`;
   return `An undo is possible ${lasts}. It needs this RaftRestore and its source`;
 }
 

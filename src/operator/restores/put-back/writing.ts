@@ -34,50 +34,50 @@ import { describeResult } from './put-back-words.ts';
 const PAUSE_MS = 30_000;
 
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-export function writePlan(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
-  const { restore, cluster, progress } = putting;
-  const [job, state] = currentJob(putting, [nameJob(restore, putBack)], now);
+export function writePlan(context: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, progress } = context;
+  const [job, state] = currentJob(context, [nameJob(restore, putBack)], now);
   if (state?.kind === 'succeeded' && isPutBackResult(state.result))
-    return (state.result.putBack.written ? complete : ask)(putting, putBack, state.result, now);
+    return (state.result.putBack.written ? complete : ask)(context, putBack, state.result, now);
   if (state?.kind === 'ending') return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
   const isDeleted = restore.metadata.deletionTimestamp !== undefined;
   // Half of a namespace is worse than all of it, so a Job that is at work may finish.
-  if (isDeleted && state?.kind !== 'running') return giveUp(putting, 'Rejected', 'this RaftRestore was deleted', now);
-  const obstacle = findOrderObstacle(putting) ?? findClusterObstacle(putting) ?? findLockObstacle(putting, now);
-  if (obstacle) return stopFor(putting, obstacle, now);
-  if (!job || !state) return startJob(putting, putBack, now);
-  const isCompacted = state.kind === 'failed' && state.code === 'ARCHIVE_MOMENT_MISSING' && !readsStore(putting);
-  const turn = isCompacted && turnToStore(putting, state.message);
+  if (isDeleted && state?.kind !== 'running') return giveUp(context, 'Rejected', 'this RaftRestore was deleted', now);
+  const obstacle = findOrderObstacle(context) ?? findClusterObstacle(context) ?? findLockObstacle(context, now);
+  if (obstacle) return stopFor(context, obstacle, now);
+  if (!job || !state) return startJob(context, putBack, now);
+  const isCompacted = state.kind === 'failed' && state.code === 'ARCHIVE_MOMENT_MISSING' && !readsStore(context);
+  const turn = isCompacted && turnToStore(context, state.message);
   if (turn) {
     // The members have compacted the moment while the user decided. The same plan keeps its acknowledgement.
     const round = (putBack.round ?? 0) + 1;
     const planning: PutBack = { ...putBack, step: 'Planning', since: timestamp(now), round, readsAside: false };
-    const plan = planProgress(putting, 'Planning', turn.message, now, { ...turn.facts, putBack: planning });
-    return afterJobs(putting, { ...plan, requeueAfterMs: REQUEUE_NOW }, now);
+    const plan = planProgress(context, 'Planning', turn.message, now, { ...turn.facts, putBack: planning });
+    return afterJobs(context, { ...plan, requeueAfterMs: REQUEUE_NOW }, now);
   }
   if (state.kind === 'failed' && state.permanent)
-    return giveUp(putting, 'Failed', `${state.message} (${state.code})`, now, { failureCode: state.code });
-  if (state.kind === 'failed') return tryAgain(putting, putBack, state.message, now, state.code);
+    return giveUp(context, 'Failed', `${state.message} (${state.code})`, now, { failureCode: state.code });
+  if (state.kind === 'failed') return tryAgain(context, putBack, state.message, now, state.code);
   if (state.kind !== 'starting' && state.kind !== 'running')
-    return tryAgain(putting, putBack, 'the Job left no result', now);
+    return tryAgain(context, putBack, 'the Job left no result', now);
   // A recovery has taken the lock, and released it again.
   if (!holdsLock(cluster, restore))
-    return afterJobs(putting, { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS }, now);
+    return afterJobs(context, { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS }, now);
   if (state.kind === 'starting') {
     const leftMs = Date.parse(job.metadata.creationTimestamp) + PUT_BACK_START_MS - now.getTime();
     if (leftMs <= 0 || state.isCutOff)
-      return tryAgain(putting, putBack, state.obstacle ?? 'the Job does not start', now);
-    const { actions } = planProgress(putting, 'Writing', state.obstacle ?? WRITING, now, {});
+      return tryAgain(context, putBack, state.obstacle ?? 'the Job does not start', now);
+    const { actions } = planProgress(context, 'Writing', state.obstacle ?? WRITING, now, {});
     return { actions: [...actions, ...remedy(job, state, undefined)], requeueAfterMs: leftMs };
   }
   if (progress?.phase === 'Checking')
-    return planProgress(putting, 'Checking', 'the Job has written its plan, and checks the result', now, {
+    return planProgress(context, 'Checking', 'the Job has written its plan, and checks the result', now, {
       putBack: { ...putBack, step: 'Checking', since: putBack.step === 'Checking' ? putBack.since : timestamp(now) },
       percent: SERVING_PERCENT,
     });
   const share = progress?.phase === 'Writing' ? (progress.percent ?? 0) / 100 : 0;
   const percent = VERIFIED_PERCENT + Math.floor(share * (SERVING_PERCENT - VERIFIED_PERCENT));
-  return putBack.step === 'Checking' ? { actions: [] } : planProgress(putting, 'Writing', WRITING, now, { percent });
+  return putBack.step === 'Checking' ? { actions: [] } : planProgress(context, 'Writing', WRITING, now, { percent });
 }
 
 const WRITING = 'a Job writes the plan, while the cluster goes on serving';
@@ -93,33 +93,33 @@ function findLockObstacle({ restore, cluster }: PutBackContext, now: Date): Obst
   );
 }
 
-function startJob(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
-  const { restore, cluster, refused } = putting;
+function startJob(context: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, refused } = context;
   const archive = restore.status!.archive!;
   const pauseMs = putBack.lost ? Date.parse(putBack.since) + PAUSE_MS - now.getTime() : 0;
-  if (pauseMs > 0 && pauseMs <= PAUSE_MS) return afterJobs(putting, { actions: [], requeueAfterMs: pauseMs }, now);
-  const found = readsStore(putting)
-    ? findReadableStore({ ...putting, copies: [] }, archive, phrasesOfExisting, now)
+  if (pauseMs > 0 && pauseMs <= PAUSE_MS) return afterJobs(context, { actions: [], requeueAfterMs: pauseMs }, now);
+  const found = readsStore(context)
+    ? findReadableStore({ ...context, copies: [] }, archive, phrasesOfExisting, now)
     : undefined;
-  if (found && 'actions' in found) return afterJobs(putting, found, now);
+  if (found && 'actions' in found) return afterJobs(context, found, now);
   const lock = holdsLock(cluster, restore) ? cluster.status?.operation : undefined;
   if (!lock) {
     const taking = takeLock(restore, { type: 'PutBack', message: 'keys are put back, while clients go on' }, now);
-    return afterJobs(putting, { actions: [taking], requeueAfterMs: REQUEUE_NOW }, now);
+    return afterJobs(context, { actions: [taking], requeueAfterMs: REQUEUE_NOW }, now);
   }
   if (
     refused !== undefined &&
     now.getTime() - Date.parse(lock.since) >= PUT_BACK_START_MS &&
     lock.since >= putBack.since
   )
-    return tryAgain(putting, putBack, `the Job cannot be created: ${refused}`, now);
-  const job = putBackJob(putting, putBack, found && { archive, ...found });
+    return tryAgain(context, putBack, `the Job cannot be created: ${refused}`, now);
+  const job = putBackJob(context, putBack, found && { archive, ...found });
   const facts = { putBack: { ...putBack, job: job.metadata.name, mayHaveWritten: true } };
   const { actions } =
     refused === undefined
-      ? planProgress(putting, 'Writing', WRITING, now, facts)
+      ? planProgress(context, 'Writing', WRITING, now, facts)
       : planWait(
-          putting,
+          context,
           'JobRefused',
           `the Job cannot be created, and the operator tries again: ${refused}`,
           now,
@@ -130,7 +130,7 @@ function startJob(putting: PutBackContext, putBack: PutBack, now: Date): Restore
 
 /** The failure is recorded first. The pause of the next round then stops this Job, and releases the lock. */
 function tryAgain(
-  putting: PutBackContext,
+  context: PutBackContext,
   putBack: PutBack,
   why: string,
   now: Date,
@@ -138,19 +138,19 @@ function tryAgain(
 ): RestorePlan {
   const lost = (putBack.lost ?? 0) + 1;
   const next: PutBack = { ...putBack, step: 'Writing', since: timestamp(now), round: (putBack.round ?? 0) + 1, lost };
-  const plan = planProgress(putting, 'Writing', `${why}. Another Job goes on with the plan`, now, { putBack: next });
+  const plan = planProgress(context, 'Writing', `${why}. Another Job goes on with the plan`, now, { putBack: next });
   return lost > MAX_LOST
-    ? giveUp(putting, 'Failed', why, now, { failureCode })
+    ? giveUp(context, 'Failed', why, now, { failureCode })
     : { ...plan, requeueAfterMs: REQUEUE_NOW };
 }
 
 function complete(
-  putting: PutBackContext,
+  context: PutBackContext,
   before: PutBack,
   { putBack: result }: PutBackResult,
   now: Date,
 ): RestorePlan {
-  const { restore, jobs } = putting;
+  const { restore, jobs } = context;
   const { lost: _, ...kept } = before;
   // The base is a newer one if the acknowledged one was compacted. The Job may have found more to warn of while it
   // wrote.
@@ -160,18 +160,18 @@ function complete(
     base: result.base,
     warnings: [...result.warnings],
     written: result.written!,
-    affectedClients: putting.affectedClients,
+    affectedClients: context.affectedClients,
   };
-  const message = describeResult(putting, putBack, now);
+  const message = describeResult(context, putBack, now);
   if (result.warnings.some(({ reason }) => reason === 'RestartNeeded')) {
     const why = `restart kube-controller-manager now: until then, its garbage collector can delete what the undeleted objects own, also volumes. ${message}`;
     const facts = { putBack, failureCode: 'PUT_BACK_RESTART_NEEDED' };
-    return afterJobs(putting, planEnd(putting, 'Failed', why, now, facts), now);
+    return afterJobs(context, planEnd(context, 'Failed', why, now, facts), now);
   }
   const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
   const status = restoreStatus(restore, [done], now, { putBack, completed: true, percent: 100 });
   return afterJobs(
-    putting,
+    context,
     {
       actions: [
         { kind: 'status', status },

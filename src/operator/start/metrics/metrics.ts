@@ -74,7 +74,7 @@ function own<T extends KubeObject>({ acts }: MetricsSource, { cache }: Latest<T>
   return cache.list().filter(({ metadata }) => acts(metadata.namespace ?? ''));
 }
 
-/** External clusters as well. Clusters that only exist for a proof are left out. */
+/** External clusters as well. Clusters that only exist for a verification are left out. */
 function everyCluster(source: MetricsSource): readonly Live<AnyCluster>[] {
   return [...own(source, source.views.clusters), ...own(source, source.views.external)].filter(isLasting);
 }

@@ -1,4 +1,6 @@
-/** Metrics of policies: the same for both kinds, and some more for snapshots and for proofs of their archives. */
+/**
+ * Metrics of policies: the same for both kinds, and some more for snapshots and for verifications of their archives.
+ */
 
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -155,7 +157,7 @@ export const verificationMeasures: readonly Measure<MeasuredVerifications>[] = [
   },
 ];
 
-/** When the proof after the last good one is due, in seconds since 1970. */
+/** When the verification after the last good one is due, in seconds since 1970. */
 function findVerificationDue({ policy, snapshots }: MeasuredVerifications): number | undefined {
   const { spec, status } = policy;
   const { every = 1, schedule } = spec.verification ?? {};

@@ -24,7 +24,7 @@ import { type ClusterDetails, type ClusterRow, describeState } from '../../../op
 import { fromNow } from '../../../operator/health/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
 import { formatSize } from '../../../operator/resources/words/units.ts';
-import { clusterDetails, clusterLine, type Surroundings } from '../../../operator/screens/cluster-details.ts';
+import { clusterDetails, type Surroundings, toListedCluster } from '../../../operator/screens/cluster-details.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { readKeyCount } from '../member-metrics.ts';
 import { wrapped } from '../screen.ts';
@@ -122,7 +122,7 @@ async function listed(session: Session): Promise<Row[]> {
   }
   return lasting
     .map((cluster, at) => ({
-      ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now, unattended[at]),
+      ...toListedCluster(cluster, taken.get(keyOf(cluster))!, session.now, unattended[at]),
       changes: chooseChanges(
         archiving.filter((policy) => keyBeside(policy, policy.spec.clusterName) === keyOf(cluster)),
         session.now,

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { retentionOf } from '../../../../src/api/copies.ts';
 import { type FilledRetention, fillRetention } from '../../../../src/api/retention.ts';
-import { rulesOf } from '../../../../src/operator/backups/policy/kept-runs.ts';
+import { toRetention } from '../../../../src/operator/backups/policy/kept-runs.ts';
 import { ageless, goesOf, judge, type Kept } from '../../../../src/operator/schedule/index.ts';
 import { policyOf } from '../../resources/objects.ts';
 
@@ -17,8 +17,8 @@ const snapshots = Array.from(
     sizeBytes: 2 ** 20,
   }),
 );
-const countKept = (spec: FilledRetention, change = (rules: ReturnType<typeof rulesOf>) => rules) =>
-  snapshots.length - goesOf(judge(snapshots, change(rulesOf(spec, policyOf({}))), now)).length;
+const countKept = (spec: FilledRetention, change = (rules: ReturnType<typeof toRetention>) => rules) =>
+  snapshots.length - goesOf(judge(snapshots, change(toRetention(spec, policyOf({}))), now)).length;
 
 test.each([
   [{}, 7, 7],

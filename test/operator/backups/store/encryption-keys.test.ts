@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
-import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
+import { findLackOfKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
 import { meta, storeOf } from '../../resources/objects.ts';
 
 const good = Buffer.alloc(32, 7).toString('base64');
@@ -24,7 +24,7 @@ test.each([
     const secret = ids && { metadata: meta('keys'), data: data(...ids) };
     const client = { find: async () => secret } as unknown as KubeClient;
     const store = storeOf('s', null, { volume: { claimName: 'c' }, encryption: { secretName: 'keys', keyId } });
-    const found = await lackingKey(client, store, new AbortController().signal);
+    const found = await findLackOfKey(client, store, new AbortController().signal);
     if (words === undefined) expect(found).toBeUndefined();
     else expect(found).toMatchObject({ code: 'STORE_KEY_ABSENT', message: expect.stringContaining(words) });
   },

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { secrets } from '../../../../src/kube/kinds.ts';
-import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
+import { findLackOfKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
 import { openNamedKeys } from '../../../../src/tools/archive/named-keys.ts';
 import { commandsOf, pageOf, Reader, recipe } from '../../../e2e/pages.ts';
 import { serving } from '../../../tools/plugin/typing.ts';
@@ -35,7 +35,8 @@ async function begin(name: string, keyId?: string) {
     readKeys: async () => (await server.client.find(secrets, { namespace, name: 'archive-keys' }))?.data,
     async findLack() {
       const store = await server.client.find(kinds.store, { namespace, name: 'backups' });
-      return ((await lackingKey(server.client, store!, new AbortController().signal)) as { message?: string })?.message;
+      return ((await findLackOfKey(server.client, store!, new AbortController().signal)) as { message?: string })
+        ?.message;
     },
   };
 }

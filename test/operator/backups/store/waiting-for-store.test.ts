@@ -1,7 +1,7 @@
 /** Which objects lead to another check of a store that does not work. */
 import { expect, test } from '@jest/globals';
 import { keyOf } from '../../../../src/kube/objects.ts';
-import { Awaited } from '../../../../src/operator/backups/store/waiting-for-store.ts';
+import { StoreWaiters } from '../../../../src/operator/backups/store/waiting-for-store.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { snapshotOf, storeOf, view } from '../../resources/objects.ts';
 
@@ -13,7 +13,7 @@ test('a copy needs the store that it is read from, as well as its own', () => {
     if (index === 'store') return key === keyOf(storeOf('s')) ? [first] : [];
     return index === 'copyOf' && isMade && key === keyOf(first) ? [copy] : [];
   };
-  const awaited = new Awaited(
+  const awaited = new StoreWaiters(
     fakeDependencies({
       views: { snapshots: { ...view(first, copy), cache: { byIndex } }, clusters: { cache: { byIndex: () => [] } } },
     }).views,

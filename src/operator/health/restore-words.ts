@@ -1,3 +1,4 @@
+/** What the screens and events say of a restore that has ended. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';

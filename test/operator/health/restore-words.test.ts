@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { describeRestoredData } from '../../../src/operator/health/past-words.ts';
+import { describeRestoredData } from '../../../src/operator/health/restore-words.ts';
 import { formatUtc } from '../../../src/operator/health/time-words.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
