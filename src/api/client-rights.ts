@@ -7,7 +7,7 @@ export type Right = RaftClient['spec']['access'][number];
 const covers = (wider: Right, { prefix, permission }: Right): boolean =>
   prefix.startsWith(wider.prefix) && (wider.permission === 'ReadWrite' || permission === 'Read');
 
-/** The entries of `asked` that are not allowed in full. */
+/** The entries of `wanted` that are not allowed in full. */
 export const refusedRights = (wanted: readonly Right[], allowed: readonly Right[]): Right[] =>
   wanted.filter((right) => !allowed.some((most) => covers(most, right)));
 
@@ -19,7 +19,7 @@ function overlapOf(a: Right, b: Right): Right[] {
 }
 
 /**
- * The intersection, with each prefix once. It equals `asked` if nothing is refused, so that the role in the members
+ * The intersection, with each prefix once. It equals `wanted` if nothing is refused, so that the role in the members
  * stays as it is.
  */
 export function commonRights(wanted: readonly Right[], allowed: readonly Right[]): Right[] {

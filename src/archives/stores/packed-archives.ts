@@ -11,7 +11,7 @@ import { parseStoredArchive } from './survey-archives.ts';
 import { isUnrecorded } from './unrecorded-archives.ts';
 
 /** Characters for archives: the whole message can have 4096 bytes. */
-const maxLength = 3000;
+const MAX_PACKED_LENGTH = 3000;
 
 export interface PackedContents {
   readonly count: number;
@@ -32,8 +32,8 @@ export function packContents(
   { count, bytes, changesBytes, pages, newest, earlier, unrecorded, recent }: Contents,
   taken = 0,
 ): PackedContents {
-  const others = unrecorded && packFirst(unrecorded, (maxLength - taken) / 3);
-  const free = maxLength - taken - (others?.length ?? 0);
+  const others = unrecorded && packFirst(unrecorded, (MAX_PACKED_LENGTH - taken) / 3);
+  const free = MAX_PACKED_LENGTH - taken - (others?.length ?? 0);
   const latest = recent && pack(recent, earlier ? free / 2 : free);
   const recentLeft = recent && latest ? recent.length - inflate(latest).length : 0;
   const packed = earlier && pack(earlier, free - (latest?.length ?? 0));
@@ -78,7 +78,7 @@ function isCount(value: unknown): value is number {
 
 /** Most bytes that a text may unpack to, whatever is in it. */
 const MAX_BYTES = 1024 * 1024;
-/** The presence of this many archives fits into `room`, however mixed it is. */
+/** The presence of this many archives fits into `maxLength`, however mixed it is. */
 const MAX_EXPECTED = 4000;
 /** Linux allows 128 KiB for one argument. */
 const MAX_ARGUMENT = 100_000;
@@ -156,8 +156,8 @@ export function unpackKeyTrial(text: string): KeyTrial | undefined {
 }
 
 /**
- * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is
- * in the archive itself.
+ * Packs as many of the newest archives as fit into `maxLength` characters. Of each it keeps what a list needs: the rest
+ * is in the archive itself.
  */
 export function pack(archives: readonly Earlier[], maxLength: number): string {
   for (let kept = archives; ; kept = kept.slice(Math.ceil(kept.length / 10))) {

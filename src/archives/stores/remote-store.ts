@@ -112,7 +112,7 @@ export abstract class RemoteStore implements Store {
   /** Begins an upload that is never completed. The server refuses it if it would refuse a real one. */
   protected abstract beginNothing(operation: StoreOperation): Promise<unknown>;
   /** Whether the server really locks the archive. Some servers accept the request for a lock and ignore it. */
-  protected abstract holdsObject(operation: StoreOperation): Promise<boolean>;
+  protected abstract isLocked(operation: StoreOperation): Promise<boolean>;
   protected abstract readonly rights: Probes['rights'];
   /** What users have to turn on if the store locks nothing. */
   protected abstract readonly lockCure: string;
@@ -217,7 +217,7 @@ export abstract class RemoteStore implements Store {
 
   async confirmLock(key: string, { signal }: StoreCallOptions = {}): Promise<void> {
     const operation: StoreOperation = { verb: 'look up', key: checkKey(key), signal };
-    const holds = await this.attempt(operation, () => this.holdsObject(operation)).catch((error: unknown) => {
+    const holds = await this.attempt(operation, () => this.isLocked(operation)).catch((error: unknown) => {
       if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return true;
       throw error;
     });

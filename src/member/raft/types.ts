@@ -33,24 +33,22 @@
  *
  * **The disk queue** takes `persist`, `installSnapshot` and `compact`.
  *  - `persist`: write `entries` (the first entry's index implies the truncation of everything at and after it), write
- *    `hardState` if there is one, then one fdatasync if `sync`. When that and everything queued earlier is durable: send
- *    `messages`, then step `persisted{id}`. One fdatasync may cover several queued persists; report them in id order.
- *    An empty persist (no entries, no hard state, `sync: false`) is a barrier: it holds `messages` until all earlier
- *    work is durable. `sync: false` with a hard state only means the commit index moved: it may stay in memory and be
- *    written with the next synced batch or at shutdown, but is completed at once when its turn comes.
+ *    `hardState` if there is one, then one fdatasync if `sync`. When that and everything queued earlier is durable:
+ *    send `messages`, then step `persisted{id}`. One fdatasync may cover several queued persists; report them in id
+ *    order. An empty persist (no entries, no hard state, `sync: false`) is a barrier: it holds `messages` until all
+ *    earlier work is durable. `sync: false` with a hard state only means the commit index moved: it may stay in memory
+ *    and be written with the next synced batch or at shutdown, but is completed at once when its turn comes.
  *  - `installSnapshot`: the snapshot's file is durable already (see below). Write the snapshot's record and forget the
- *    whole
- *    log: the next entry is `meta.index + 1`. Make that durable, step `persisted{id}`. The same command is queued for apply.
+ *    whole log: the next entry is `meta.index + 1`. Make that durable, step `persisted{id}`. The same command is queued
+ *    for apply.
  *  - `compact`: entries up to and including `through` may be removed from disk. Never reported back, may be lazy.
  *  A failing write is fatal for the member: nothing is retried and nothing more is stepped.
  *
  * **The apply queue** takes `apply` and `installSnapshot`.
  *  - `apply`: run the entries through the state machine in order; every entry is committed and durable here. Entries of
- *    kind
- *    `noop` carry no data but count. Then step `applied{index of the last entry}`.
+ *    kind `noop` carry no data but count. Then step `applied{index of the last entry}`.
  *  - `installSnapshot`: replace (not merge) the state by the snapshot's once the disk queue has finished its part, then
- *    step
- *    `applied{index: meta.index}`. Later `apply`s continue at `meta.index + 1`.
+ *    step `applied{index: meta.index}`. Later `apply`s continue at `meta.index + 1`.
  *
  * **At once**, in the order given: `send` (without waiting for any disk work; loss is allowed, a second delivery is
  * allowed for everything but `propose`; keep the order per peer where the transport allows), `sendSnapshot`,
@@ -62,29 +60,33 @@
  * its own `persisted`), heartbeat responses, rejections, pre-votes, forwarded proposals and reads. Vote requests,
  * granted votes and acknowledged appends come only inside `persist.messages`.
  *
- * Proposals --------- `propose{id, data}`; `id` is the driver's, unique among all lives of this member, since the
- * answer to an earlier one may still come. Works on every member: a follower forwards it.
- * Outcome: `proposalsAccepted` names the log position that it got, or `proposalsDropped` says that it is in no log and
- * a retry is safe. After acceptance: when the entry applied at that index has that term, it is done; when another term
- * is applied at that index, the proposal is lost for good (a retry is safe); when a snapshot is installed over that
- * index, or nothing comes before the caller's deadline, the outcome is unknown. A forwarded proposal whose answer is
- * lost stays without outcome: the driver's deadline decides, as unknown. On `proposalsDropped{reason: 'noLeader'}` wait
- * for a `roleChanged` with a leader.
+ * Proposals
+ * ---------
+ * `propose{id, data}`; `id` is the driver's, unique among all lives of this member, since the answer to an earlier one
+ * may still come. Works on every member: a follower forwards it. Outcome: `proposalsAccepted` names the log position
+ * that it got, or `proposalsDropped` says that it is in no log and a retry is safe. After acceptance: when the entry
+ * applied at that index has that term, it is done; when another term is applied at that index, the proposal is lost for
+ * good (a retry is safe); when a snapshot is installed over that index, or nothing comes before the caller's deadline,
+ * the outcome is unknown. A forwarded proposal whose answer is lost stays without outcome: the driver's deadline
+ * decides, as unknown. On `proposalsDropped{reason: 'noLeader'}` wait for a `roleChanged` with a leader.
  *
- * Membership ---------- `change{id, change, context}` is proposed as everything else and has the same outcomes; the
- * entry, of kind `configuration`, holds the whole configuration that results and the context (`decodeConfiguration` in
- * membership.ts). A configuration counts from the moment its entry is in the log, committed or not (§4.1);
- * `configurationChanged` tells the driver which members to connect to. A leader takes one change at a time, and none
- * before it has committed an entry of its own term. A leader that is no longer in the configuration goes on leading,
- * without counting itself, until that is committed. Then it asks the voter with the longest log to stand for election,
- * and steps down. Members that are not voters do not stand for election. (They may, without counting themselves, while
- * the configuration that says so is not committed.) But they answer requests for votes: they may have been promoted by
- * an entry that they have not seen.
- * A new member starts with `initialState` of the cluster's first configuration, which does not contain it.
+ * Membership
+ * ----------
+ * `change{id, change, context}` is proposed as everything else and has the same outcomes; the entry, of kind
+ * `configuration`, holds the whole configuration that results and the context (`decodeConfiguration` in membership.ts).
+ * A configuration counts from the moment its entry is in the log, committed or not (§4.1); `configurationChanged` tells
+ * the driver which members to connect to. A leader takes one change at a time, and none before it has committed an
+ * entry of its own term. A leader that is no longer in the configuration goes on leading, without counting itself,
+ * until that is committed. Then it asks the voter with the longest log to stand for election, and steps down. Members
+ * that are not voters do not stand for election. (They may, without counting themselves, while the configuration that
+ * says so is not committed.) But they answer requests for votes: they may have been promoted by an entry that they have
+ * not seen. A new member starts with `initialState` of the cluster's first configuration, which does not contain it.
  *
- * Reads ----- `readIndex{id}` works on every member; `readReady{ids, index}`: the read may be answered once
- * `applied >= index`. No answer (a lost message) or `readDropped`: step it again with a new id, it is idempotent. Retry
- * after half an election timeout.
+ * Reads
+ * -----
+ * `readIndex{id}` works on every member; `readReady{ids, index}`: the read may be answered once `applied >= index`. No
+ * answer (a lost message) or `readDropped`: step it again with a new id, it is idempotent. Retry after half an election
+ * timeout.
  *
  * Snapshots (bytes never pass through the core)
  * ---------------------------------------------
@@ -92,26 +94,26 @@
  *    `raft.snapshotMeta(applied)`, writes state and meta durably, adds the snapshot's record to the log, then steps
  *    `snapshotTaken{meta}`; the core answers with `compact`. Keep the newest two snapshots at least.
  *  - Sending: `sendSnapshot{message}`: open the stored snapshot `message.meta` (or a newer durable one, then with its
- *    meta in
- *    the message, but none of a later term than the message's: this member no longer leads then). If none is that new, the log
- *    in memory begins after all of them: take a new one first. Stream header and bytes to `message.to` on a connection of its
- *    own, and step `snapshotSent{to, ok}`: `ok` when the receiver says that it stored or refused it, not ok on any failure or
- *    when no snapshot can be opened. At most one per follower is outstanding. Keep that snapshot on disk while it is sent.
+ *    meta in the message, but none of a later term than the message's: this member no longer leads then). If none is
+ *    that new, the log in memory begins after all of them: take a new one first. Stream header and bytes to
+ *    `message.to` on a connection of its own, and step `snapshotSent{to, ok}`: `ok` when the receiver says that it
+ *    stored or refused it, not ok on any failure or when no snapshot can be opened. At most one per follower is
+ *    outstanding. Keep that snapshot on disk while it is sent.
  *  - Receiving: on the stream's header step `snapshotOffered{message}`. The core answers `receiveSnapshot` (spool the
- *    stream
- *    aside, verify whole, make durable) or `refuseSnapshot` (tell the sender, drop the stream). When stored: step
- *    `snapshotReceived{message}`; the core answers `installSnapshot` or, if it no longer needs it, `refuseSnapshot` (delete
- *    what this stream spooled, never an equal snapshot whose install is queued; tell the sender that all is well). A broken
- *    stream is just dropped: the sender reports.
+ *    stream aside, verify whole, make durable) or `refuseSnapshot` (tell the sender, drop the stream). When stored:
+ *    step `snapshotReceived{message}`; the core answers `installSnapshot` or, if it no longer needs it,
+ *    `refuseSnapshot` (delete what this stream spooled, never an equal snapshot whose install is queued; tell the
+ *    sender that all is well). A broken stream is just dropped: the sender reports.
  *
- * Start ----- `new Raft(config, restored)`. A new member's `restored` is `initialState(configuration)`: a snapshot at
- * index 0 that holds nothing but the configuration; the driver persists that record with the log so that a restart
- * knows it. After a restart: the newest snapshot that the log has a record of, the hard state, and all entries after
- * the log's last compaction (`entries[0].index` may be at or before `snapshot.index`: the trailing entries serve
- * lagging followers). State is restored from the snapshot; the core then hands out `apply` for what is committed after
- * it.
- * A sole voter campaigns by itself. In a freshly bootstrapped cluster one member (lowest id) may step `campaign` at
- * start and whenever a peer becomes reachable while there is no leader, instead of waiting for an election timeout.
+ * Start
+ * -----
+ * `new Raft(config, restored)`. A new member's `restored` is `initialState(configuration)`: a snapshot at index 0 that
+ * holds nothing but the configuration; the driver persists that record with the log so that a restart knows it. After a
+ * restart: the newest snapshot that the log has a record of, the hard state, and all entries after the log's last
+ * compaction (`entries[0].index` may be at or before `snapshot.index`: the trailing entries serve lagging followers).
+ * State is restored from the snapshot; the core then hands out `apply` for what is committed after it. A sole voter
+ * campaigns by itself. In a freshly bootstrapped cluster one member (lowest id) may step `campaign` at start and
+ * whenever a peer becomes reachable while there is no leader, instead of waiting for an election timeout.
  */
 
 declare const brand: unique symbol;

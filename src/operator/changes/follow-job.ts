@@ -231,8 +231,8 @@ export function makeNetworkPolicy(
   wanted: readonly WantedArchiving[],
 ): ManifestOf<NetworkPolicySpec> | undefined {
   const { operatorNamespace } = settings;
-  const isAsked = wanted.some(({ cluster }) => !isExternal(cluster) && cluster.spec.networkPolicy.enabled);
-  if (!isAsked || operatorNamespace === undefined) return undefined;
+  const needsNetworkPolicy = wanted.some(({ cluster }) => !isExternal(cluster) && cluster.spec.networkPolicy.enabled);
+  if (!needsNetworkPolicy || operatorNamespace === undefined) return undefined;
   const metadata = {
     name: nameNetworkPolicy(storeName),
     namespace,

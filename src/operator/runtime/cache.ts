@@ -62,7 +62,7 @@ export function createCache<T extends KubeObject>(
   };
 
   /** The transform comes first, because it may need the managed fields of all owners. Most of them are not kept. */
-  const held = (object: Live<T>): Live<T> => withoutOthersFields(transform(object));
+  const toCached = (object: Live<T>): Live<T> => withoutOthersFields(transform(object));
 
   const tell = (before: Live<T> | undefined, after: Live<T> | undefined, isWitnessed?: true): void => {
     for (const listener of listeners) listener(before, after, isWitnessed);
@@ -80,7 +80,7 @@ export function createCache<T extends KubeObject>(
       if (order === -1 && !rewound) return;
       unindex(key, before);
     }
-    const object = sharing(held(given), before ?? latest);
+    const object = sharing(toCached(given), before ?? latest);
     latest = object;
     objects.set(key, object);
     for (const index of indexes.values()) intoIndex(index, key, object);
@@ -113,7 +113,7 @@ export function createCache<T extends KubeObject>(
 
   return {
     type,
-    held,
+    toCached,
     get synced() {
       return awaited.size === 0;
     },

@@ -62,7 +62,7 @@ export class Latest<T extends KubeObject> {
   /** Remembers what the server answered to a write. */
   wrote(object: Live<T>): void {
     if (!this.#isIn(object) || this.#lost.has(object.metadata.uid)) return;
-    this.#written.set(keyOf(object), { object: this.cache.held(object), at: this.#clock.monotonic() });
+    this.#written.set(keyOf(object), { object: this.cache.toCached(object), at: this.#clock.monotonic() });
   }
 
   #lose(object: Live<T>): void {

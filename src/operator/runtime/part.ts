@@ -11,7 +11,7 @@ export function partOf<All extends KubeObject, Some extends All>(
   const all = (objects: readonly Live<All>[]) => objects.filter(isLive);
   return {
     type: cache.type as ResourceType<Some>,
-    held: (object) => cache.held(object) as Live<Some>,
+    toCached: (object) => cache.toCached(object) as Live<Some>,
     get synced() {
       return cache.synced;
     },

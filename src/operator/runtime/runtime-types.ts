@@ -29,7 +29,7 @@ export interface CacheOptions<T extends KubeObject> extends ListSelection {
 export interface Cache<T extends KubeObject> extends Store<T> {
   readonly type: ResourceType<T>;
   /** The form in which this cache holds an object of the API server. */
-  held(object: Live<T>): Live<T>;
+  toCached(object: Live<T>): Live<T>;
   /** True from the first complete list on. */
   readonly synced: boolean;
   /** Keeps less of an object until it changes: `to` returns it without some of its fields. Calls no subscriber. */

@@ -72,14 +72,14 @@ export async function letGo(options: UninstallOptions): Promise<number> {
     renewTime: microTime(clock.now()),
   });
   if (led?.spec?.holderIdentity) await pause(clock, leaderMs, signal);
-  const { namespaces, held } = await findOwn(options);
+  const { namespaces, ownLeases } = await findOwn(options);
   let freed = 0;
   for (const namespace of namespaces) freed += await releaseAll(client, namespace);
   log.info('removed the finalizer from snapshots', { freed });
-  for (const ref of held) await edit(client, ref, { holderIdentity: '' }, operator);
+  for (const ref of ownLeases) await edit(client, ref, { holderIdentity: '' }, operator);
   await pause(clock, SEEN_MS, signal);
   await remove(client, lease, HOLDER);
-  for (const ref of held) await remove(client, ref, '');
+  for (const ref of ownLeases) await remove(client, ref, '');
   return freed;
 }
 
@@ -137,10 +137,10 @@ async function findOwn({ client, log, operator, namespaces: watched }: Uninstall
   };
   const candidates = watched ?? ((await isOfOther(EVERYWHERE_LEASE)) ? [] : await withSnapshots(client));
   const namespaces = (await Promise.all(candidates.map(keepOwn))).flat();
-  const remaining = watched
+  const _ownLeases = watched
     ? namespaces.map((namespace) => ({ namespace, name: NAMESPACE_LEASE }))
     : [EVERYWHERE_LEASE];
-  return { namespaces, held: remaining };
+  return { namespaces, leases };
 }
 
 async function withSnapshots(client: KubeClient): Promise<readonly string[]> {

@@ -2,8 +2,8 @@
  * The small cluster that stories run on, and their format: comments that say why the story exists, then blocks of a
  * command, `----`, and the exact outcome up to an empty line.
  *
- *   nodes 1 2 3 [learners=4,5] [key=value ...] a new cluster; keys are numbers or booleans of RaftConfig. Election
- *   timeouts are
+ *   nodes 1 2 3 [learners=4,5] [key=value ...]
+ *                                    a new cluster; keys are numbers or booleans of RaftConfig. Election timeouts are
  *                                    10 ticks for the first member and evenly more, below 20, for the others
  *   join N                           a new member, which knows how the cluster began and is no part of it
  *   campaign|tick N [times]          events of member N

@@ -192,9 +192,9 @@ const showPage = (details: object) =>
 
 test('each entry has its place in the order, and a case here', () => {
   const files = globSync(join(import.meta.dirname, '../../../src/operator/health/findings/*.ts'));
-  const defined = files.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(/^ {2}id: '(\w+)',$/gm)]);
-  const ids = defined.map(([, id]) => id).sort();
-  expect([findingEntries.map(({ id }) => id).sort(), Object.keys(cases).sort()]).toEqual([ids, ids]);
+  const defined = files.flatMap((file) => readFileSync(file, 'utf8').match(/= define(Finding|Trouble)\(\{/g) ?? []);
+  expect(new Set(findingEntries).size).toBe(defined.length);
+  expect(findingEntries.map(({ id }) => id).sort()).toEqual(Object.keys(cases).sort());
 });
 
 test.each(Object.entries(cases))('%s', (id, [expected, scene]) => {

@@ -1,4 +1,8 @@
-/** A store that 0.7.0 wrote, with further notes beside its only snapshot. @needs tar */
+/**
+ * A store that 0.7.0 wrote, with further notes beside its only snapshot.
+ *
+ * @needs tar
+ */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -204,7 +204,7 @@ export class AzureStore extends RemoteStore {
     await this.#ofBlob(operation, (blob) => blob.delete());
   }
 
-  protected async holdsObject(operation: StoreOperation): Promise<boolean> {
+  protected async isLocked(operation: StoreOperation): Promise<boolean> {
     const properties = await this.#ofBlob(operation, (blob) => blob.getProperties(), lockingVersion);
     return properties.immutabilityPolicyExpiresOn !== undefined;
   }

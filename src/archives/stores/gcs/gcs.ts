@@ -190,7 +190,7 @@ export class GcsStore extends RemoteStore {
     await this.#ofObject(operation, (file) => file.delete());
   }
 
-  protected async holdsObject(operation: StoreOperation): Promise<boolean> {
+  protected async isLocked(operation: StoreOperation): Promise<boolean> {
     const [{ retention }] = await this.#ofObject(operation, (file) => file.getMetadata());
     return retention?.retainUntilTime !== undefined;
   }

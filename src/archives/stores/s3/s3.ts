@@ -244,7 +244,7 @@ export class S3Store extends RemoteStore {
     await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
   }
 
-  protected async holdsObject(operation: StoreOperation): Promise<boolean> {
+  protected async isLocked(operation: StoreOperation): Promise<boolean> {
     return !(await isLeftOpen(await this.#open(), this.#object(operation), { abortSignal: operation.signal }));
   }
 

@@ -57,7 +57,7 @@ export function planCopies(observed: Observed, expired: ReadonlySet<string>, now
 }
 
 function planStore(
-  { policy, runs, needed, refused, clockInDoubt = false }: Observed,
+  { policy, runs, needed, refused, isClockUncertain = false }: Observed,
   { made, obstacles, readySince }: ObservedCopies<RaftSnapshot>,
   entry: CopiesEntry,
   held: ReadonlySet<string>,
@@ -78,7 +78,7 @@ function planStore(
   // A failed copy that is due again stays until then: it tells when it was last tried.
   const remembered = new Set(due.map(copyOf));
   const kept = new Map(own.map((copy): [Kept, Snapshot] => [keptCopy(copy, held, needed), copy]));
-  const inForce = clockInDoubt ? ageless(rules) : rules;
+  const inForce = isClockUncertain ? ageless(rules) : rules;
   const gone =
     retentionOf(entry, policy.spec.retention).dryRun || policy.metadata.unknownFields !== undefined
       ? []

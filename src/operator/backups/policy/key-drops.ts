@@ -28,7 +28,7 @@ export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] 
 
 /** The drops whose snapshots are held now, the oldest first. */
 export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] {
-  const { policy, clockInDoubt, formerDrops = [] } = observed;
+  const { policy, isClockUncertain, formerDrops = [] } = observed;
   if (policy.spec.holdBelowPercent === 0) return [];
   const all = listWithCopies(observed);
   const inStatus = (policy.status?.keyDrops ?? []).filter((drop) => !formerDrops.includes(drop));
@@ -38,7 +38,7 @@ export function listKeyDrops(observed: Observed, now: Date): readonly KeyDrop[] 
   // If the archives after it do not restore, one snapshot precedes two drops. The later drop counts.
   found.sort((a, b) => a.time.localeCompare(b.time));
   const open = [...new Map(found.map((drop) => [drop.snapshotName, drop])).values()]
-    .filter((drop) => Date.parse(drop.time) > acceptedUntil && (clockInDoubt || endOfHold(drop) > now))
+    .filter((drop) => Date.parse(drop.time) > acceptedUntil && (isClockUncertain || endOfHold(drop) > now))
     .sort((a, b) => a.time.localeCompare(b.time));
   // The newest drop is reported even if a limit has deleted its snapshot.
   return thinDrops(open.filter((drop) => drop === open.at(-1) || all.some((snapshot) => isBeforeDrop(snapshot, drop))));

@@ -158,7 +158,7 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
       runs: theirs,
       ...options.look(policy, theirs),
       reportedLate: reportedLate.get(key),
-      clockInDoubt: steadiness.isUncertain(context.log),
+      isClockUncertain: steadiness.isUncertain(context.log),
       refused: {
         run: refusals.run.of(key).refused,
         copy: refusals.copy.of(key).refused,

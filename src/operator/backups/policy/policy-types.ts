@@ -114,7 +114,7 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
   readonly reportedLate?: number;
   /** The clock may be ahead: no run is deleted because of its age. */
-  readonly clockInDoubt?: boolean;
+  readonly isClockUncertain?: boolean;
 }
 
 export interface Refused {

@@ -37,12 +37,12 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   schedule: Schedule | undefined,
   now: Date,
 ): Step {
-  const { policy, full, shared, clockInDoubt = false } = observed;
+  const { policy, full, shared, isClockUncertain = false } = observed;
   const retention = readRetention(kind, policy);
   // The time zone is unknown, and so is when a day begins: nothing is deleted on a guess.
   if (retention === undefined) return {};
   const all = listCandidates(kind, observed, now);
-  const inForce = clockInDoubt ? ageless(retention) : retention;
+  const inForce = isClockUncertain ? ageless(retention) : retention;
   const goes = full ? expiredForSpace(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
   const spared = isDryRun ? goes.filter(({ outcome }) => outcome !== 'ended') : [];
@@ -67,7 +67,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
     actions: [...deletions, ...marksOf(kind.shown, stay, inForce, now, isDryRun ? 'dry-run' : 'in-use')],
     status: { retention: shown },
     again:
-      clockInDoubt && (retention.maxAgeDays ?? retention.momentDays) !== undefined
+      isClockUncertain && (retention.maxAgeDays ?? retention.momentDays) !== undefined
         ? new Date(now.getTime() + LOOK_AGAIN_MS)
         : next?.at,
   };

@@ -111,13 +111,13 @@ function chooseTask(snapshot: Live<RaftSnapshot>, { settings, views }: Dependenc
   const { metadata, spec, status } = snapshot;
   if (spec.deletionPolicy !== 'Delete' || isMarkedMissing(snapshot)) return undefined;
   if (needsArchiveCheck(views.stores.get(keyBeside(snapshot, spec.storeName)), snapshot)) return undefined;
-  const isFinalized = isKeptByFinalizer(snapshot, settings);
+  const usesFinalizer = isKeptByFinalizer(snapshot, settings);
   const hasIt = hasFinalizer(snapshot, ARCHIVE_FINALIZER);
   // A user who removes the finalizer before the deletion keeps the archive too.
-  const isKept = isArchiveKept(snapshot) || (isFinalized && !hasIt && metadata.deletionTimestamp === undefined);
+  const isKept = isArchiveKept(snapshot) || (usesFinalizer && !hasIt && metadata.deletionTimestamp === undefined);
   if (isKept) return status?.sizeBytes === undefined || status.kept ? undefined : 'keep';
   // If the snapshot had the finalizer, its archive was deleted first.
-  return isSingleToDelete(snapshot) && !isFinalized && !hasIt ? 'delete' : undefined;
+  return isSingleToDelete(snapshot) && !usesFinalizer && !hasIt ? 'delete' : undefined;
 }
 
 function findWhyItStays(

@@ -210,8 +210,8 @@ export class KeyChecks {
     const answered = new Map<string, KeyResult>();
     try {
       const unread = archives.listUnread();
-      const held = { place: '', held: async () => keys };
-      const trial = await tryKeys(opened, unread, held, { signal }, (key, result) => answered.set(key, result));
+      const keySource = { place: '', held: async () => keys };
+      const trial = await tryKeys(opened, unread, keySource, { signal }, (key, result) => answered.set(key, result));
       return { ...trial, version, archives: unread };
     } finally {
       archives.record(answered);

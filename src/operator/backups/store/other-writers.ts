@@ -74,12 +74,12 @@ export function listOfOtherWriters(
   store: Live<RaftSnapshotStore> | undefined,
   made: readonly Live<RaftSnapshot>[],
   now: number,
-  isCut = false,
+  isStoreFull = false,
 ): Live<RaftSnapshot>[] {
   if (store?.spec.earlierArchives !== 'Owned') return [];
   const { otherWriter } = findUnrecorded(store, spec.clusterName) ?? {};
   // A mere doubt must not stop the backups of a rebuilt cluster.
-  if (otherWriter === undefined && isCut) return [];
+  if (otherWriter === undefined && isStoreFull) return [];
   const lastSeen = new Date(otherWriter?.time ?? store.metadata.creationTimestamp);
   const schedule = readSchedule(spec.schedule, spec.timeZone);
   const due = (!(schedule instanceof ScheduleError) && nextAfter(schedule, lastSeen)) || lastSeen;

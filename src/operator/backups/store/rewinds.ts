@@ -154,14 +154,14 @@ export class Rewinds {
 
   async #carryOut(store: Store, plan: RewindPlan, log: Log): Promise<Settled> {
     const { client, events } = this.#deps;
-    const doubting = await this.#write(store, plan.withChecks);
+    const storeWithChecks = await this.#write(store, plan.withChecks);
     for (const heir of plan.heirs) await this.#markHeir(store, heir);
     const made = await createRecords(this.#deps, plan.returned, log);
     for (const snapshot of plan.dropped)
       await deleteCascading(client, raftSnapshot, refOf(keyOf(snapshot)), snapshot.metadata.uid);
     // If a name was taken meanwhile, the archive must still be unknown at the next try.
     const isWhole = made.taken === 0;
-    const written = isWhole ? await this.#write(doubting, plan.ledger) : doubting;
+    const written = isWhole ? await this.#write(storeWithChecks, plan.ledger) : storeWithChecks;
     if (made.keys.length + plan.dropped.length > 0) {
       const text = `the objects in Kubernetes were restored to an earlier time: ${counted(made.keys.length, 'RaftSnapshot')} created for newer archives, and ${plan.dropped.length} deleted whose archives were gone`;
       events.record(written, note('RecordsRewound', 'ReturnRecords', text));

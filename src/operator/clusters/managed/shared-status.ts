@@ -184,8 +184,8 @@ function reportMembers(before: RaftClusterStatus | undefined, after: RaftCluster
   const now = (type: string) => findCondition(after.conditions, type);
   const was = (type: string) => findCondition(before?.conditions, type);
   const size = replicasOf(after);
-  const isAsked = now('Degraded')?.reason !== 'ForeignMember';
-  if (isAsked && size !== replicasOf(before) && evenness(size) !== '')
+  const hasNoForeignMember = now('Degraded')?.reason !== 'ForeignMember';
+  if (hasNoForeignMember && size !== replicasOf(before) && evenness(size) !== '')
     events.push(warning('EvenReplicas', 'WatchMembers', evenness(size).slice(2)));
   if (after.formed && !before?.formed) {
     const count = after.readyReplicas ?? 0;

@@ -8,6 +8,7 @@ import { SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
 import { describeKeyDrops } from '../key-drop-words.ts';
+import { KEYS_DROPPED_FINDING } from '../missing-keys.ts';
 import { nameWithKind, type Own, type Related } from '../related.ts';
 import { blameStoresOf } from '../store-troubles.ts';
 import { CHANGING, defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
@@ -129,7 +130,7 @@ export const notBackedUpYet = defineFinding({
 });
 
 export const keysDropped = defineFinding({
-  id: 'KeysDropped',
+  id: KEYS_DROPPED_FINDING,
   weight: { ...NOTE, check: 'keys', isInWhy: true },
   manual:
     '[Many keys are gone](../back-up/snapshots.md#when-most-keys-vanish). If your own restore has removed them, the snapshot is held without this finding. A full store does not end the hold.',

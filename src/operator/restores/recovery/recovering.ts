@@ -59,12 +59,12 @@ export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefin
   )
     return undefined;
   const { step, since, lineage, before } = replacement;
-  const isAsked = step === 'Renewing' && before.hash !== undefined;
+  const needsHash = step === 'Renewing' && before.hash !== undefined;
   return {
     step: `${step} ${since}`,
     lineage: lineage?.number,
     endsLeases: leaseLimitOf(lineage) !== undefined,
-    ...(isAsked && { revision: lineage?.revision, isWhole: true }),
+    ...(needsHash && { revision: lineage?.revision, isWhole: true }),
     ...(step === 'Opening' && { move: step }),
   };
 }

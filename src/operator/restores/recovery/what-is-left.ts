@@ -63,10 +63,10 @@ export function whatIsLeft(
     const disk = disks.find(({ metadata }) => metadata.name === diskOf(name));
     const pod = pods.find(({ metadata }) => metadata.name === name);
     const { state, message } = states.find((known) => known.name === name) ?? {};
-    const { hasData = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
-    const isUndecided = hasData && mayBeEmpty(pod!, disk, now);
-    if (diverged && hasData) lastResort.push({ member: name });
-    if (answers || (state !== 'Lost' && hasData && !isUndecided && !diverged)) {
+    const { isSeenWithData = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
+    const isUndecided = isSeenWithData && mayBeEmpty(pod!, disk, now);
+    if (diverged && isSeenWithData) lastResort.push({ member: name });
+    if (answers || (state !== 'Lost' && isSeenWithData && !isUndecided && !diverged)) {
       survivors.push(describeSurvivor(recorded, disk, statuses.get(name)?.revision));
       if (!answers && lacksMark(disk)) unheard.push(name);
       continue;
@@ -168,7 +168,7 @@ interface Seen {
    * It runs and only waits for the others, or is restarted and has data. An etcd that has started without a majority
    * does not answer.
    */
-  readonly hasData: boolean;
+  readonly isSeenWithData: boolean;
   /** Its process has ended, or could not start for lack of data. */
   readonly hasEnded: boolean;
 }
@@ -185,10 +185,10 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
   const lacksData = (message?: string) => crash(message).verdict !== undefined || saysEmpty(parseLastWords(message));
   // A member that is ready has data, however an earlier start ended.
   const isEmpty = !main?.ready && ends.some(({ exitCode, message }) => exitCode !== 0 && lacksData(message));
-  if (isUnreachable) return { hasData: false, hasEnded: isEmpty && !runs };
+  if (isUnreachable) return { isSeenWithData: false, hasEnded: isEmpty && !runs };
   const restarts = !runs && ends.some(({ exitCode }) => exitCode !== 0);
   return {
-    hasData: metadata.deletionTimestamp === undefined && !isEmpty && (runsUnready(pod) || restarts),
+    isSeenWithData: metadata.deletionTimestamp === undefined && !isEmpty && (runsUnready(pod) || restarts),
     hasEnded: isEmpty || restarts,
   };
 }

@@ -37,6 +37,9 @@ export function takesUsers(
   facts: Archive,
 ): boolean {
   if (!receiver.isInPlace || !target) return true;
-  const known = { isAsked: restore.spec.target.cluster?.restoreUsers, isOfEarlierCluster: facts.ofEarlierCluster };
+  const known = {
+    wantsBackupUsers: restore.spec.target.cluster?.restoreUsers,
+    isOfEarlierCluster: facts.ofEarlierCluster,
+  };
   return findUsersCause(target, known, settings) !== undefined;
 }

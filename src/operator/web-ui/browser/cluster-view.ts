@@ -11,7 +11,7 @@ import {
   formatSnapshotRisk,
 } from '../../health/changes-words.ts';
 import type { Step } from '../../health/finding.ts';
-import { describeMissing } from '../../health/missing-keys.ts';
+import { describeMissing, KEYS_DROPPED_FINDING } from '../../health/missing-keys.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -109,7 +109,7 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     ${facts(cluster, beside)}
     ${[cluster.restored, cluster.startNote].map((words) => (words ? html`<p class="faint">${capitalize(words)}</p>` : nothing))}
     ${findingsAt(cluster, 'notice')
-      .filter(({ id }) => id !== 'KeysDropped' || !cluster.keyDrops)
+      .filter(({ id }) => id !== KEYS_DROPPED_FINDING || !cluster.keyDrops)
       .map(notice)}
     ${
       runs.length + notes.length === 0

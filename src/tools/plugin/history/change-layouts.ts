@@ -20,7 +20,7 @@ interface Revisions {
   readonly newest: number;
 }
 
-/** `room`: the columns of a terminal. A key is never cut or broken, so that it can be copied. */
+/** `columns`: the columns of a terminal. A key is never cut or broken, so that it can be copied. */
 export function chooseLayout(
   { output, wide }: PluginFlags,
   history: Revisions,

@@ -169,7 +169,7 @@ describe('the snapshot at which the follower has cut the changes', () => {
 
   test('stays while the clock is in doubt', () => {
     const busy = [1, 2, 3, 4].map((hours) => interim(`i${hours}`, hours));
-    expect(plan([...week, ...busy], { spec, more: { clockInDoubt: true } }).deleted).toEqual(['i4']);
+    expect(plan([...week, ...busy], { spec, more: { isClockUncertain: true } }).deleted).toEqual(['i4']);
   });
 
   test('is needed by another policy of the same store', () => {

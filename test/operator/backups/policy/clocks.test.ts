@@ -77,7 +77,7 @@ function live(
   const deleted: string[] = [];
   for (; at < begin + days * DAY; at += 20 * MINUTE) {
     const policy = policyOf({ schedule: '0 */6 * * *', retention }, status);
-    const observed = { policy, runs, clockInDoubt: steadiness.isUncertain(quiet) };
+    const observed = { policy, runs, isClockUncertain: steadiness.isUncertain(quiet) };
     for (const action of planPolicy(snapshotRuns, observed, new Date(clock.now())).actions) {
       if (action.kind === 'status') ({ status } = action as { status: RaftSnapshotPolicyStatus });
       if (action.kind === 'delete') {

@@ -99,7 +99,7 @@ test('a snapshot and its copy stay for 30 days, by a clock that is not in doubt'
   const story = new Story({ copies: [{ storeName: 'far', retention: { last: 1 } }] }).take(500, 0);
   expect(story.pass(30 * 24 - 1).names).toBe('n1 n1-far n2 n2-far');
   expect(story.records.get('n1-far')?.spec.held).toBe(true);
-  story.observed = { clockInDoubt: true };
+  story.observed = { isClockUncertain: true };
   expect(story.pass(1).names).toBe('n1 n1-far n2 n2-far');
   story.observed = {};
   expect([story.pass(0).names, story.alarm]).toEqual(['n2 n2-far', undefined]);

@@ -102,8 +102,8 @@ export function viewOf(input: MembershipInput, list: readonly Member[], clusterI
   const holds = new Map<string, MemberOnDisk>();
   const marked = input.disks.map(({ metadata }) => ({ disk: metadata.name, member: metadata.annotations?.[MEMBER] }));
   for (const { disk, member } of [...marked, ...marks]) {
-    const held = parseMemberOnDisk(member);
-    if (held) holds.set(disk, held);
+    const onDisk = parseMemberOnDisk(member);
+    if (onDisk) holds.set(disk, onDisk);
   }
   const free = Array.from({ length: replicas }, (_, ordinal) => ordinal)
     .filter((ordinal) => !listed.some((member) => member.ordinal === ordinal))
@@ -163,9 +163,9 @@ function marksOf(
   const removed = type === 'ReplaceMember' && status?.size === 2 ? diskOf(member) : undefined;
   const hadPod = (disk: string) =>
     disk !== removed && (ordinalOf(metadata.name, disk, `${DISK}-`) ?? 0) < (status?.size ?? Number.POSITIVE_INFINITY);
-  const parted = markRemovedMembers(disks, clusterId, ids, hadPod).map(({ disk: { metadata }, held }) => {
+  const parted = markRemovedMembers(disks, clusterId, ids, hadPod).map(({ disk: { metadata }, onDisk }) => {
     const { name: disk, resourceVersion } = metadata;
-    return { disk, member: markFor(held), resourceVersion };
+    return { disk, member: markFor(onDisk), resourceVersion };
   });
   return [...own, ...parted.filter(({ disk }) => !own.some((mark) => mark.disk === disk))];
 }
@@ -183,8 +183,8 @@ function markOf({ id, name, observed, disk }: ListedMember, clusterId: string): 
   const made = disk.metadata.creationTimestamp;
   if (made > pod.metadata.creationTimestamp && made > (pod.status?.startTime ?? '')) return undefined;
   // The member was removed, and this answer is older than that: a removed member never comes back.
-  const held = readMemberOnDisk(disk);
-  if (held?.clusterId === clusterId && held.memberId === id && held.as === 'left') return undefined;
+  const onDisk = readMemberOnDisk(disk);
+  if (onDisk?.clusterId === clusterId && onDisk.memberId === id && onDisk.as === 'left') return undefined;
   const member = markFor({ clusterId, memberId: id, as: 'in' });
   return disk.metadata.annotations?.[MEMBER] === member ? undefined : { disk: diskOf(name), member };
 }
@@ -198,12 +198,12 @@ export function whyKept(
 ): Progress | undefined {
   const member = `${name}-${ordinal}`;
   const disk = diskOf(member);
-  const held = holds.get(disk);
-  if (held === undefined || (held.clusterId === clusterId && held.as !== 'apart')) return undefined;
+  const onDisk = holds.get(disk);
+  if (onDisk === undefined || (onDisk.clusterId === clusterId && onDisk.as !== 'apart')) return undefined;
   const whose =
-    held.clusterId === clusterId
-      ? `is kept. It holds the data of member ${held.memberId}, which left without the consent of a majority, as after --force-new-cluster: writes that it confirmed may exist nowhere else`
-      : `holds data of cluster ${held.clusterId}, but this cluster is ${clusterId}`;
+    onDisk.clusterId === clusterId
+      ? `is kept. It holds the data of member ${onDisk.memberId}, which left without the consent of a majority, as after --force-new-cluster: writes that it confirmed may exist nowhere else`
+      : `holds data of cluster ${onDisk.clusterId}, but this cluster is ${clusterId}`;
   const command = formatDiskDeletion(namespace, member);
   return {
     reason: 'DisksDiffer',
@@ -238,8 +238,8 @@ export function strangerWords({ id, name, peerUrls, isLearner }: Member): string
 
 /** Whether its disk is known to hold its data. */
 export function holdsOwn({ holds, clusterId }: MembershipView, { name, id }: ListedMember): boolean {
-  const held = holds.get(diskOf(name));
-  return held?.clusterId === clusterId && held.memberId === id && held.as === 'in';
+  const onDisk = holds.get(diskOf(name));
+  return onDisk?.clusterId === clusterId && onDisk.memberId === id && onDisk.as === 'in';
 }
 
 export function serves({ id, observed }: ListedMember): boolean {
@@ -286,7 +286,7 @@ export function holdsDeletedClaim(pod: Live<Pod> | undefined, disks?: readonly L
 
 interface Parting {
   readonly disk: Live<PersistentVolumeClaim>;
-  readonly held: MemberOnDisk;
+  readonly onDisk: MemberOnDisk;
 }
 
 /**
@@ -302,17 +302,17 @@ function markRemovedMembers(
   hadPod: (disk: string) => boolean,
 ): Parting[] {
   const own = disks.flatMap((disk): Parting[] => {
-    const held = readMemberOnDisk(disk);
-    return held?.clusterId === clusterId && held.as === 'in' ? [{ disk, held }] : [];
+    const onDisk = readMemberOnDisk(disk);
+    return onDisk?.clusterId === clusterId && onDisk.as === 'in' ? [{ disk, onDisk }] : [];
   });
   const last = own.filter(({ disk }) => hadPod(disk.metadata.name));
-  const stay = last.filter(({ held }) => members.has(held.memberId));
+  const stay = last.filter(({ onDisk }) => members.has(onDisk.memberId));
   const isAgreed = stay.length >= quorumOf(last.length);
   return own
-    .filter(({ held }) => !members.has(held.memberId))
-    .map(({ disk, held }) => ({
+    .filter(({ onDisk }) => !members.has(onDisk.memberId))
+    .map(({ disk, onDisk }) => ({
       disk,
-      held: { ...held, as: isAgreed || !hadPod(disk.metadata.name) ? 'left' : 'apart' },
+      onDisk: { ...onDisk, as: isAgreed || !hadPod(disk.metadata.name) ? 'left' : 'apart' },
     }));
 }
 
@@ -325,6 +325,6 @@ export function mayGo({ metadata }: Live<PersistentVolumeClaim>, mark = metadata
 }
 
 export function mayHold(disk: Live<PersistentVolumeClaim>, id: string): boolean {
-  const held = readMemberOnDisk(disk);
-  return held === undefined || (held.memberId === id && held.as === 'in');
+  const onDisk = readMemberOnDisk(disk);
+  return onDisk === undefined || (onDisk.memberId === id && onDisk.as === 'in');
 }

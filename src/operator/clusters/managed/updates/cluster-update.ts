@@ -20,7 +20,7 @@ import { type Noted, planFirstVersion } from './data-version.ts';
 import type { OperatorUpdate } from './operator-update.ts';
 import { endOf, hasBegun, progressOf, type TurnInput, turnOf } from './operator-update.ts';
 import { isOfOtherRevision } from './revision-label.ts';
-import { imageOf, isUnasked, outdated, templateAnnotations, type WantedTemplate } from './template-revision.ts';
+import { hasSameSettings, imageOf, outdated, templateAnnotations, type WantedTemplate } from './template-revision.ts';
 import { planVersion, type VersionPlan, type VersionRules } from './version-change.ts';
 
 export interface UpdateInput extends TurnInput {
@@ -66,7 +66,7 @@ export function planUpdate(input: UpdateInput): UpdatePlan {
   if (isFrozen && old.length === 0) {
     // Users can still delete a pod to have it run what they ask for.
     const isRequested =
-      version.kind === 'free' && !version.note && all.some(({ pod }) => !isUnasked(pod!, input.wanted));
+      version.kind === 'free' && !version.note && all.some(({ pod }) => !hasSameSettings(pod!, input.wanted));
     return { outdated, keepsTemplate: !isRequested, operatorUpdate: cluster.status?.operatorUpdate };
   }
   if (old.length === 0) {

@@ -17,7 +17,7 @@ import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../../sche
 import type { ClusterWork } from '../cluster-step.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
 import { type Fitness, isHopeless, quorumLost, type UnfitMember, unfit } from '../members/quorum.ts';
-import { imageOf, isUnasked, type WantedTemplate } from './template-revision.ts';
+import { hasSameSettings, imageOf, type WantedTemplate } from './template-revision.ts';
 
 export type OperatorUpdate = NonNullable<NonNullable<RaftCluster['status']>['operatorUpdate']>;
 
@@ -77,7 +77,7 @@ const LONGEST_MS = 3_600_000;
  */
 export function turnOf(input: TurnInput, old: readonly MemberObserved[]): Turn {
   const { cluster, members, wanted, formed, pace } = input;
-  if (!formed || pace === undefined || !old.every(({ pod }) => isUnasked(pod!, wanted))) return {};
+  if (!formed || pace === undefined || !old.every(({ pod }) => hasSameSettings(pod!, wanted))) return {};
   const before = cluster.status?.operatorUpdate;
   const begun = hasBegun(before) ? before : undefined;
   const troubles = members.map((member) => unfit(member, input)).filter((member) => member !== undefined);
@@ -138,7 +138,7 @@ function describeUpdate({ metadata }: Live<RaftCluster>, why: string, keeps: str
 export function endOf({ cluster, members, wanted, now }: TurnInput, work: ClusterWork): OperatorUpdate | undefined {
   const before = cluster.status?.operatorUpdate;
   if (!hasBegun(before)) return before?.state === 'Done' ? before : undefined;
-  if (members.some(({ pod }) => pod && !isUnasked(pod, wanted))) return undefined;
+  if (members.some(({ pod }) => pod && !hasSameSettings(pod, wanted))) return undefined;
   return (work.operation ?? work.waiting) ? progressOf(before, work, now) : inState(before, 'Done', before.update, now);
 }
 

@@ -97,7 +97,7 @@ function needsLook({ status }: Live<Pod>, crash: WantedTemplate['crash']): boole
 }
 
 /** Whether nothing that users or certificates ask for has changed since the pod was created. */
-export function isUnasked({ metadata }: Live<Pod>, { annotations, before }: WantedTemplate): boolean {
+export function hasSameSettings({ metadata }: Live<Pod>, { annotations, before }: WantedTemplate): boolean {
   const has = metadata.annotations ?? {};
   const asked = before?.runs !== undefined && before.runs === has[TEMPLATE] ? before.asked : has[MEMBER_SETTINGS];
   return asked === annotations[MEMBER_SETTINGS] && !isToRestart(has, annotations);

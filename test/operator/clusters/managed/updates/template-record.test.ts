@@ -8,7 +8,7 @@ import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
 import { clusterObjects } from '../../../../../src/operator/clusters/managed/objects/cluster-objects.ts';
 import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { beforeOf } from '../../../../../src/operator/clusters/managed/updates/template-record.ts';
-import { isUnasked, outdated } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
+import { hasSameSettings, outdated } from '../../../../../src/operator/clusters/managed/updates/template-revision.ts';
 import { clusterOf, meta, settings } from '../../../resources/objects.ts';
 
 /**
@@ -28,7 +28,7 @@ function runMembers(first: object) {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...meta('demo-0'), ...metadata }, spec } as Live<Pod>;
   return (spec: object, image = 'raftsman:first') => {
     const wanted = wantedOf(reconcile(spec, image));
-    return { isOld: outdated(pod, wanted, true), isUnasked: isUnasked(pod, wanted) };
+    return { isOld: outdated(pod, wanted, true), hasSameSettings: hasSameSettings(pod, wanted) };
   };
 }
 
@@ -36,7 +36,7 @@ const etcd = { engine: { type: 'Etcd', version: '3.6.8' } };
 
 test.each([{}, etcd])('%j: a change of the spec is asked for, also a removed field, and at each look', (spec) => {
   const high = { ...spec, podTemplate: { priorityClassName: 'high' } };
-  const asked = { isOld: true, isUnasked: false };
+  const asked = { isOld: true, hasSameSettings: false };
   const look = runMembers(spec);
   expect([look(high), look(high)]).toEqual([asked, asked]);
   expect(runMembers(high)(spec)).toEqual(asked);
@@ -44,7 +44,7 @@ test.each([{}, etcd])('%j: a change of the spec is asked for, also a removed fie
 
 test('another image of the operator is not asked for, and a spec that names the present image keeps the members', () => {
   const look = runMembers({});
-  expect(look({}, 'raftsman:next')).toEqual({ isOld: true, isUnasked: true });
+  expect(look({}, 'raftsman:next')).toEqual({ isOld: true, hasSameSettings: true });
   expect(look({ engine: { image: 'raftsman:first' } }, 'raftsman:next').isOld).toBe(false);
 });
 
@@ -52,5 +52,5 @@ test('the same version in other words keeps the members, and counts as asked for
   const look = runMembers(etcd);
   const reworded = { engine: { type: 'Etcd', version: 'v3.6.8' } };
   expect(look(reworded).isOld).toBe(false);
-  expect(look(reworded)).toEqual({ isOld: false, isUnasked: true });
+  expect(look(reworded)).toEqual({ isOld: false, hasSameSettings: true });
 });
