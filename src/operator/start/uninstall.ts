@@ -137,10 +137,10 @@ async function findOwn({ client, log, operator, namespaces: watched }: Uninstall
   };
   const candidates = watched ?? ((await isOfOther(EVERYWHERE_LEASE)) ? [] : await withSnapshots(client));
   const namespaces = (await Promise.all(candidates.map(keepOwn))).flat();
-  const _ownLeases = watched
+  const ownLeases = watched
     ? namespaces.map((namespace) => ({ namespace, name: NAMESPACE_LEASE }))
     : [EVERYWHERE_LEASE];
-  return { namespaces, leases };
+  return { namespaces, ownLeases };
 }
 
 async function withSnapshots(client: KubeClient): Promise<readonly string[]> {
