@@ -60,8 +60,12 @@ async function photograph({ page }: Tab, name: string): Promise<void> {
 }
 
 async function copy({ page }: Tab, where: string): Promise<string> {
-  await page.locator(where).getByRole('button').first().click();
-  await page.locator(where).getByRole('button', { name: 'Copied' }).first().waitFor();
+  const button = page.locator(where).getByRole('button').first();
+  // The button says so for only two seconds.
+  await until('the copy', async () => {
+    await button.click();
+    return (await button.textContent()) === 'Copied';
+  });
   return (await page.locator(`${where} code`).first().textContent())!.replace('kubectl raftsman ', '');
 }
 
@@ -155,7 +159,7 @@ test.concurrent.each([
       await page.getByRole('heading', { name: 'Many keys are gone' }).waitFor({ state: 'detached' });
       await showsKeys(371);
       await tab.turnTo('Snapshots');
-      await page.locator('.timeline').getByText('371 keys').waitFor();
+      await page.locator('.timeline').getByText('371 keys', { exact: true }).waitFor();
       await photograph(tab, `back-${engine}-${by}`);
       expect(tab.faults).toEqual([]);
       for (const one of [tab, list]) await one.page.context().close();

@@ -362,6 +362,13 @@ test('the timeline shows the second of a mass deletion, long before the next sna
 });
 
 test('two tabs follow a restore by themselves, and markup in its message stays text', async () => {
+  // By the operator's clock, the deletion of a pod with a node is hours overdue at once, as if that node were dead.
+  for (const name of ['orders-0', 'orders-1', 'orders-2']) {
+    await server.client.delete(pods, shop(name), { gracePeriodSeconds: 0 });
+    await once(kinds.cluster, 'orders', ({ status }) =>
+      status?.members?.some((member) => member.name === name && member.ready && member.node === undefined),
+    );
+  }
   const [list, one] = [await open('#/restores'), await open('#/cluster/shop/orders')];
   await list.page.getByText('There is no restore and no recovery.').waitFor();
   // This one comes first. The operator's clock is ahead, so a restore after another would seem to have waited for it.
