@@ -191,7 +191,7 @@ export function clientController(deps: Dependencies, declared: DeclaredUsers): C
 
   /**
    * An orphan gets its owner and its new data in one write: the operator trusts the password in a Secret that has an
-   * owner.
+   * owner. It is taken for a Secret that a restore has brought back, so it keeps the annotations of others.
    */
   async function createOrAdopt(client: Live<RaftClient>, wanted: Secret): Promise<void> {
     const found = views.secrets.get(keyOf(client));
