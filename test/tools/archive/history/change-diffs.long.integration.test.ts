@@ -171,10 +171,11 @@ test('a Secret stays hidden, and the printed way takes it back', async () => {
   expect((await read('secret/login')).metadata.ownerReferences).toEqual(ownerReferences);
 });
 
-test('the undo of a Secret that nobody has applied works, although the list could not read it', async () => {
+test('the undo of a Secret that nobody has applied needs the keys, and adds no record', async () => {
   await type('kubectl create secret generic made --from-literal=a=1');
   await type(`kubectl patch secret/made -p '{"stringData":{"a":"2"}}'`);
-  await type((await findUndo('secret/made')).replaceAll('FILE', keyFile));
+  expect(await findUndo('secret/made')).toContain('add --encryption-config');
+  await type(await findUndo('secret/made', `--encryption-config=${keyFile}`));
   const { data, metadata } = await read('secret/made');
   expect([data, metadata.annotations]).toEqual([{ a: btoa('1') }, undefined]);
 });
