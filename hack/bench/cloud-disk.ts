@@ -113,7 +113,7 @@ function worksOf({ etcdctl, keys }: CloudDiskOptions): Record<keyof typeof cloud
       try {
         const startRevision = revision - Math.ceil(tenth / perTransaction);
         const call = await client.watch({ ...allKeys, startRevision }, { signal: AbortSignal.timeout(withinMs) });
-        for (let events = 0; events < tenth; ) events += (await call.next()).events.length;
+        for (let events = 0; events < tenth;) events += (await call.next()).events.length;
         call.close();
       } finally {
         client.close();

@@ -84,7 +84,7 @@ export async function fill(
   const write = async (): Promise<void> => {
     while ((of === 'keys' ? written : (await connection.status()).dbSize) < bytes) {
       const success: RequestOp[] = [];
-      for (let left = transactionBytes; left > 0 && success.length < MAX_OPERATIONS; ) {
+      for (let left = transactionBytes; left > 0 && success.length < MAX_OPERATIONS;) {
         const [key, value] = values.next().value;
         success.push({
           request: { $case: 'requestPut', value: withDefaults(PutRequest, { key: Buffer.from(key), value }) },

@@ -203,7 +203,7 @@ async function untilAll(
   const check = (): void => {
     if (operator.exitCode !== undefined) throw new Error(`the operator has ended with ${operator.exitCode}`);
   };
-  for (let done = 0; done < all; ) {
+  for (let done = 0; done < all;) {
     const more = async (): Promise<number | undefined> => {
       const now = await count();
       return now > done ? now : undefined;
@@ -247,7 +247,7 @@ async function settledAt({ scale }: Scene, operator: OperatorProcess): Promise<n
   const [lookMs, calmLooks, busyShare] = [1_000, scale.calmSeconds, 0.25];
   const began = performance.now();
   let last = began;
-  for (let calm = 0; calm < calmLooks; ) {
+  for (let calm = 0; calm < calmLooks;) {
     const [from, at] = [processorMicroseconds(operator.pid), performance.now()];
     await delay(lookMs);
     if (operator.exitCode !== undefined) return undefined;

@@ -108,7 +108,7 @@ export class PackageIndex {
 
 /** A package is an archive of `ar`: 8 bytes, and then files of even length, each after a header of 60 bytes. */
 function readTar(archive: Buffer): Buffer | AsyncIterable<Uint8Array> {
-  for (let at = 8; at < archive.length; ) {
+  for (let at = 8; at < archive.length;) {
     const header = archive.toString('latin1', at, at + 60);
     const end = at + 60 + Number(header.slice(48, 58));
     const file = archive.subarray(at + 60, end);

@@ -14,7 +14,7 @@ export const sourcesOf = ({ module = 'build' }: GoPart): string => join(import.m
 
 /** The free space in bytes that the compiler's own caches (modules and objects) need. */
 export const DISK_TO_COMPILE = 7 * 2 ** 30;
-const GO_NEEDED = [1, 26] as const;
+const GO_NEEDED = [1, 27] as const;
 
 /**
  * Packages that only Kubernetes, Helm and the S3 server use. Without inlining, they compile 10 % faster, and their

@@ -21,8 +21,7 @@ export interface KeyChange {
 
 /** `instead` is undefined if the key does not exist. */
 export type Found =
-  | { readonly isWritten: true }
-  | { readonly isWritten: false; readonly instead: StoredKey | undefined };
+  { readonly isWritten: true } | { readonly isWritten: false; readonly instead: StoredKey | undefined };
 
 export interface Changed {
   /** The revision of the changes that were made. */

@@ -84,7 +84,7 @@ export function isConnected(client: Client): boolean {
 export async function connects(client: Client, withinMs: number, signal: AbortSignal | undefined): Promise<boolean> {
   const channel = client.getChannel();
   const deadline = Date.now() + withinMs;
-  for (let waiting = true; waiting; ) {
+  for (let waiting = true; waiting;) {
     // This call starts connecting, and returns the state from before.
     channel.getConnectivityState(true);
     const state = channel.getConnectivityState(false);

@@ -16,7 +16,7 @@ export function* jsonPieces(message: DescMessage, bytes: Uint8Array, maxBytes = 
   }
   let last: DescField | undefined;
   const closeList = (): string => (last?.fieldKind === 'list' ? ']' : '');
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
     const from = reader.pos;
     const [number, type] = reader.tag();
     const field = message.fields.find((field) => field.number === number)!;

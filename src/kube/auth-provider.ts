@@ -3,8 +3,8 @@ import type { RequestOptions } from 'node:https';
 import { choose, formatKubectlFlags, type KubeconfigOptions } from './kubeconfig-choice.ts';
 import { type Login, type LoginRun, loginFailed, runForLogin } from './login-program.ts';
 
-/** kubectl has dropped these, or never had them. */
-const OF_CLIENT_NODE = ['gcp', 'azure', 'exec', 'tokenFile'];
+/** kubectl does not know these. */
+const OF_CLIENT_NODE = ['exec', 'tokenFile'];
 /** kubectl renews a token this long before its end. */
 const EARLY_MS = 10_000;
 

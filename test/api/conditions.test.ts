@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Condition, findCondition, isTrue, type Observation, setCondition } from '../../src/api/conditions.ts';
 
 const at = (second: number) => new Date(Date.UTC(2026, 6, 1, 12, 0, second, 789));
@@ -56,14 +56,14 @@ describe('a condition', () => {
     );
   });
 
-  test('over any observations, the list has one of each type in the order of first mention, and is never changed in place', () => {
+  test('over any observations, the list has one of each type in the order of first mention, and is never changed in place', async () => {
     const observation = fc.record({
       type: fc.constantFrom('Ready', 'Progressing', 'Degraded'),
       status: fc.constantFrom<Condition['status']>('True', 'False', 'Unknown'),
       reason: fc.constantFrom('A', 'B'),
       message: fc.constantFrom('', 'x'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(observation, { maxLength: 30 }), (observations) => {
         let list: readonly Condition[] = [];
         observations.forEach((observed, second) => {

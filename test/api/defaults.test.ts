@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   kinds,
   raftCluster,
@@ -96,8 +96,8 @@ describe('defaults', () => {
     });
   });
 
-  test('can be applied twice without a further change, and change no object in place', () => {
-    fc.assert(
+  test('can be applied twice without a further change, and change no object in place', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...examples), ({ manifest }) => {
         const kind = kinds.find((definition) => definition.kind === manifest.kind)!;
         const copy = structuredClone(manifest);

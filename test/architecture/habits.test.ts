@@ -28,6 +28,11 @@ test('no comment only calls its file pure: the page on the architecture says whi
   expect(listPlaces((line) => isComment(line) && / Pure\./.test(line))).toEqual([]);
 });
 
+test('each property is awaited or returned: else its test passes before it has run', () => {
+  const forgotten = /(?<!(await|return|=>)\s+)\bfc\.assert\(/;
+  expect([...texts].filter(([, text]) => forgotten.test(text)).map(([file]) => file)).toEqual([]);
+});
+
 test('a contributor reads at most 1,200 words before the first change', () => {
   expect(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(1200);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ClockDifference } from '../../src/base/clock-difference.ts';
 
 function machine(aheadMs: number) {
@@ -19,7 +19,7 @@ function machine(aheadMs: number) {
   return { state, difference, ask, settle, errorMs: () => Math.abs(difference.aheadMs - state.aheadMs) };
 }
 
-test('a second of answers finds a difference to a tenth of a second, and slow answers never make it worse', () => {
+test('a second of answers finds a difference to a tenth of a second, and slow answers never make it worse', async () => {
   const aheads = fc.oneof(fc.constant(0), fc.integer({ min: 1200, max: 1e9 }), fc.integer({ min: -1e9, max: -1200 }));
   const holds = fc.property(aheads, fc.array(fc.tuple(fc.nat(60_000), fc.nat(60_000))), (aheadMs, trips) => {
     const { ask, settle, errorMs } = machine(aheadMs);
@@ -27,7 +27,7 @@ test('a second of answers finds a difference to a tenth of a second, and slow an
     for (const trip of trips) ask(...trip);
     expect(errorMs()).toBeLessThanOrEqual(aheadMs === 0 ? 0 : 110);
   });
-  fc.assert(holds, { seed: 1 });
+  await fc.assert(holds, { seed: 1 });
 });
 
 test.each([
@@ -57,13 +57,15 @@ test.each([
   [-120_000, 'wrong'],
 ])(
   'one of three servers is 90 s ahead: a machine %i ms ahead keeps the time of the others, if it asks the %s one first',
-  (aheadMs, first) => {
+  async (aheadMs, first) => {
     const { ask, difference, errorMs } = machine(aheadMs);
     ask(2, 2, first === 'wrong' ? 90_000 : 0);
-    const errors = fc.sample(fc.noBias(fc.constantFrom(0, 0, 90_000)), { seed: 1, numRuns: 5000 }).map((server) => {
-      ask(2, 2, server);
-      return { ms: errorMs(), isInDoubt: difference.isUncertain };
-    });
+    const errors = (await fc.sample(fc.noBias(fc.constantFrom(0, 0, 90_000)), { seed: 1, numRuns: 5000 })).map(
+      (server) => {
+        ask(2, 2, server);
+        return { ms: errorMs(), isInDoubt: difference.isUncertain };
+      },
+    );
     const sureAt = errors.findIndex(({ isInDoubt }) => !isInDoubt);
     expect([sureAt >= 0, sureAt < 100]).toEqual([true, true]);
     expect(errors.slice(sureAt).filter(({ ms }) => ms > 1000)).toEqual([]);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { givenUpBy, parseRestores, restoresFlag, restoresOf } from '../../src/base/given-up.ts';
 import { raisedAbove } from '../../src/base/lineage.ts';
 
@@ -12,9 +12,9 @@ const clusterAfter = (...all: readonly (readonly [string, number, number])[]) =>
   status: { pastRestores: all.map(([name, revision, last]) => ({ name, revision, from: { revision: last } })) },
 });
 
-test('a state is given up exactly if it has a write that the present data lack, after any restores, undos and recoveries', () => {
+test('a state is given up exactly if it has a write that the present data lack, after any restores, undos and recoveries', async () => {
   const deed = fc.record({ kind: fc.constantFrom('write', 'write', 'restore', 'recover'), choice: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(deed, { maxLength: 30, size: 'max' }), (deeds) => {
       // A restore counts as a write too, since going back before it takes it out.
       const states = [{ revision: 1, writes: [] as readonly number[] }];
@@ -56,9 +56,9 @@ test('a note stays if the cluster is gone, is a later one, or has forgotten the 
   expect(givenUpBy(restoresOf(clusterAfter(['oops', 200, 300])), older)).toBe('oops');
 });
 
-test('a Job reads from its flag what the cluster remembers, and nothing from a damaged flag', () => {
+test('a Job reads from its flag what the cluster remembers, and nothing from a damaged flag', async () => {
   const restore = fc.tuple(fc.stringMatching(/^[a-z0-9.-]{1,52}$/), fc.maxSafeNat(), fc.maxSafeNat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(restore, { minLength: 1 }), fc.constantFrom(',', ':', ',x', 'x'), (all, damage) => {
       const cluster = clusterAfter(...all);
       const value = restoresFlag(cluster)[0]!.replace('--restores=', '');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   beginnersTokenOf,
   describeVolume,
@@ -106,21 +106,21 @@ describe('the report of a volume', () => {
   );
   const old = { lineage: 2, revision: 812_540 };
 
-  test('fits into a termination message with the words about old data, and both are read from it', () => {
+  test('fits into a termination message with the words about old data, and both are read from it', async () => {
     const isRead = fc.property(reports, (report) => {
       const message = `${describeVolume(report)}\n${formatLastWords({ old })}\n`;
       expect(message.length).toBeLessThanOrEqual(4096);
       expect([volumeReportIn(message), parseLastWords(message)]).toEqual([report, { old }]);
     });
-    fc.assert(isRead, { seed: 1 });
+    await fc.assert(isRead, { seed: 1 });
   });
 
-  test('that is cut off is no report', () => {
+  test('that is cut off is no report', async () => {
     const isRefused = fc.property(reports, fc.nat(), (report, at) => {
       const line = describeVolume(report);
       expect(volumeReportIn(line.slice(0, at % line.length))).toBeUndefined();
     });
-    fc.assert(isRefused, { seed: 2 });
+    await fc.assert(isRefused, { seed: 2 });
   });
 
   test.each([

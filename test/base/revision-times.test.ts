@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeMeta, encodeMeta } from '../../src/archives/format/meta.ts';
 import { decodeTimes, encodeTimes, type RevisionTime, reachedAt, thinTimes } from '../../src/base/revision-times.ts';
 import { sampleMeta } from '../archives/format/samples.ts';
 
 const at = (seconds: number, revision: number): RevisionTime => ({ time: seconds * 1000, revision });
 
-test('times are read as they were written, rounded up to seconds', () => {
+test('times are read as they were written, rounded up to seconds', async () => {
   const steps = fc.array(fc.tuple(fc.nat(1e6), fc.nat(1e9)), { maxLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const sum = (part: 0 | 1, until: number) => all.slice(0, until + 1).reduce((total, one) => total + one[part], 0);
       const times = all.map((_, n) => ({ time: 1.8e12 + sum(0, n), revision: 1 + sum(1, n) }));
@@ -44,9 +44,9 @@ test('an archive contains as many as its meta.json has room for', () => {
   expect(encodeMeta(meta, without.length + 1)).toEqual(without);
 });
 
-test('thinning keeps the oldest sample and the newest ones, and invents none', () => {
+test('thinning keeps the oldest sample and the newest ones, and invents none', async () => {
   const gaps = fc.array(fc.oneof(fc.nat(3), fc.nat(100_000)), { maxLength: 200, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, fc.integer({ min: 4, max: 100 }), (all, most) => {
       let seconds = 0;
       const times = all.map((gap, n) => {

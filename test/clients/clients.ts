@@ -122,7 +122,7 @@ export class Clients {
   async #write(writer: Writer, n: number): Promise<void> {
     const { paceMs, attemptMs: deadlineMs, seed } = this.#options;
     let client: EtcdClient | undefined;
-    for (let turn = n; !this.#stopped; ) {
+    for (let turn = n; !this.#stopped;) {
       if (client === undefined) {
         const endpoints = this.#options.endpoints(n);
         const endpoint = endpoints[turn % Math.max(endpoints.length, 1)];

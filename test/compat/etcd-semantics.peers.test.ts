@@ -1,6 +1,6 @@
 /** Sends the same requests to a real etcd and to Raftsman. The etcd is built first if it is not in the cache. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
 import { methods } from '../../src/etcd/methods.ts';
@@ -70,7 +70,7 @@ describe('our etcd services beside a real etcd', () => {
   });
 
   test('give the same answers, revisions, errors and hashes to 2000 random requests', async () => {
-    const calls = fc.sample(anyCall, { seed: 20_240, numRuns: 2_000 });
+    const calls = await fc.sample(anyCall, { seed: 20_240, numRuns: 2_000 });
     const seen = new Map<string, number>();
     const compacted = new Set<number>();
     for (const [at, call] of calls.entries()) {

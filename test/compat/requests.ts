@@ -1,5 +1,5 @@
 /** Random requests of the etcd protocol, valid and invalid, over few keys, so that they affect each other. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   Compare,
   DeleteRangeRequest,

@@ -91,7 +91,7 @@ export async function rewriteKeys(kubectl: Kubectl, cluster: string, { url, tls,
   const client = patientClient({ endpoints: [url], tls, user });
   const [valueBytes, putsOfRound] = [250_000, 24];
   try {
-    for (let puts = 0, revision = 0; puts * valueBytes < bytes; ) {
+    for (let puts = 0, revision = 0; puts * valueBytes < bytes;) {
       for (const end = puts + putsOfRound; puts < end; puts++) {
         const item = { key: Buffer.from(`/busy/${puts % 8}`), value: Buffer.alloc(valueBytes, `${puts} `) };
         revision = (await until('a write', () => client.put(item))).header!.revision;

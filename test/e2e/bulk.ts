@@ -30,7 +30,7 @@ export async function digestOfBulk(client: EtcdClient): Promise<string> {
 /** The keys of a range and their values, read in pages. */
 export async function* pairs(client: EtcdClient, [first, to]: Range, revision = 0): AsyncGenerator<[Buffer, Buffer]> {
   const rangeEnd = Buffer.from(to);
-  for (let from = Buffer.from(first); ; ) {
+  for (let from = Buffer.from(first); ;) {
     const { kvs, more } = await client.range({ key: from, rangeEnd, revision, limit: 500 });
     for (const { key, value } of kvs) yield [Buffer.from(key), Buffer.from(value)];
     if (!more) return;

@@ -1,6 +1,6 @@
 /** Reading all keys of a member, against a store that counts as etcd does. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { digestKeys } from '../../src/engines/digest-member.ts';
 import { RangeRequest } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
@@ -35,11 +35,7 @@ test('any keys are each read once', async () => {
   const key = fc.string({ unit: fc.constantFrom('\0', '\x01', 'a', '\x7f', '\xff'), minLength: 1, maxLength: 6 });
   const keys = fc.array(key, { maxLength: 300, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(
-      keys,
-      fc.integer({ min: 1, max: 4 }),
-      async (all, maxValues) => void (await digest(all, maxValues)),
-    ),
+    fc.property(keys, fc.integer({ min: 1, max: 4 }), async (all, maxValues) => void (await digest(all, maxValues))),
     { seed: 1, numRuns: 150 },
   );
 });

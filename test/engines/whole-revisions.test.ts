@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WholeRevisions } from '../../src/engines/whole-revisions.ts';
 import { Event_EventType, KeyValue } from '../../src/etcd/gen/kv.ts';
 import { WatchResponse } from '../../src/etcd/gen/rpc.ts';
@@ -32,32 +32,37 @@ test.each([
   expect(states).toEqual([...Array(4).fill([0, false]), [0, true]]);
 });
 
-test('however answers are split, each list has whole revisions that follow one another', () => {
+test('however answers are split, each list has whole revisions that follow one another', async () => {
   const sizes = fc.array(fc.nat(4), { maxLength: 20 });
-  fc.assert(
-    fc.property(sizes, fc.nat(5), fc.infiniteStream(fc.integer({ min: 1, max: 7 })), (counts, after, lengths) => {
-      const events = counts.flatMap((count, at) => Array.from({ length: count }, (_, sub) => eventAt(at + 1, sub)));
-      const revisions = new WholeRevisions(after);
-      const lists = [];
-      for (const rest = [...events]; rest.length > 0; )
-        lists.push(...receive(revisions, rest.splice(0, lengths.next().value), rest.length > 0));
-      for (const list of lists) {
-        const [first, last] = [list[0]!.revision, list.at(-1)!.revision];
-        expect(counts.slice(first - 1, last)).not.toContain(0);
-        expect(list.length).toBe(counts.slice(first - 1, last).reduce((a, b) => a + b));
-      }
-      expect(
-        lists.flat().map(({ isDeletion, record, sub }) => [isDeletion, record.toString('hex'), `k${sub}`]),
-      ).toEqual(
-        events
-          .filter(({ kv }) => kv.modRevision > after)
-          .map(({ type, kv }) => [
-            type === Event_EventType.DELETE,
-            Buffer.from(KeyValue.encode(kv).finish()).toString('hex'),
-            Buffer.from(kv.key).toString(),
-          ]),
-      );
-    }),
+  await fc.assert(
+    fc.property(
+      sizes,
+      fc.nat(5),
+      fc.iterator(fc.integer({ min: 1, max: 7 }), { minLength: Infinity }),
+      (counts, after, lengths) => {
+        const events = counts.flatMap((count, at) => Array.from({ length: count }, (_, sub) => eventAt(at + 1, sub)));
+        const revisions = new WholeRevisions(after);
+        const lists = [];
+        for (const rest = [...events]; rest.length > 0;)
+          lists.push(...receive(revisions, rest.splice(0, lengths.next().value), rest.length > 0));
+        for (const list of lists) {
+          const [first, last] = [list[0]!.revision, list.at(-1)!.revision];
+          expect(counts.slice(first - 1, last)).not.toContain(0);
+          expect(list.length).toBe(counts.slice(first - 1, last).reduce((a, b) => a + b));
+        }
+        expect(
+          lists.flat().map(({ isDeletion, record, sub }) => [isDeletion, record.toString('hex'), `k${sub}`]),
+        ).toEqual(
+          events
+            .filter(({ kv }) => kv.modRevision > after)
+            .map(({ type, kv }) => [
+              type === Event_EventType.DELETE,
+              Buffer.from(KeyValue.encode(kv).finish()).toString('hex'),
+              Buffer.from(kv.key).toString(),
+            ]),
+        );
+      },
+    ),
     { seed: 1, numRuns: 200 },
   );
 });

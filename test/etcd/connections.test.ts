@@ -201,7 +201,7 @@ test('one connection too many is closed, and a new one is accepted when another 
   const third = connectSocket(port, '127.0.0.1').on('error', () => {});
   await once(third, 'close');
   first.destroy();
-  for (let isThere = false; !isThere; ) {
+  for (let isThere = false; !isThere;) {
     const next = connect(server.urls[0]!).on('error', () => {});
     ending.push(() => next.destroy());
     isThere = await Promise.race([

@@ -1,6 +1,6 @@
 import { create, type DescField, type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytesOfJson, jsonMethod, jsonOfBytes, registry } from '../../src/etcd/json.ts';
 import { jsonPaths } from '../../src/etcd/json-paths.ts';
 import { JsonValues } from '../../src/etcd/json-values.ts';
@@ -51,9 +51,9 @@ function anyMessage(message: DescMessage, depth = 2): fc.Arbitrary<Record<string
 const wire = ['RangeRequest', 'TxnRequest', 'TxnResponse', 'WatchRequest', 'WatchResponse', 'StatusResponse'];
 
 describe('messages as JSON', () => {
-  test.each(wire)('%s becomes JSON and the same bytes again', (name) => {
+  test.each(wire)('%s becomes JSON and the same bytes again', async (name) => {
     const message = registry.getMessage(`etcdserverpb.${name}`)!;
-    fc.assert(
+    await fc.assert(
       fc.property(anyMessage(message), (value) => {
         const bytes = toBinary(message, create(message, value));
         const json = JSON.stringify(jsonOfBytes(message, bytes));
@@ -80,13 +80,13 @@ describe('messages as JSON', () => {
 });
 
 describe('JSON values one after the other', () => {
-  test('are read whole and in order, however the text is cut', () => {
+  test('are read whole and in order, however the text is cut', async () => {
     const values = fc.array(
       fc
         .oneof(fc.dictionary(fc.string(), fc.jsonValue()), fc.array(fc.jsonValue()))
         .map((value) => JSON.stringify(value)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.constantFrom('', ' ', '\n'), fc.integer({ min: 1, max: 9 }), (all, between, size) => {
         const reader = new JsonValues();
         const text = all.join(between);

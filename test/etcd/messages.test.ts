@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyValue } from '../../src/etcd/gen/kv.ts';
 import { PutRequest, PutResponse, RangeResponse, SnapshotResponse, WatchResponse } from '../../src/etcd/gen/rpc.ts';
 import { decimalId, hexId } from '../../src/etcd/ids.ts';
@@ -16,10 +16,10 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 describe('messages', () => {
-  test('the generated code reads the answer to a put that was encoded by hand', () => {
+  test('the generated code reads the answer to a put that was encoded by hand', async () => {
     const anyNumber = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
     const anyId = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map(String);
-    fc.assert(
+    await fc.assert(
       fc.property(anyId, anyId, anyNumber, anyNumber, (clusterId, memberId, revision, raftTerm) => {
         const response = { header: { clusterId, memberId, revision, raftTerm }, prevKv: undefined };
         const bytes = encodePutResponse(response);
@@ -30,7 +30,7 @@ describe('messages', () => {
     );
   });
 
-  test('the answer to a range encoded by hand has the same bytes as that of the generated code', () => {
+  test('the answer to a range encoded by hand has the same bytes as that of the generated code', async () => {
     const anyNumber = fc.oneof(fc.nat(300), fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }));
     const anyBytes = fc.oneof(
       fc.uint8Array({ maxLength: 8 }),
@@ -56,7 +56,7 @@ describe('messages', () => {
       more: fc.boolean(),
       count: anyNumber,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyResponse, (response) => {
         const expected = Buffer.from(RangeResponse.encode(response).finish());
         expect(Buffer.from(encodeRangeResponse(response)).equals(expected)).toBe(true);
@@ -82,7 +82,7 @@ describe('messages', () => {
     }
   });
 
-  test('a put decoded by hand is what the generated code reads, whole or cut off', () => {
+  test('a put decoded by hand is what the generated code reads, whole or cut off', async () => {
     const read = (decode: (bytes: Uint8Array) => PutRequest, bytes: Uint8Array) => {
       try {
         return decode(bytes);
@@ -103,7 +103,7 @@ describe('messages', () => {
       ignoreValue: rarely,
       ignoreLease: rarely,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyPut, rarely, fc.nat(), (request, isCut, at) => {
         const all = PutRequest.encode(request).finish();
         const bytes = isCut ? all.subarray(0, at % (all.length + 1)) : all;
@@ -113,7 +113,7 @@ describe('messages', () => {
       { seed: 1, examples: [[{ ...withDefaults(PutRequest), value: new Uint8Array(20_000) }, false, 0]] },
     );
     const anyBytes = fc.array(fc.constantFrom(10, 18, 18, 24, 0, 1, 2, 3, 128, 129, 130), { maxLength: 16 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, (some) => {
         const bytes = Uint8Array.from([10, ...some]);
         expect(read(decodePutRequest, bytes)).toEqual(read(PutRequest.decode, bytes));
@@ -122,7 +122,7 @@ describe('messages', () => {
     );
   });
 
-  test('the generated code reads a watch response with events that were encoded before', () => {
+  test('the generated code reads a watch response with events that were encoded before', async () => {
     const anyNumber = fc.oneof(fc.constant(0), fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }));
     const rarely = fc.constantFrom(false, false, false, true);
     const events = [{ type: 1 as const, kv: withDefaults(KeyValue, { key: Buffer.from('k') }), prevKv: undefined }];
@@ -143,7 +143,7 @@ describe('messages', () => {
         { ...events[0]!, kv: withDefaults(KeyValue, { value: Buffer.alloc(17_000) }) },
       ]),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyResponse, (response) => {
         const encoded = WatchResponse.encode(withDefaults(WatchResponse, { events: response.events })).finish();
         const whole = Buffer.from(WatchResponse.encode(response).finish());

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findProxy } from '../../src/kube/api-proxy.ts';
 
 const isDirect = (server: string, NO_PROXY: string) =>
@@ -27,10 +27,10 @@ test.each([
   expect(isDirect(server, exceptions)).toBe(is);
 });
 
-test('an entry of NO_PROXY that makes no sense does not disturb the next one', () => {
+test('an entry of NO_PROXY that makes no sense does not disturb the next one', async () => {
   const unit = fc.constantFrom('10.0.0.0', 'fd00::', '/', ':', '[', ']', '99', '.', '*', '%', 'a', ' ');
   const property = fc.property(fc.string({ unit }), fc.constantFrom('10.1.2.3', '[fd00::1]'), (entry, server) =>
     isDirect(server, `${entry},10.0.0.0/8,fd00::/8`),
   );
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });

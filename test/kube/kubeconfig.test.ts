@@ -113,16 +113,21 @@ test.each([
   expect(said).toMatch(runs ? 'Bearer t1' : /credentialPluginPolicy in .* does not allow login/);
 });
 
-test('what only client-node understands works too: token-file, and the auth-provider gcp', async () => {
+test('what only client-node understands works too: token-file, and the auth-provider tokenFile', async () => {
   write('token', 'filed');
   writeConfig({ 'token-file': join(home, 'token') });
   expect(await readToken(await connect({ env }))).toBe('Bearer filed');
-  writeConfig({ 'auth-provider': { name: 'gcp', config: { 'access-token': 'google' } } });
-  expect(await readToken(await connect({ env }))).toBe('Bearer google');
-  // This runs jsonpath-plus, of which package.json forces a newer major version on client-node.
-  write('answer', JSON.stringify({ credential: { token: 'renewed', expiry: '2999-01-01T00:00:00Z' } }));
-  const keys = { 'token-key': '{.credential.token}', 'expiry-key': '{.credential.expiry}' };
-  const config = { 'cmd-path': 'cat', 'cmd-args': join(home, 'answer'), ...keys };
-  writeConfig({ 'auth-provider': { name: 'gcp', config } });
-  expect(await readToken(await connect({ env }))).toBe('Bearer renewed');
+  write('other', 'provided');
+  writeConfig({ 'auth-provider': { name: 'tokenFile', config: { tokenFile: join(home, 'other') } } });
+  expect(await readToken(await connect({ env }))).toBe('Bearer provided');
 });
+
+test.each(['gcp', 'azure'])(
+  'the auth-provider %s, which kubectl has dropped, is refused with the cure',
+  async (name) => {
+    writeConfig({ 'auth-provider': { name, config: { 'access-token': 'old' } } });
+    await expect(connect({ env }).then(readToken)).rejects.toThrow(
+      `auth-provider ${name} is not supported: use exec with a login program`,
+    );
+  },
+);

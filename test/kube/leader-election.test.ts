@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createLog } from '../../src/base/log.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../src/kube/errors.ts';
@@ -203,7 +203,7 @@ describe('leader election', () => {
     });
     await fc.assert(
       // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
         const server = register();
         let started = 0;
         const processes = [0, 1, 2].map(() => start(server, `p${started++}`));

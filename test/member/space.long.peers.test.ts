@@ -37,7 +37,7 @@ async function fillWholly(member: TestMember): Promise<string> {
   const file = await open(ballast, 'a');
   const chunk = Buffer.alloc(mebibyte);
   try {
-    for (let size = chunk.length; size >= 1; ) {
+    for (let size = chunk.length; size >= 1;) {
       const took = await file.write(chunk, 0, size).then(
         ({ bytesWritten }) => bytesWritten,
         () => 0,

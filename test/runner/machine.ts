@@ -17,7 +17,7 @@ const quickParts = ['etcd', 'etcdctl', 'etcdutl', 'versitygw'] as const;
 
 export const thisMachine: Machine = {
   go: {
-    words: 'Go 1.26',
+    words: 'Go 1.27',
     isThere: async () => quickParts.every(isBuilt) || (await installedGoComplaint()) === undefined,
     prepare: (progress) => buildParts(quickParts, progress).then(() => true),
   },

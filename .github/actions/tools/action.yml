@@ -4,7 +4,7 @@ runs:
   using: composite
   steps:
     - uses: actions/setup-node@v6
-      with: {node-version: 24, package-manager-cache: false}
+      with: {node-version: 26, package-manager-cache: false}
     - uses: actions/setup-go@v6
       with: {go-version-file: hack/kubernetes/build/go.mod, cache: false}
     - uses: mamba-org/setup-micromamba@v2

@@ -1,6 +1,6 @@
 module raftsman.dev/etcd-3.4.31
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd

@@ -59,7 +59,7 @@ export const findRunFrom = <T extends Link>(runs: readonly Run<T>[], revision: n
 export function coverRevisions<T extends Link>(objects: readonly T[], after: number, until: number): T[] | undefined {
   const sorted = objects.toSorted((a, b) => a.first - b.first);
   const cover: T[] = [];
-  for (let reached = after, at = 0; reached < until; ) {
+  for (let reached = after, at = 0; reached < until;) {
     let best: T | undefined;
     for (; at < sorted.length && sorted[at]!.first <= reached + 1; at++)
       // Of equal ones, the last counts: it may have been written in place of a damaged one.

@@ -17,7 +17,7 @@ export async function* blocksOf(
   let block: Buffer = Buffer.allocUnsafeSlow(Math.min(size, firstBytes));
   let filled = 0;
   for await (const chunk of source) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filled === block.length) {
         const whole = fresh();
         block.copy(whole);
@@ -44,7 +44,7 @@ export async function* readingOn<T>(source: AsyncGenerator<T, void>): AsyncGener
     return reading;
   };
   try {
-    for (let reading = readOn(); ; ) {
+    for (let reading = readOn(); ;) {
       const { done, value } = await reading;
       if (done === true) return;
       reading = readOn();

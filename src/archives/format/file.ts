@@ -142,7 +142,7 @@ export async function* piecesOf(
   let piece = Buffer.allocUnsafeSlow(pieceBytes);
   let next = Buffer.allocUnsafeSlow(pieceBytes);
   let reading = file.read(piece, 0, pieceBytes, 0);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const { bytesRead } = await reading;
     if (bytesRead === 0) return;
     at += bytesRead;

@@ -65,8 +65,7 @@ export class Piles implements AsyncDisposable {
   /** As `put`, while everything else waits. Call `open` first. */
   putNow(rank: number, record: Uint8Array): void {
     for (const [bytes, position] of this.#place(rank, record) ?? [])
-      for (let at = 0; at < bytes.length; )
-        at += writeSync(this.#file!.fd, bytes, at, bytes.length - at, position + at);
+      for (let at = 0; at < bytes.length;) at += writeSync(this.#file!.fd, bytes, at, bytes.length - at, position + at);
   }
 
   async open(): Promise<void> {
@@ -103,7 +102,7 @@ export class Piles implements AsyncDisposable {
     const memory = Buffer.allocUnsafeSlow(this.#file ? Math.max(...this.#piles.map(({ sizeBytes }) => sizeBytes)) : 0);
     for (const pile of this.#piles) {
       const bytes = pile.written === 0 ? pile.waiting : await this.#read(pile, memory);
-      for (let rank = pile.first; rank < pile.end; ) {
+      for (let rank = pile.first; rank < pile.end;) {
         const batch: Buffer[] = [];
         for (let size = 0; rank < pile.end && size < BATCH_BYTES; size += this.#lengths[rank++]! + 64)
           batch.push(bytes.subarray(this.#places[rank], this.#places[rank]! + this.#lengths[rank]!));
@@ -113,7 +112,7 @@ export class Piles implements AsyncDisposable {
   }
 
   async #read({ position, written, waiting, filled }: Pile, into: Buffer): Promise<Buffer> {
-    for (let at = 0; at < written; ) {
+    for (let at = 0; at < written;) {
       const { bytesRead } = await this.#file!.read(into, at, written - at, position + at);
       if (bytesRead === 0) throw new Error(`a temporary file in ${this.#folder} has lost its end`);
       at += bytesRead;

@@ -181,7 +181,7 @@ async function nextFrame(input: ByteReader, checksum: number, spent: Buffer[]): 
     end += length;
     return taken;
   };
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const block = (await take(3)).readUIntLE(0, 3);
     isLast = (block & 1) === 1;
     // A block of one repeated byte stores it once.

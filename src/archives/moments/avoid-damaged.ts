@@ -27,7 +27,7 @@ export async function avoidDamaged<T>(
     return { found: await attempt(plan), notes: [], warnings: [] };
   const substitutes = listSubstitutes(past, plan, moment);
   // The planner throws if the sound archives cannot have the moment. That ends its list.
-  for (let isDone = false; !isDone; )
+  for (let isDone = false; !isDone;)
     try {
       const next = await substitutes.next();
       if (!next.done)

@@ -140,7 +140,7 @@ async function planWithin(
     const older = all.slice(known.length).filter((archive) => archive.revision <= revision);
     let coldKey: string | undefined;
     // From the oldest on, and past each gap and each cold object.
-    for (let from = 0; older.length > 0; ) {
+    for (let from = 0; older.length > 0;) {
       const candidate = older.pop()!;
       if (candidate.revision < from) continue;
       const its = await past.reach(folder, candidate, (some) => some.last >= last);

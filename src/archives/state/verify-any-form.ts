@@ -79,7 +79,7 @@ export async function detectForm(source: AsyncIterable<Uint8Array>) {
   const parts: Uint8Array[] = [];
   let failure: { readonly error: unknown } | undefined;
   try {
-    for (let size = 0; size < headBytes; ) {
+    for (let size = 0; size < headBytes;) {
       const next = await input.next();
       if (next.done === true) break;
       parts.push(Uint8Array.from(next.value));

@@ -294,7 +294,7 @@ class ThrowAway {
 
   async until(what: string, withinMs: number, holds: () => Promise<boolean>): Promise<void> {
     const { product, signal } = this.#trial;
-    for (const end = performance.now() + withinMs; !(await holds().catch(() => false)); ) {
+    for (const end = performance.now() + withinMs; !(await holds().catch(() => false));) {
       if (this.#child === undefined || performance.now() > end) {
         const how = this.#child === undefined ? 'has ended' : `takes over ${withinMs / 1000} s`;
         throw new EngineError(

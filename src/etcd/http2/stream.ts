@@ -223,7 +223,7 @@ export class Http2Stream implements SendingStream {
 
   #writeData(length: number): void {
     const { buffer } = this.#connection.writer;
-    for (let rest = length; rest > 0; ) {
+    for (let rest = length; rest > 0;) {
       const { bytes, onSent } = this.#queue[0]!;
       const part = bytes.subarray(this.#queueOffset, this.#queueOffset + rest);
       buffer.write(part);

@@ -256,7 +256,7 @@ export class History {
 
   /** Removes all changes after `revision`. No view of the history may be in use. */
   rewind(revision: number): void {
-    for (let segment = this.#segments.at(-1)!; ; ) {
+    for (let segment = this.#segments.at(-1)!; ;) {
       const change = segment.changes.at(-1);
       if (change === undefined) {
         if (this.#segments.length === 1) return;

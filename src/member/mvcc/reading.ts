@@ -167,7 +167,7 @@ export class Reading {
   }
 
   *#dropValues(records: KeyRecord[]): ReadSteps<void> {
-    for (let at = 0; at < records.length; ) {
+    for (let at = 0; at < records.length;) {
       records[at] = withoutValue(records[at]!);
       if (++at % this.#sliceKeys === 0) yield;
     }

@@ -154,7 +154,7 @@ function* slices(
 
   /** Copies bytes of any length, into as many slices as it takes. */
   function* copy(bytes: Uint8Array): Generator<Uint8Array> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (used === sliceBytes) yield seal();
       const length = Math.min(sliceBytes - used, bytes.length - at);
       slice.set(bytes.subarray(at, at + length), used);

@@ -40,7 +40,7 @@ export class SortedRuns<T> {
     else if (compare(right.at(-1)!, left[0]!) < 0) merged = right.concat(left);
     else {
       merged = new Array(length);
-      for (let [at, l, r] = [0, 0, 0]; at < length; ) {
+      for (let [at, l, r] = [0, 0, 0]; at < length;) {
         const isLeft = r === right.length || (l < left.length && compare(left[l]!, right[r]!) <= 0);
         merged[at++] = isLeft ? left[l++]! : right[r++]!;
         if (at % this.#stepItems === 0) yield;

@@ -93,7 +93,7 @@ export async function joinCluster(
   if (urls.length === 0) throw lostMember('the cluster exists', dataDir);
   const until = peers.now() + withinMs;
   const answerMs = Math.min(withinMs, answerWithinMs(options));
-  for (let said = ''; ; ) {
+  for (let said = ''; ;) {
     const found = await firstToKnow(urls, { purpose: 'join', name, peerUrls }, answerMs, peers);
     if (!(found instanceof Error)) return found;
     if (found instanceof RefusedError && found.why === 'started') throw lostMember(found.message, dataDir);

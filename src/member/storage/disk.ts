@@ -209,7 +209,7 @@ async function* stream(path: string, offset: number): AsyncGenerator<Uint8Array>
   const file = await open(path, 'r');
   try {
     const chunk = new Uint8Array(streamChunkBytes);
-    for (let at = offset; ; ) {
+    for (let at = offset; ;) {
       const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
       if (bytesRead === 0) return;
       at += bytesRead;
@@ -274,7 +274,7 @@ async function openAppend(path: string): Promise<AppendFile> {
   return {
     write: (bytes, at) => writeFully(durable, bytes, at),
     zero: async (from, to) => {
-      for (let at = from; at < to; ) {
+      for (let at = from; at < to;) {
         at += (await plain.write(zeros, 0, Math.min(zeros.length, to - at), at)).bytesWritten;
       }
       await plain.datasync();

@@ -155,7 +155,7 @@ async function* readSegments(
 ): AsyncGenerator<SegmentOutline | ReadSegment> {
   const kept = [last];
   // A head tells how long the segment before it is.
-  for (let bytes = last.head.previousEnd; kept.length < segments.length && bytes <= keptBytes; ) {
+  for (let bytes = last.head.previousEnd; kept.length < segments.length && bytes <= keptBytes;) {
     const { path, number } = segments.at(-1 - kept.length)!;
     kept.unshift(readSegment(path, await readFile(disk, path), number, false));
     bytes += kept[0]!.head.previousEnd;

@@ -21,7 +21,7 @@ export async function carryOut<A extends { readonly kind: string }>(
   actions: readonly A[],
   perform: (action: A) => Promise<void>,
 ): Promise<void> {
-  for (let from = 0; from < actions.length; ) {
+  for (let from = 0; from < actions.length;) {
     const { kind } = actions[from]!;
     const after = actions.findIndex((action, at) => at > from && action.kind !== kind);
     const to = Math.min(from + AT_ONCE, after < 0 ? actions.length : after);

@@ -21,7 +21,7 @@ function isDueOn({ months, daysOfMonth, daysOfWeek, bothDays }: Schedule, date: 
 
 /** The first due time of a day that is not before `from`, both in seconds since midnight. */
 function nextOfDay({ hours, minutes }: Schedule, from: number): number | undefined {
-  for (let at = Math.ceil(from / MINUTE_SECONDS) * MINUTE_SECONDS; at < DAY_SECONDS; ) {
+  for (let at = Math.ceil(from / MINUTE_SECONDS) * MINUTE_SECONDS; at < DAY_SECONDS;) {
     if (!hours.has(Math.floor(at / HOUR_SECONDS))) at += HOUR_SECONDS - (at % HOUR_SECONDS);
     else if (minutes.has((at % HOUR_SECONDS) / MINUTE_SECONDS)) return at;
     else at += MINUTE_SECONDS;

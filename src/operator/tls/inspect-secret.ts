@@ -183,7 +183,7 @@ export function trustedUntil(
   const trusted = authorities.filter((certificate) => isValid(certificate, now));
   const ends: number[] = [];
   let until = Number.POSITIVE_INFINITY;
-  for (let at: X509Certificate | undefined = isValid(leaf, now) ? leaf : undefined; at !== undefined; ) {
+  for (let at: X509Certificate | undefined = isValid(leaf, now) ? leaf : undefined; at !== undefined;) {
     const child: X509Certificate = at;
     until = Math.min(until, child.validToDate.getTime());
     for (const ca of trusted) if (issued(ca, child)) ends.push(Math.min(until, ca.validToDate.getTime()));

@@ -62,7 +62,7 @@ export function usersController(
     const options = { signal, timeoutMs: TIMEOUT_MS };
     const target = { cluster, users, endpoints, options, isRenewed: observed.isRenewed };
     const steps = new UsersSteps(deps, declared, memory, observed.turn, target);
-    for (let { found } = observed; ; ) {
+    for (let { found } = observed; ;) {
       const { step, ...verdict } = planUsers({ ...observed, found });
       publish(cluster, verdict);
       if (step.kind === 'rest') {

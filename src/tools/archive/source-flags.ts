@@ -17,8 +17,7 @@ export const parseStoreFile = (manifest: string, { mount, 'store-name': storeNam
 
 /** Where an archive is. */
 export type TypedPlace =
-  | { readonly kind: 'file'; readonly path: string }
-  | ({ readonly kind: 'store'; readonly key: string } & StoreFile);
+  { readonly kind: 'file'; readonly path: string } | ({ readonly kind: 'store'; readonly key: string } & StoreFile);
 
 /** Members of a cluster, and how to reach them. */
 export interface MembersNamed {

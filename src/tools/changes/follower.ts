@@ -90,7 +90,7 @@ export class Follower {
     stop.addEventListener('abort', () => stopped.ring());
     // A leader has enough to do. But any member is better than none.
     let avoidsLeader = count > 1;
-    for (let turn = 0, failures = 0; !stop.aborted; ) {
+    for (let turn = 0, failures = 0; !stop.aborted;) {
       const began = performance.now();
       try {
         if ((await this.#visit(turn % count, avoidsLeader)) === 'leads') [turn, avoidsLeader] = [turn + 1, false];

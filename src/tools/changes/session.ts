@@ -131,7 +131,7 @@ export class FollowSession {
   async #tick(first: Reading): Promise<void> {
     const { feed, ledger, everyMs, stop, read, onSafe } = this.#options;
     const tickMs = this.#tickMs;
-    for (let reading = first, isLast = false; ; ) {
+    for (let reading = first, isLast = false; ;) {
       const { revision, at } = reading;
       ledger.noteReading(reading);
       onSafe();

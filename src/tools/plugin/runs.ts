@@ -94,7 +94,7 @@ export async function follow<T extends Run>(
 ): Promise<Live<T>> {
   const named = namedAs(created);
   const began = performance.now();
-  for (let run = created; ; ) {
+  for (let run = created; ;) {
     if (outcomeOf(run) !== 'Running' || isDone(run)) return run;
     const { step, message, percent } = runRow(run);
     // The message would put the question again that the user has just answered.

@@ -82,7 +82,7 @@ async function carryOut(
     let [revision = 0, left = 0] = [flags.rev, flags.limit].map((text) => Number(text ?? 0));
     if (![revision, left].every(Number.isSafeInteger)) throw unknown('--rev and --limit take whole numbers');
     left ||= Number.POSITIVE_INFINITY;
-    for (let { key } = range; left > 0; ) {
+    for (let { key } = range; left > 0;) {
       const page = await client.range({
         ...range,
         key,

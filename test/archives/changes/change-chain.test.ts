@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { coverRevisions, findGaps, findRuns } from '../../../src/archives/changes/change-chain.ts';
 
 const anyObjects = fc.array(
@@ -13,7 +13,7 @@ const has = (objects: Links, revision: number) =>
   objects.some(({ first, last }) => first <= revision && revision <= last);
 const between = (after: number, until: number) => Array.from({ length: until - after }, (_, at) => after + 1 + at);
 
-test('runs have exactly the revisions of the objects, and gaps the others between them', () => {
+test('runs have exactly the revisions of the objects, and gaps the others between them', async () => {
   const property = fc.property(anyObjects, (objects) => {
     const runs = findRuns(objects);
     for (const revision of between(0, 40)) expect(has(runs, revision)).toBe(has(objects, revision));
@@ -23,10 +23,10 @@ test('runs have exactly the revisions of the objects, and gaps the others betwee
       expect(between(afterRevision, nextRevision - 1).filter((one) => has(objects, one))).toEqual([]);
     }
   });
-  fc.assert(property, { seed: 3 });
+  await fc.assert(property, { seed: 3 });
 });
 
-test('a cover has every revision, and no fewer objects would do', () => {
+test('a cover has every revision, and no fewer objects would do', async () => {
   const property = fc.property(anyObjects, fc.nat(25), fc.nat(12), (objects, after, count) => {
     const covers = (some: Links) => between(after, after + count).every((one) => has(some, one));
     const subsets = between(-1, 2 ** objects.length - 1).map((bits) => objects.filter((_, at) => bits & (1 << at)));
@@ -35,7 +35,7 @@ test('a cover has every revision, and no fewer objects would do', () => {
     expect(cover?.length ?? Number.POSITIVE_INFINITY).toBe(fewest);
     if (cover) expect(covers(cover)).toBe(true);
   });
-  fc.assert(property, { seed: 4, numRuns: 200 });
+  await fc.assert(property, { seed: 4, numRuns: 200 });
 });
 
 test('a marker shows a gap, which ends at the first safe time behind it', () => {

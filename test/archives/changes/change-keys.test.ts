@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   changesPrefix,
   formatChangeKey,
@@ -28,7 +28,7 @@ const anyName = fc
     return { folder: formatFolder(folder), first: Math.max(1, last + 1 - count), last, safeUntil, random };
   });
 
-test('a key tells its name again, can be written to every store, and is no archive', () => {
+test('a key tells its name again, can be written to every store, and is no archive', async () => {
   const property = fc.property(anyName, anyFolder, (name, folder) => {
     const key = checkKey(formatChangeKey(name));
     expect(parseChangeKey(key)).toEqual(name);
@@ -36,15 +36,15 @@ test('a key tells its name again, can be written to every store, and is no archi
     expect(parseFolder(formatFolder(folder))).toEqual(folder);
     expect(toChangesPrefix(toArchivesPrefix(formatFolder(folder)))).toBe(folder.prefix);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
-test('a key sorts after the place of a revision exactly if its object reaches that revision', () => {
+test('a key sorts after the place of a revision exactly if its object reaches that revision', async () => {
   const property = fc.property(anyName, fc.integer({ min: -2, max: 2 }), fc.maxSafeNat(), (name, near, far) => {
     for (const revision of [Math.max(0, name.last + near), far])
       expect(formatChangeKey(name) > seekRevision(name.folder, revision)).toBe(name.last >= revision);
   });
-  fc.assert(property, { seed: 2 });
+  await fc.assert(property, { seed: 2 });
 });
 
 const good = 'prod.changes/demo/c1/0000000000000007-from-5-20261222T140330.000Z-0badcafe.log';

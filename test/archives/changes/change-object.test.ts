@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EntryReader, EntryWriter } from '../../../src/archives/changes/change-entries.ts';
 import {
   type ChangeBatch,
@@ -42,13 +42,13 @@ const anyBatch = fc
 
 test('any batch is read as it was written, in any packing', async () => {
   const anyPacking = fc.constantFrom<Packing>({}, { compression: 'Zstd' }, { key: sampleKey });
-  const property = fc.asyncProperty(anyBatch, anyPacking, async (batch, packing) => {
+  const property = fc.property(anyBatch, anyPacking, async (batch, packing) => {
     expect(await read(await write(batch, packing))).toEqual(batch);
   });
   await fc.assert(property, { seed: 5, numRuns: 30 });
 });
 
-test('entries are read from pieces of any size, and never from a part of one', () => {
+test('entries are read from pieces of any size, and never from a part of one', async () => {
   const property = fc.property(anyBatch, fc.integer({ min: 1, max: 40 }), ({ first, changes }, size) => {
     const bytes = new EntryWriter(first - 1).encode(changes);
     const reader = new EntryReader(first - 1);
@@ -58,7 +58,7 @@ test('entries are read from pieces of any size, and never from a part of one', (
     reader.read(Buffer.of(1));
     expect(() => reader.end()).toThrow('ends within an entry');
   });
-  fc.assert(property, { seed: 6, numRuns: 50 });
+  await fc.assert(property, { seed: 6, numRuns: 50 });
 });
 
 test('an object that does not fit into memory is read through a file', async () => {

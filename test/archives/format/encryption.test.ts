@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { chunkBytes, decrypt, encrypt } from '../../../src/archives/format/encryption.ts';
 import type { Keys, Packing } from '../../../src/archives/format/types.ts';
 import { collect, sampleState, stream, verdict, verify, written } from './samples.ts';
@@ -41,7 +41,7 @@ describe('an encrypted archive', () => {
     const bytes = sampleState(2 * chunkBytes + 300);
     const near = fc.constantFrom(0, chunkBytes, 2 * chunkBytes);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         near,
         fc.integer({ min: -2, max: 2 }),
         fc.integer({ min: 999, max: 900_000 }),

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Piles } from '../../../src/archives/format/piles.ts';
 import { newFolder } from '../../setup/folder.ts';
 
@@ -9,7 +9,7 @@ test('records come back by rank, whatever their order and sizes', async () => {
     maxLength: 80,
     size: 'max',
   });
-  const property = fc.asyncProperty(records, fc.integer({ min: 1, max: 500 }), async (all, pileBytes) => {
+  const property = fc.property(records, fc.integer({ min: 1, max: 500 }), async (all, pileBytes) => {
     await using piles = new Piles(
       Uint32Array.from(all, ([bytes]) => bytes.length),
       folder,

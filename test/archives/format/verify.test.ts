@@ -1,6 +1,6 @@
 import { deflateRawSync, gzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeHeader, padding, tarEnd } from '../../../src/archives/format/tar.ts';
 import type { ArchiveProgress } from '../../../src/archives/format/types.ts';
 import { verifyArchive } from '../../../src/archives/format/verify.ts';
@@ -76,7 +76,7 @@ describe('a good archive', () => {
     const data = sampleState(10_000);
     const bytes = await written(data);
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 3000 }), async (size) => {
+      fc.property(fc.integer({ min: 1, max: 3000 }), async (size) => {
         const out: Uint8Array[] = [];
         await verify(bytes, { onState: (chunk) => void out.push(Uint8Array.from(chunk)) }, size);
         expect(Buffer.concat(out).equals(data)).toBe(true);
@@ -203,7 +203,7 @@ describe('a damaged archive', () => {
     // them.
     const place = fc.oneof(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 10, max: bytes.length - 1 }));
     await fc.assert(
-      fc.asyncProperty(place, fc.integer({ min: 1, max: 255 }), async (at, mask) => {
+      fc.property(place, fc.integer({ min: 1, max: 255 }), async (at, mask) => {
         const damaged = Buffer.from(bytes);
         damaged[at] = (damaged[at] ?? 0) ^ mask;
         expect(await verdict(verify(damaged))).toMatch(/^ARCHIVE_(?!READ_FAILED)/);
@@ -221,17 +221,13 @@ describe('a damaged archive', () => {
       return tar[at] === 0;
     };
     await fc.assert(
-      fc.asyncProperty(
-        fc.integer({ min: 0, max: tar.length - 1 }),
-        fc.integer({ min: 1, max: 255 }),
-        async (at, mask) => {
-          const damaged = Buffer.from(tar);
-          damaged[at] = (damaged[at] ?? 0) ^ mask;
-          const result = await verdict(verify(gzipSync(damaged)));
-          if (result !== 'good') expect(result).toMatch(/^ARCHIVE_/);
-          else expect(ignored(at)).toBe(true);
-        },
-      ),
+      fc.property(fc.integer({ min: 0, max: tar.length - 1 }), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
+        const damaged = Buffer.from(tar);
+        damaged[at] = (damaged[at] ?? 0) ^ mask;
+        const result = await verdict(verify(gzipSync(damaged)));
+        if (result !== 'good') expect(result).toMatch(/^ARCHIVE_/);
+        else expect(ignored(at)).toBe(true);
+      }),
       { numRuns: 400, seed: 11 },
     );
   });
@@ -440,7 +436,7 @@ describe('a source that fails', () => {
 
 test('the reader returns every state that the writer wrote', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 3000 }), async (data) => {
+    fc.property(fc.uint8Array({ maxLength: 3000 }), async (data) => {
       const out: Uint8Array[] = [];
       const bytes = await written(data);
       await verify(bytes, { onState: (chunk) => void out.push(Uint8Array.from(chunk)) });

@@ -1,6 +1,6 @@
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { blockBytes } from '../../../src/archives/format/blocks.ts';
 import { unzstd, zstd } from '../../../src/archives/format/zstd.ts';
 import { collect, goodPieces, mixedState, sampleState, stream, tarOf, verify } from './samples.ts';
@@ -22,7 +22,7 @@ describe('archives in zstd', () => {
     const bytes = sampleState(2 * blockBytes + 300);
     const near = fc.constantFrom(0, 256, blockBytes, 2 * blockBytes);
     await fc.assert(
-      fc.asyncProperty(near, fc.integer({ min: -2, max: 2 }), async (size, more) => {
+      fc.property(near, fc.integer({ min: -2, max: 2 }), async (size, more) => {
         const some = bytes.subarray(0, Math.max(0, size + more));
         expect((await collect(unzstd(stream(await compressed(some))))).equals(some)).toBe(true);
       }),

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { cleanObject } from '../../../src/archives/kubernetes/clean-object.ts';
 import { parseEncryptionConfig } from '../../../src/archives/kubernetes/encryption-config.ts';
@@ -57,21 +57,21 @@ test('cutting the owners out changes no other byte', () => {
   expect([...values, encryptedObject].map(withoutOwners)).toEqual([...plain, encryptedObject]);
 });
 
-test('a value with a changed byte never makes the decoder throw', () => {
+test('a value with a changed byte never makes the decoder throw', async () => {
   const values = fc.constantFrom(protobufOfKind('Pod', [ownerField]), cborObject(widget({ ownerReferences: [] })));
   const property = fc.property(values, fc.nat(), fc.nat(255), (value, at, byte) => {
     const changed = Buffer.from(value).fill(byte, at % value.length, (at % value.length) + 1);
     expect(decodeObject(withoutOwners(changed)).kind).toBe(decodeObject(changed).kind);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
-test('any text is read back from its YAML', () => {
+test('any text is read back from its YAML', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'on0x1_e.:-#"\'<~ \t\n\r\x85\u2028é') });
   const property = fc.property(fc.dictionary(text, text), (data) => {
     expect(parse(formatYaml(data), { version: '1.1' })).toEqual(data);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 const secret = Buffer.alloc(32, 1);

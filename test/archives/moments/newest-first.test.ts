@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { newestFirst } from '../../../src/archives/moments/newest-first.ts';
 import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
@@ -70,7 +70,7 @@ test('archives are ordered by the time when they were taken, however late they w
     isCopied: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(fc.uniqueArray(archive, { selector: ({ takenAt }) => takenAt, maxLength: 60 }), async (made) => {
+    fc.property(fc.uniqueArray(archive, { selector: ({ takenAt }) => takenAt, maxLength: 60 }), async (made) => {
       const archives = made.map(({ takenAt, lateBy, writtenAfter, isPlanned, isCopied }, at): Archive => {
         const taken = start + takenAt * 60_000;
         return {

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
@@ -49,7 +49,7 @@ test('each revision of a random history is whole, or refused because an object t
     ),
     stored: fc.constantFrom('object', 'object', 'overlapping', 'snapshot', 'lost', 'damaged'),
   });
-  const property = fc.asyncProperty(fc.array(anyStep, { minLength: 3, maxLength: 7 }), async (steps) => {
+  const property = fc.property(fc.array(anyStep, { minLength: 3, maxLength: 7 }), async (steps) => {
     const bucket = new Bucket();
     const cluster = new ArchivedCluster(bucket);
     await cluster.snapshot();

@@ -4,7 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type EngineType, engineTypes } from '../../../src/api/engine.ts';
 import type { ChangeEntry } from '../../../src/archives/changes/change-entries.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
@@ -68,7 +68,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
       anyChange.filter(({ kind }) => kind !== 'compact'),
       { minLength: 5, maxLength: 40 },
     );
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(anyChange, { maxLength: 30 }),
       later,
       fc.integer({ min: 1, max: 5 }),
@@ -109,7 +109,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
       anyChange.filter(({ kind }) => kind !== 'compact'),
       { minLength: 1, maxLength: 40 },
     );
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(anyChange, { maxLength: 30 }),
       changing,
       fc.boolean(),

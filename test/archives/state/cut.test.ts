@@ -2,7 +2,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openEmbeddedHistory } from '../../../src/archives/state/embedded/embedded-history.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
 import { cutDatabase } from '../../../src/archives/state/etcd/cut-database.ts';
@@ -50,7 +50,7 @@ async function withFile<T>(bytes: Uint8Array, use: (file: FileHandle, path: stri
 
 test('any state can be taken back to any revision since its last compaction, with its keys, hashes and leases', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anyChange, { maxLength: 40 }), fc.boolean(), async (changes, isSwept) => {
+    fc.property(fc.array(anyChange, { maxLength: 40 }), fc.boolean(), async (changes, isSwept) => {
       const store = storeOf(changes, isSwept);
       const state = Buffer.concat([...store.snapshot({ index: 7, term: 2, attachment: {} }).slices()]);
       for (let at = Math.max(1, store.compactRevision); at <= store.revision; at++) {

@@ -2,7 +2,7 @@
  * A seeded history, written by a client: puts, deletions of keys and ranges, transactions, puts that keep a value or a
  * lease, leases that end, and compactions.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import type { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
@@ -42,7 +42,7 @@ export async function writeHistory(
 ): Promise<number> {
   let revision = 1;
   const leases = new Set<string>();
-  for (const [at, one] of fc.sample(step, { seed, numRuns: steps }).entries()) {
+  for (const [at, one] of (await fc.sample(step, { seed, numRuns: steps })).entries()) {
     revision = (await write(client, one, leases)) ?? revision;
     await onStep?.(at + 1, revision);
     if (compactAfter.includes(at + 1)) await client.compact(revision - 10, true);

@@ -1,5 +1,5 @@
 /** Stores of the embedded engine with random histories, and what they hold at a revision. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyHash } from '../../../src/archives/format/key-hash.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { all, anyDelete, anyPut, anyTxn, range } from '../../member/mvcc/operations.ts';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { checksumOf } from '../../../src/archives/format/checksum.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../../src/archives/format/types.ts';
@@ -192,7 +192,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
     );
     let refused = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(places, fc.nat(255)), { minLength: 1, maxLength: 3 }), async (changes) => {
+      fc.property(fc.array(fc.tuple(places, fc.nat(255)), { minLength: 1, maxLength: 3 }), async (changes) => {
         const changed = Buffer.from(onDisk);
         for (const [at, value] of changes) if (at < changed.length) changed[at] = value;
         const facts = await verdict(changed);
@@ -203,7 +203,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
     );
     expect(refused).toBeGreaterThan(0);
     await fc.assert(
-      fc.asyncProperty(fc.nat(onDisk.length - 1), async (size) => {
+      fc.property(fc.nat(onDisk.length - 1), async (size) => {
         // The end of the file is not in use. A file that is cut there still has all keys.
         expect((await verdict(onDisk.subarray(0, size)))?.hash ?? fingerprint.hash).toBe(fingerprint.hash);
       }),

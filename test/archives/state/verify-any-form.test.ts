@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { Seal } from '../../../src/archives/state/etcd/snapshot-file.ts';
 import { openForeignFile } from '../../../src/archives/state/foreign/foreign-file.ts';
@@ -79,10 +79,10 @@ test('a database that is written to while it is read is refused, with advice', a
   );
 });
 
-test('a seal is found and checked however the bytes are divided', () => {
+test('a seal is found and checked however the bytes are divided', async () => {
   const seed = 20261221;
   const pieces = fc.array(fc.uint8Array({ maxLength: 700 }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(pieces, fc.boolean(), fc.nat(100), (parts, isSealed, size) => {
       const joined = Buffer.concat(parts);
       const plain = joined.subarray(0, joined.length - (joined.length % 512));

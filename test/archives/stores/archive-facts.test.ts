@@ -1,7 +1,7 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type ArchiveFacts,
   deleteFacts,
@@ -34,8 +34,8 @@ const facts: fc.Arbitrary<ArchiveFacts> = fc.record(
 );
 
 describe('the facts beside an archive', () => {
-  test('are read as they were written, also by versions that know fewer fields', () => {
-    fc.assert(
+  test('are read as they were written, also by versions that know fewer fields', async () => {
+    await fc.assert(
       fc.property(facts, fc.jsonValue(), (one, more) => {
         expect(parseFacts(factsText(one))).toEqual(one);
         expect(parseFacts(JSON.stringify({ ...JSON.parse(factsText(one)), ofTomorrow: more }))).toEqual(one);
@@ -44,16 +44,16 @@ describe('the facts beside an archive', () => {
     );
   });
 
-  test('are ignored if the file is cut off, changed, or something else', () => {
+  test('are ignored if the file is cut off, changed, or something else', async () => {
     const cut = fc.tuple(facts, fc.double({ min: 0, max: 0.99, noNaN: true }));
-    fc.assert(
+    await fc.assert(
       fc.property(cut, ([one, part]) => {
         const text = factsText(one).trimEnd();
         expect(parseFacts(text.slice(0, Math.floor(text.length * part)))).toBeUndefined();
       }),
       seeded,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         expect(parseFacts(text)).toBeUndefined();
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkKey, readFirst, readingsOf } from '../../../src/archives/stores/archive-key.ts';
 import { StoreError, type StoreErrorCode } from '../../../src/archives/stores/store.ts';
 
@@ -36,10 +36,10 @@ describe('the key for reading an archive', () => {
     expect(readingsOf('team/other/demo/a.snap', 'team', 'team')).toEqual(['team/other/demo/a.snap']);
   });
 
-  test('never leaves the folder, whatever the key and the prefix are', () => {
+  test('never leaves the folder, whatever the key and the prefix are', async () => {
     const path = fc.array(fc.constantFrom('a', 'b', '..', '.', '', 'a-b'), { minLength: 1, maxLength: 4 });
     const name = fc.option(fc.constantFrom('a', 'b'), { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(
         path,
         fc.option(fc.constantFrom('a', 'a/b'), { nil: undefined }),

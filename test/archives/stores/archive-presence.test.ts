@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { presences } from '../../../src/archives/stores/archive-presence.ts';
 import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
 import { packKeys, packPresence, unpackKeys, unpackPresence } from '../../../src/archives/stores/packed-archives.ts';
@@ -57,9 +57,9 @@ test("the first 4,000 keys fit into a Job's argument, and their presence into it
   expect(unpackPresence(packPresence(mixed))).toEqual(mixed);
 });
 
-test('no other text makes an archive missing', () => {
+test('no other text makes an archive missing', async () => {
   const texts = fc.oneof(fc.base64String(), fc.array(fc.string()).map(packKeys));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => unpackPresence(text).every((one) => one === 'Unknown')),
     { seed: 1 },
   );

@@ -139,7 +139,7 @@ const listKeys = (store: Store) =>
     .toArray();
 const tokens = async () => ({ value: 'of-the-store', lifetime: 3600 });
 
-test.each(['<EnumerationResults><Blobs><Blob><Name>a', '<Other/>', '{"items":', ''])(
+test.each(['<EnumerationResults><Blobs><Blob><Name>a', '<EnumerationResults><Blobs>', '<Other/>', '{"items":', ''])(
   'the list %j counts neither as empty, nor shows credentials in its error',
   async (body) => {
     const endpoint = await serve(says(200, body, { 'x-ms-request-id': '1' }));

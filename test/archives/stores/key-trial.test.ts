@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Keys } from '../../../src/archives/format/types.ts';
 import { findBackups } from '../../../src/archives/moments/find-backups.ts';
 import { keyOfFacts } from '../../../src/archives/stores/archive-facts.ts';
@@ -75,7 +75,7 @@ test.each([true, false])(
   },
 );
 
-test('the result of a Job has room for 4,000 archives, and otherwise loses only its last results', () => {
+test('the result of a Job has room for 4,000 archives, and otherwise loses only its last results', async () => {
   const results = Array.from({ length: 4000 }, (_, at): KeyResult => (at % 40 < 25 ? '2026-12' : true));
   expect(unpackKeyTrial(packKeyTrial({ entries: ['2026-12'], results }))?.results).toEqual(results);
   const anyId = fc.stringMatching(/^[a-z0-9]{1,250}$/);
@@ -94,5 +94,5 @@ test('the result of a Job has room for 4,000 archives, and otherwise loses only 
     ]);
     expect(unpackKeyTrial(junk)).toBeUndefined();
   });
-  fc.assert(property, { seed: 9, numRuns: 40 });
+  await fc.assert(property, { seed: 9, numRuns: 40 });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Store, StoredObject } from '../../../src/archives/stores/store.ts';
 import { parseStoredArchive, survey } from '../../../src/archives/stores/survey-archives.ts';
 
@@ -37,7 +37,7 @@ describe('the archives of a store', () => {
 
   test('are counted once if a server repeats its pages, from any page on', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat({ max: 40 }), fc.integer({ min: 1, max: 40 }), async (before, circle) => {
+      fc.property(fc.nat({ max: 40 }), fc.integer({ min: 1, max: 40 }), async (before, circle) => {
         const store = listing(function* () {
           for (let one = 0; ; one = one + 1 < before + circle ? one + 1 : before)
             yield { key: keyOf('demo', one), sizeBytes: 1 };

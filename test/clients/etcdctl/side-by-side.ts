@@ -67,7 +67,7 @@ async function level(clusters: readonly TestCluster[]): Promise<void> {
   const highest = Math.max(...revisions);
   await Promise.all(
     clusters.map(async (cluster, at) => {
-      for (let revision = revisions[at]!; revision < highest; ) revision = await put(cluster);
+      for (let revision = revisions[at]!; revision < highest;) revision = await put(cluster);
     }),
   );
 }

@@ -1,6 +1,6 @@
 module raftsman.dev/compat/goraft
 
-go 1.24
+go 1.27.0
 
 require github.com/goraft/raft v0.0.0-20150509002813-0061b6c82526
 

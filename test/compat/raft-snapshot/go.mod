@@ -1,6 +1,6 @@
 module raftsman.dev/compat/raft-snapshot
 
-go 1.24
+go 1.27.0
 
 require (
 	github.com/hashicorp/go-hclog v0.9.2

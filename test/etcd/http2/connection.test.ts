@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { gzipSync } from 'node:zlib';
 import { afterEach, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HealthCheckResponse } from '../../../src/etcd/gen/health.ts';
 import { FrameReader, flag, frameType, preface, setting, settingsPayload } from '../../../src/etcd/http2/frames.ts';
 import { healthMethods } from '../../../src/etcd/methods.ts';
@@ -102,7 +102,7 @@ test('an answer of any size arrives complete through windows of any size', async
     },
   });
   const sizes = fc.record({ initialWindowSize: fc.integer({ min: 1, max: 70_000 }), length: fc.nat(200_000) });
-  for (const { initialWindowSize, length } of fc.sample(sizes, { seed: 3, numRuns: 12 })) {
+  for (const { initialWindowSize, length } of await fc.sample(sizes, { seed: 3, numRuns: 12 })) {
     const client = await clientOf(server, {
       settings: { initialWindowSize: Math.max(initialWindowSize, length >> 7) },
     });
@@ -167,7 +167,7 @@ test('calls that a client sends before it knows that the server stops do not dis
     frameOf(frameType.rstStream, 0, id, Buffer.of(0, 0, 0, 8)),
   ]);
   socket.write(Buffer.concat([...late, frameOf(frameType.ping, 0, 0, Buffer.from('the last'))]));
-  for (let said = ''; !said.includes('the last'); ) said += String(await once(socket, 'data'));
+  for (let said = ''; !said.includes('the last');) said += String(await once(socket, 'data'));
   answered.resolve({ status: 3 });
   const said = await end;
   expect(codeIn(said)).toBe(0);
@@ -233,7 +233,7 @@ test('after any frames the connection ends as HTTP/2 requires or goes on, and ot
     }),
     { minLength: 1, maxLength: 12 },
   );
-  for (const sample of fc.sample(frames, { seed: 7, numRuns: 100 })) {
+  for (const sample of await fc.sample(frames, { seed: 7, numRuns: 100 })) {
     const { socket, end } = await rawOf(server);
     socket.end(
       Buffer.concat(

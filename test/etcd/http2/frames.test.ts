@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameReader, frameHeaderBytes, preface, writeFrameHeader } from '../../../src/etcd/http2/frames.ts';
 
 function frameOf(payload: string): Buffer {
@@ -8,9 +8,9 @@ function frameOf(payload: string): Buffer {
   return Buffer.concat([header, Buffer.from(payload)]);
 }
 
-test('the frames are the same, wherever their bytes are cut into chunks', () => {
+test('the frames are the same, wherever their bytes are cut into chunks', async () => {
   const anyLengths = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.string()), anyLengths, (payloads, lengths) => {
       const found: string[] = [];
       const reader = new FrameReader((_type, _flags, _stream, payload) => found.push(payload.toString()));

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameWriter } from '../../../src/etcd/http2/frame-writer.ts';
 import { FrameReader, flag, frameType } from '../../../src/etcd/http2/frames.ts';
 import { HpackDecoder } from '../../../src/etcd/http2/hpack-decoder.ts';
@@ -35,7 +35,7 @@ const value = fc.string({
 const requests = fc.array(fc.dictionary(token, value, { maxKeys: 8 }), { minLength: 1, maxLength: 30 });
 
 test('the headers of a client’s requests are read unchanged, whatever came before', async () => {
-  const samples = fc.sample(requests, { numRuns: 12, seed: 21 });
+  const samples = await fc.sample(requests, { numRuns: 12, seed: 21 });
   for (const sample of samples) {
     const heads: unknown[] = [];
     const done = Promise.withResolvers<void>();
@@ -107,8 +107,8 @@ test('the examples of the standard are read', () => {
   expect([read('f1e3c2e5f23a6ba0ab90f4ffff'), read('00'), read('fffffffc')]).toEqual([undefined, undefined, undefined]);
 });
 
-test('any bytes are read as headers or refused with the error of HPACK', () => {
-  fc.assert(
+test('any bytes are read as headers or refused with the error of HPACK', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (blocks) => {
       const decoder = new HpackDecoder(1000);
       try {

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls';
 import { afterEach, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import { Calls } from '../../../src/etcd/call-counts.ts';
 import { RangeRequest } from '../../../src/etcd/gen/rpc.ts';
@@ -167,7 +167,7 @@ test('over TLS, many clients at once get all of their answers, large and small',
   const any = unary(methods.range, ({ limit }) => Promise.resolve(answerOf(limit)));
   const server = await serve({ routes: [check, any], listen: ['https://127.0.0.1:0'], secureServer });
   const clients = await Promise.all(Array.from({ length: 8 }, () => clientOf(server, { rejectUnauthorized: false })));
-  const sizes = fc.sample(fc.oneof(fc.nat(100), fc.nat(300_000)), { numRuns: 40, seed: 5 });
+  const sizes = await fc.sample(fc.oneof(fc.nat(100), fc.nat(300_000)), { numRuns: 40, seed: 5 });
   const read = async (client: (typeof clients)[0], limit: number): Promise<number> => {
     const request = begin(client, { ':path': methods.range.path });
     request.end(framed(Buffer.from(RangeRequest.encode(withDefaults(RangeRequest, { limit })).finish())));
@@ -255,7 +255,7 @@ test('whatever happens to a client’s bytes on their way, others are served', a
     minLength: 1,
     maxLength: 4,
   });
-  for (const sample of fc.sample(damages, { seed: 11, numRuns: 150 })) {
+  for (const sample of await fc.sample(damages, { seed: 11, numRuns: 150 })) {
     let damaged = Buffer.from(whole);
     for (const { at, byte, cut } of sample) {
       const place = at % damaged.length;

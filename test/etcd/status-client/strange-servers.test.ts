@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HealthCheckResponse } from '../../../src/etcd/gen/health.ts';
 import { flag, frameType } from '../../../src/etcd/http2/frames.ts';
 import { HpackEncoder } from '../../../src/etcd/http2/hpack-encoder.ts';
@@ -56,7 +56,7 @@ test('an answer with any of its bytes changed', async () => {
     put: fc.uint8Array({ maxLength: 12 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
       let said = bytes;
       for (const { at, gone, put } of changes)
         said = Buffer.concat([said.subarray(0, at), put, said.subarray(at + gone)]);

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack } from 'tar-stream';
 import { glibcComplaint } from '../../../hack/kubernetes/debian.ts';
 import { PackageIndex } from '../../../hack/kubernetes/debian-mirror.ts';
@@ -47,7 +47,7 @@ async function servePackage(control: Uint8Array, content: string): Promise<Packa
 
 test('a package is unpacked, whatever comes before its files', () =>
   fc.assert(
-    fc.asyncProperty(fc.uint8Array(), fc.string(), async (control, content) => {
+    fc.property(fc.uint8Array(), fc.string(), async (control, content) => {
       const root = newFolder();
       await (await servePackage(control, content)).unpack(['a'], root);
       expect(readFileSync(join(root, 'program'), 'utf8')).toBe(content);

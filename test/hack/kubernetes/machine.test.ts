@@ -50,11 +50,11 @@ describe('missing requirements are named, with what to do', () => {
 
   test('no Go, a Go that is too old, a Go that is new enough', () => {
     expect(goComplaint(undefined)?.code).toBe('NO_GO');
-    expect(goComplaint('go version go1.19.8 linux/amd64\n')).toMatchObject({
+    expect(goComplaint('go version go1.26.8 linux/amd64\n')).toMatchObject({
       code: 'GO_TOO_OLD',
-      message: expect.stringContaining('go1.19.8'),
+      message: expect.stringContaining('go1.26.8'),
     });
-    expect(goComplaint('go version go1.26.0 linux/amd64')).toBeUndefined();
+    expect(goComplaint('go version go1.27.0 linux/amd64')).toBeUndefined();
     expect(goComplaint('go version go2.0 linux/amd64')).toBeUndefined();
   });
 

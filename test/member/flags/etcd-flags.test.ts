@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 import { parseConfigFile } from '../../../src/member/flags/config-file.ts';
 import { asks, currentName, foreignFlags } from '../../../src/member/flags/etcd-flags.ts';
@@ -261,7 +261,7 @@ describe('a configuration file', () => {
     ]);
   });
 
-  test('has the same effect as the same flags', () => {
+  test('has the same effect as the same flags', async () => {
     const names = Object.keys(flags).filter((name) =>
       ['N', 'MS', 'NAME', 'DIR', 'TOKEN', 'BYTES'].includes(flags[name as keyof typeof flags].value),
     );
@@ -272,7 +272,7 @@ describe('a configuration file', () => {
         : fc.stringMatching(/^[a-z0-9][a-z0-9.]{0,9}$/);
       return text.map((its) => [name, its] as const);
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(one, { selector: ([name]) => name }), (pairs) => {
         const attempt = (read: () => Parsed) => {
           try {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nearest } from '../../../src/base/did-you-mean.ts';
 import { bare, durationOf, switchOf } from '../../../src/member/flags/flag-values.ts';
 
@@ -33,8 +33,8 @@ describe('durations', () => {
     expect(durationOf(text)).toBeUndefined();
   });
 
-  test('of any length are read as Go writes them', () => {
-    fc.assert(
+  test('of any length are read as Go writes them', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 1_000_000_000 }), (ms) => {
         expect(durationOf(goText(ms))).toBe(ms);
       }),

@@ -3,7 +3,7 @@
  * between the slices.
  */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type Compare,
   RangeRequest,
@@ -107,7 +107,7 @@ test('600 seeded reads', async () => {
   const orCompacted = (error: Error) => (/compacted/.test(error.message) ? 'compacted' : Promise.reject(error));
   try {
     for (let n = 0; n < KEYS; n++) await perform({ put: (n * 17) % KEYS });
-    for (const { ranges, compare, sliceKeys, changes } of fc.sample(round, { seed: 20270103, numRuns: 600 })) {
+    for (const { ranges, compare, sliceKeys, changes } of await fc.sample(round, { seed: 20270103, numRuns: 600 })) {
       const revision = store.revision;
       const header = { clusterId: '0', memberId: '0', raftTerm: 0, revision };
       const requests = ranges.map((one) => toRequest(one, revision));

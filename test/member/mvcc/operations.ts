@@ -1,5 +1,5 @@
 /** Operations with defaults for the fields that a test does not need, and generators of random ones. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MvccStore } from '../../../src/member/mvcc/store.ts';
 import type {
   Compare,

@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PageCounts } from '../../../src/member/mvcc/page-counts.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import type { KeyRange } from '../../../src/member/mvcc/types.ts';
@@ -25,8 +25,8 @@ const anyStep = fc.record({
   back: fc.oneof(fc.nat(2), fc.nat(30)),
 });
 
-test('a page has the count of a plain walk, at any revision and whatever is written between pages', () => {
-  fc.assert(
+test('a page has the count of a plain walk, at any revision and whatever is written between pages', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 80, maxLength: 80 }), (steps) => {
       const store = newStore(30);
       const [counted, walked]: [number[], number[]] = [[], []];

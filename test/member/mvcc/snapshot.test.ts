@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { varintSize, writeVarint } from '../../../src/base/varint.ts';
 import { Restorer, renewStore, restoreStore } from '../../../src/member/mvcc/restore.ts';
@@ -50,7 +50,7 @@ const pieceOf = (chunk: Uint8Array) => ({ bytes: Uint8Array.from(chunk), crc32c:
 describe('a snapshot and its restore', () => {
   test('RA-22 RA-01 have the same hash at every revision', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof(anyPut, anyDelete), { maxLength: 40 }),
         fc.integer({ min: 0, max: 30 }),
         fc.boolean(),
@@ -168,7 +168,7 @@ describe('a snapshot and its restore', () => {
 test('can change while they are read: the same keys at another revision, and leases with their whole time', async () => {
   const attachment = { members: { another: 'one with a longer name' } };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(anyPut, anyDelete), { maxLength: 40 }),
       fc.boolean(),
       fc.integer({ min: 1, max: 300 }),

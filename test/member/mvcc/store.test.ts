@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { type KeyRecord, type KvOperation, MvccError, type Result } from '../../../src/member/mvcc/types.ts';
@@ -100,7 +100,7 @@ describe('the store against a model that keeps every state', () => {
   const expectAgreement = (make: () => MvccStore, settled: () => Promise<void>): Promise<void> =>
     fc.assert(
       // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-      fc.asyncProperty(fc.array(anyStep, { maxLength: 60, size: 'max' }), async (steps) => {
+      fc.property(fc.array(anyStep, { maxLength: 60, size: 'max' }), async (steps) => {
         const store = make();
         const model = new Model();
         const expectAlike = (act: (either: MvccStore | Model) => void): void => {
@@ -178,7 +178,7 @@ describe('the store against a model that keeps every state', () => {
       },
     };
     const settled = async (): Promise<void> => {
-      for (let last: unknown; last !== written; ) {
+      for (let last: unknown; last !== written;) {
         last = written;
         await last;
       }

@@ -1,5 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseHello } from '../../../src/member/peers/hello.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from '../../../src/member/peers/message-codec.ts';
 import { controlOf } from '../../../src/member/peers/peer-channel.ts';
@@ -30,9 +30,9 @@ function read(chunks: Iterable<Buffer>): Buffer[] {
 }
 
 describe('frames', () => {
-  test('are read as they were written, however the stream is cut', () => {
+  test('are read as they were written, however the stream is cut', async () => {
     const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(payloads, fc.array(fc.integer({ min: 1, max: 64 }), { minLength: 1 }), (list, cuts) => {
         const stream = Buffer.concat(list.map(frameOf));
         const chunks: Buffer[] = [];
@@ -87,11 +87,11 @@ describe('frames', () => {
     }
   });
 
-  test('any bytes in any pieces, and good frames with any bytes changed: whole payloads that were sent, then at most a FrameError', () => {
+  test('any bytes in any pieces, and good frames with any bytes changed: whole payloads that were sent, then at most a FrameError', async () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 60 }), { maxLength: 4 });
     const change = fc.tuple(fc.nat(400), fc.integer({ min: 1, max: 255 }));
     const cuts = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         frames,
         fc.array(change, { maxLength: 3 }),
@@ -235,9 +235,9 @@ function decodes(payload: Buffer): boolean {
 }
 
 describe('messages', () => {
-  test('with any bytes changed are refused, or decode to a message that encodes to the same bytes', () => {
+  test('with any bytes changed are refused, or decode to a message that encodes to the same bytes', async () => {
     const change = fc.tuple(fc.nat(200), fc.integer({ min: 1, max: 255 }));
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.array(change, { minLength: 1, maxLength: 3 }), (one, changes) => {
         const payload = Buffer.from(read([encodeMessage(one)])[0]!);
         for (const [at, by] of changes) payload[at % payload.length]! ^= by;
@@ -252,7 +252,7 @@ describe('messages', () => {
     );
   });
 
-  test('a configuration change that is no JSON object, or no change, is refused', () => {
+  test('a configuration change that is no JSON object, or no change, is refused', async () => {
     const good = encodeMessage({
       type: 'propose',
       from,
@@ -281,7 +281,7 @@ describe('messages', () => {
       '{"change":{"type":"leaveJoint"},"context":"","basedOn":null}',
     ])
       expect([body, decodes(asChange(body))]).toEqual([body, false]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json(), (body) => expect(decodes(asChange(body))).toBe(false)),
       seeded,
     );
@@ -313,8 +313,8 @@ describe('messages', () => {
     expect(onward.length - frameHeaderBytes).toBeLessThanOrEqual(maxFrameBytes);
   });
 
-  test('of every kind are read as they were written', () => {
-    fc.assert(
+  test('of every kind are read as they were written', async () => {
+    await fc.assert(
       fc.property(message, (one) => {
         const [payload] = read([encodeMessage(one)]);
         expect(plain(decodeMessage(payload!, from, to))).toEqual(plain(one));
@@ -323,7 +323,7 @@ describe('messages', () => {
     );
   });
 
-  test('random bytes, and messages cut or lengthened, are refused without any other effect', () => {
+  test('random bytes, and messages cut or lengthened, are refused without any other effect', async () => {
     const refused = (payload: Buffer): void => {
       try {
         decodeMessage(payload, from, to);
@@ -331,11 +331,11 @@ describe('messages', () => {
         expect(error).toBeInstanceOf(FrameError);
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 80 }), (bytes) => refused(Buffer.from(bytes))),
       seeded,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.nat(), (one, cut) => {
         const [payload] = read([encodeMessage(one)]);
         const shorter = payload!.subarray(0, cut % payload!.length);
@@ -360,7 +360,7 @@ describe('greetings', () => {
     peerUrls: ['http://h:1'],
   };
 
-  test('anything else is refused with a FrameError, and accepted fields are short plain text', () => {
+  test('anything else is refused with a FrameError, and accepted fields are short plain text', async () => {
     const value = fc.oneof(
       fc.anything(),
       fc.string({ maxLength: 300 }),
@@ -370,7 +370,7 @@ describe('greetings', () => {
       fc.dictionary(fc.constantFrom(...Object.keys(good)), value),
       fc.tuple(fc.constantFrom(...Object.keys(good)), value).map(([key, one]) => ({ ...good, [key]: one })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(control, (one) => {
         try {
           const hello = parseHello(one as Record<string, unknown>);
@@ -388,7 +388,7 @@ describe('greetings', () => {
     expect(parseHello(good)).toEqual(meeting);
   });
 
-  test('a control frame of any bytes is an object or refused', () => {
+  test('a control frame of any bytes is an object or refused', async () => {
     const opened = fc
       .oneof(
         fc.uint8Array({ maxLength: 60 }),
@@ -396,7 +396,7 @@ describe('greetings', () => {
       )
       .map((bytes) => Buffer.concat([Buffer.from('{'), bytes]));
     const deep = Buffer.from(`${'{"a":'.repeat(12_000)}1${'}'.repeat(12_000)}`);
-    fc.assert(
+    await fc.assert(
       fc.property(opened, (payload) => {
         try {
           expect(typeof controlOf(payload)).toBe('object');

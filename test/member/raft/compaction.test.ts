@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compactThrough,
   growthBy,
@@ -77,8 +77,8 @@ describe('how much of the log is deleted', () => {
     },
   );
 
-  test('HR-29 keeps at least the trailing entries, and everything after the snapshot', () => {
-    fc.assert(
+  test('HR-29 keeps at least the trailing entries, and everything after the snapshot', async () => {
+    await fc.assert(
       fc.property(fc.nat(200), fc.nat(200), fc.nat(400), fc.nat(50), (base, length, snapshot, trailing) => {
         const end = through(base + 1, base + length, snapshot, trailing);
         if (end === null) return;

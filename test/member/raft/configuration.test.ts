@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   configurationOf,
   isSoleVoter,
@@ -43,8 +43,8 @@ describe('quorums', () => {
     expect(held(joint(voters, ''), match)).toBe(index);
   });
 
-  test('D3 for any size, a majority holds at least the quorum position, and no majority holds more', () => {
-    fc.assert(
+  test('D3 for any size, a majority holds at least the quorum position, and no majority holds more', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (positions) => {
         const voters = positions.map((_, at) => asMemberId(String(at)));
         const index = quorumIndex(configurationOf(voters), (id) => positions[Number(id)]!);

@@ -267,7 +267,7 @@ describe('a leader', () => {
     /** Persists until there is nothing more to write. Returns the commands about proposals. */
     const settle = (): RaftCommand[] => {
       const said: RaftCommand[] = [];
-      for (let commands = raft.take(); commands.length > 0; ) {
+      for (let commands = raft.take(); commands.length > 0;) {
         said.push(...commands.filter(({ type }) => type.startsWith('proposals')));
         ({ commands } = persist(raft, commands));
       }

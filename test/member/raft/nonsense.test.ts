@@ -3,7 +3,7 @@
  * entry, and never lowers its term or commit index.
  */
 import { describe, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
 import type { Raft } from '../../../src/member/raft/raft.ts';
 import { asIndex, type RaftCommand, type RaftEvent } from '../../../src/member/raft/types.ts';
@@ -196,8 +196,8 @@ class Watched {
 describe('any message, from members and from strangers', () => {
   test.each(Object.keys(roles))(
     'to a %s never makes it throw, take back committed entries, or lower its term',
-    (role) => {
-      fc.assert(
+    async (role) => {
+      await fc.assert(
         fc.property(fc.array(event, { maxLength: 40 }), (events) => {
           const watched = new Watched(roles[role]!());
           for (const one of events) watched.step(one);

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { leaderStays, leading } from './partition.ts';
 import { Simulation } from './simulation.ts';
 
 describe('some links are cut, and others are not', () => {
-  test('RS-08 a single leader that hears a majority stays, as long as any member hears one', () => {
-    fc.assert(
+  test('RS-08 a single leader that hears a majority stays, as long as any member hears one', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 3, max: 5 }),
         fc.array(fc.boolean(), { minLength: 10, maxLength: 10 }),

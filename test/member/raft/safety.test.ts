@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hostile, leases, longRun, storm } from './long-runs.ts';
 import type { Move } from './moves.ts';
 import { Simulation } from './simulation.ts';
@@ -24,8 +24,8 @@ describe('safety with messages lost, doubled and reordered, cut links, crashes a
   const properties = 'Election Safety, Leader Append-Only, Log Matching, Leader Completeness, State Machine Safety';
 
   for (const members of [1, 2, 3, 4, 5]) {
-    test(`RS-01 ${properties}, nothing lost: ${members} members (D1 D3 D9 D10 D11)`, () => {
-      fc.assert(
+    test(`RS-01 ${properties}, nothing lost: ${members} members (D1 D3 D9 D10 D11)`, async () => {
+      await fc.assert(
         fc.property(moves(400), fc.nat(), (list, seed) => {
           const simulation = new Simulation({ members, seed });
           for (const move of list as Move[]) simulation.move(move);

@@ -289,7 +289,7 @@ export class StoryCluster {
     const among = new Set(ids.length === 0 ? this.members.keys() : ids);
     const members = [...this.members.values()].filter(({ id, down }) => among.has(id) && !down);
     const quiet = (): void => {
-      for (let busy = true; busy; ) {
+      for (let busy = true; busy;) {
         busy = false;
         for (const member of members) {
           while (member.persistOne() !== null) busy = true;

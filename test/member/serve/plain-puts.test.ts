@@ -4,7 +4,7 @@
  */
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { etcdError } from '../../../src/etcd/errors.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
@@ -113,7 +113,7 @@ test('a put gets the same answer, and makes the same state, history and events, 
   for (const { watches } of worlds) watches.create('\0', { rangeEnd: bytes('\0') });
   for (const { watches } of worlds) expect(await watches.next()).toMatchObject({ created: true });
   const outcomes = new Set<string>();
-  for (const perform of fc.sample(operation, { seed: 3, numRuns: 600 })) {
+  for (const perform of await fc.sample(operation, { seed: 3, numRuns: 600 })) {
     const [one, other] = await Promise.all(worlds.map((world) => perform(world).catch(told)));
     expect(one).toEqual(other);
     outcomes.add(Array.isArray(one) ? String(one[1]) : typeof one);

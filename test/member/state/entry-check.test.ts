@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -68,7 +68,7 @@ describe('an entry that another member proposes', () => {
       expect([Buffer.from(data).toString('latin1'), isProposable(data)]).toEqual([expect.any(String), false]);
   });
 
-  test('every accepted entry can be applied: no bytes stop a member', () => {
+  test('every accepted entry can be applied: no bytes stop a member', async () => {
     const keyValues = new KeyValues();
     let index = 0;
     const kind = fc.constantFrom(...(Object.keys(entryKinds) as KvEntryKind[]));
@@ -83,7 +83,7 @@ describe('an entry that another member proposes', () => {
       fc.uint8Array({ maxLength: 40 }),
     );
     let taken = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(data, (entry) => {
         if (!isProposable(entry)) return;
         taken++;

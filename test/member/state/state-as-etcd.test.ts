@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bolt } from '../../../src/archives/format/etcd/bolt.ts';
 import { readBackendFacts } from '../../../src/archives/state/etcd/backend-file.ts';
 import { readStateFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
@@ -50,7 +50,7 @@ async function fileOf(store: MvccStore, meanwhile: () => void = () => {}): Promi
 test('every state is complete in it, whatever is written, compacted and swept meanwhile', async () => {
   const operations = fc.array(fc.oneof(anyPut, anyDelete, anyTxn), { maxLength: 60 });
   await fc.assert(
-    fc.asyncProperty(operations, operations, fc.integer({ min: 0, max: 30 }), async (before, after, compactAt) => {
+    fc.property(operations, operations, fc.integer({ min: 0, max: 30 }), async (before, after, compactAt) => {
       const store = new MvccStore();
       store.grantLease('7', 60);
       const perform = (operation: (typeof before)[number]) => {

@@ -163,7 +163,7 @@ export function left(operation: Write | Change, fate: Fate): (Write | Change)[] 
   const { at, bytes } = operation;
   if ('bytes' in fate) return [{ ...operation, bytes: bytes.subarray(0, fate.bytes) }];
   const pieces: Write[] = [];
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const to = Math.min(bytes.length, (Math.floor((at + from) / sector) + 1) * sector - at);
     if (fate.sectors(at + from)) pieces.push({ ...operation, at: at + from, bytes: bytes.subarray(from, to) });
     from = to;

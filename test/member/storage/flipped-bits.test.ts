@@ -3,7 +3,7 @@
  * storage, which for the log names file and offset, or must have read exactly what was acknowledged.
  */
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { StorageError, type WalCorruptError } from '../../../src/member/storage/storage-errors.ts';
 import { born, Life, type Move, Promises } from './life.ts';
 import { MemoryDisk } from './memory-disk.ts';
@@ -63,7 +63,7 @@ describe('flipped bits', () => {
   test('RS-21 HR-34 on the disk, in any files and up to four bytes: the start is refused, or nothing is lost', async () => {
     const seen = new Map<string, number>();
     await fc.assert(
-      fc.asyncProperty(fc.array(place, { minLength: 1, maxLength: 4 }), async (places) => {
+      fc.property(fc.array(place, { minLength: 1, maxLength: 4 }), async (places) => {
         const left = disk.killed(disk.journal.length);
         for (const { path, at, mask } of places.map(placed)) left.flip(path, at, mask);
         const found = await outcome(left);
@@ -91,7 +91,7 @@ describe('flipped bits', () => {
 
   test('RS-21 HR-34 in a single read: the start is refused or nothing is lost, and the next one finds everything', async () => {
     await fc.assert(
-      fc.asyncProperty(place, async (where) => {
+      fc.property(place, async (where) => {
         const { path, at, mask } = placed(where);
         const left = disk.killed(disk.journal.length);
         let isDue = true;

@@ -1,6 +1,6 @@
 /** Data take the place of others on a disk that loses its power, or whose process dies, between any two operations. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Lineage } from '../../../src/base/lineage.ts';
 import { deleteAside } from '../../../src/member/storage/aside-folders.ts';
 import {
@@ -231,9 +231,9 @@ describe('a start that is interrupted', () => {
   test('goes on, wherever the power failed, and whatever of the unsynced is left', async () => {
     const { disk, from } = await life();
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: from, max: disk.journal.length }),
-        fc.infiniteStream(fc.constantFrom<Fate>('kept', 'lost')),
+        fc.iterator(fc.constantFrom<Fate>('kept', 'lost'), { minLength: Infinity }),
         async (count, fates) => {
           const noted = notedIn(disk, count);
           const left = disk.powerLost(count, () => fates.next().value as Fate);

@@ -4,7 +4,7 @@
  * an operation fails. Each start must find what was promised.
  */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { seeded } from '../raft/moves.ts';
 import type { Fate, Write } from './disk-image.ts';
 import { born, Life, type Move, Promises } from './life.ts';
@@ -110,7 +110,7 @@ async function lives(count: number, seed: number, counts: Counts): Promise<void>
 test('GR-32 RA-19 HR-35 RS-23: after every death of the process or the power, on a slow and failing disk, all promised data are there', async () => {
   const counts: Counts = { lives: 0, kills: 0, outages: 0, failures: 0, stopped: 0 };
   await fc.assert(
-    fc.asyncProperty(fc.nat(), (seed) => lives(12, seed, counts)),
+    fc.property(fc.nat(), (seed) => lives(12, seed, counts)),
     { seed: 20261122, numRuns: 150, endOnFailure: true },
   );
   expect(counts.stopped).toBeGreaterThan(20);

@@ -188,7 +188,7 @@ export class MemoryDisk implements Disk {
     await this.#perform({ type: 'open', path });
     const file = this.#inside.now.file(this.#file(path))!;
     const chunk = Buffer.alloc(Math.min(streamChunkBytes, Math.max(0, file.length - offset)));
-    for (let at = offset; at < file.length; ) {
+    for (let at = offset; at < file.length;) {
       await this.#perform({ type: 'read', path, at });
       const bytes = chunk.subarray(0, file.bytes.copy(chunk, 0, at));
       this.onRead?.(path, bytes, at);

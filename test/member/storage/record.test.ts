@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeEntry } from '../../../src/member/storage/payload.ts';
 import { decodeRecord, encodeBatch, type NewRecord } from '../../../src/member/storage/record.ts';
 import type { LogEntry } from '../../../src/member/storage/storage-types.ts';
@@ -24,8 +24,8 @@ const batch = fc.tuple(
 );
 
 describe('a batch of the log', () => {
-  test('is read as it was written', () => {
-    fc.assert(
+  test('is read as it was written', async () => {
+    await fc.assert(
       fc.property(batch, ([records, segment, , number]) => {
         const file = encodeBatch(records, segment, 0, number);
         let at = 0;
@@ -47,9 +47,9 @@ describe('a batch of the log', () => {
     );
   });
 
-  test('has the same bytes as in version 0.1.0', () => {
+  test('has the same bytes as in version 0.1.0', async () => {
     const hash = createHash('sha256');
-    for (const [records, segment, offset, number] of fc.sample(batch, { seed: 23, numRuns: 500 }))
+    for (const [records, segment, offset, number] of await fc.sample(batch, { seed: 23, numRuns: 500 }))
       hash.update(encodeBatch(records, segment, offset, number));
     expect(hash.digest('hex')).toBe('581c968012b3b734dc1ad90dd818fa8008c0dbb7e2e253c7110adaed35ab35c6');
   });

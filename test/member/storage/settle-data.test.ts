@@ -1,6 +1,6 @@
 /** What a start does to a member's folders, also if the process dies or the power fails between any two operations. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type KeepAside, keepAsideIn, type Lineage, parseAlarmVerdict } from '../../../src/base/lineage.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { embeddedFolders, markLineage, readMark } from '../../../src/member/storage/lineage-folders.ts';
@@ -61,8 +61,8 @@ async function interrupt(disk: MemoryDisk, work: () => Promise<unknown>, check: 
   await work();
   const to = disk.journal.length;
   for (let count = from; count <= to; count++) await check(disk.killed(count));
-  const fates = fc.infiniteStream(fc.constantFrom<Fate>('kept', 'lost'));
-  const holds = fc.asyncProperty(fc.integer({ min: from, max: to }), fates, (count, each) =>
+  const fates = fc.iterator(fc.constantFrom<Fate>('kept', 'lost'), { minLength: Infinity });
+  const holds = fc.property(fc.integer({ min: from, max: to }), fates, (count, each) =>
     check(disk.powerLost(count, () => each.next().value as Fate)),
   );
   await fc.assert(holds, { numRuns: 200, seed: 20_261_227 });

@@ -1,6 +1,6 @@
 /** Takes snapshots on a disk that loses its power, or whose process dies, between any two operations. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
 import type { StoredSnapshotMeta } from '../../../src/member/storage/storage-types.ts';
 import { type Fate, MemoryDisk } from './memory-disk.ts';
@@ -80,10 +80,10 @@ describe('a snapshot that was reported as stored', () => {
   test('ES-21 HR-34 is there and whole if the power fails after any operation, whatever unsynced data remain', async () => {
     const { disk, from } = await life();
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: from, max: disk.journal.length }),
-        fc.infiniteStream(fc.constantFrom('kept', 'lost', 'sectors', 'bytes')),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.constantFrom('kept', 'lost', 'sectors', 'bytes'), { minLength: Infinity }),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         async (count, fates, chance) => {
           const next = (): number => chance.next().value as number;
           const fate = (): Fate => {

@@ -2,7 +2,7 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
 import { StorageError } from '../../../src/member/storage/storage-errors.ts';
 import type { StoredSnapshotMeta } from '../../../src/member/storage/storage-types.ts';
@@ -58,7 +58,7 @@ describe.each(['meta.json', 'state.bin'] as const)('%s damaged', (name) => {
     const good = await readFile(join(original, meta.id, name));
     const seen = new Map<string, number>();
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { maxLength: 3 }), cut, more, async (changes, length, added) => {
+      fc.property(fc.array(change, { maxLength: 3 }), cut, more, async (changes, length, added) => {
         const bytes = Buffer.concat([
           good.subarray(0, length === null ? good.length : length % good.length),
           added ?? Buffer.alloc(0),
@@ -86,7 +86,7 @@ test('HR-33 by any JSON in place of its description: it is refused', async () =>
       .map(([key, value]) => JSON.stringify({ ...good, [key]: value })),
   );
   await fc.assert(
-    fc.asyncProperty(text, async (json) => {
+    fc.property(text, async (json) => {
       await outcome(folder, 'meta.json', Buffer.from(json));
     }),
     { seed: 20261122, numRuns: 250, examples: [['null'], ['[]'], ['1'], ['""']] },

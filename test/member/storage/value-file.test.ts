@@ -7,7 +7,7 @@ import { readdir } from 'node:fs/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SlabReader } from '../../../src/member/mvcc/slabs.ts';
 import type { DiskSize } from '../../../src/member/storage/disk.ts';
 import { computeMaxBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
@@ -45,7 +45,7 @@ test('returns any part of a written value, or all of it', async () => {
   const { file, failures } = await newFile();
   const part = fc.tuple(fc.integer({ min: 1, max: 200_000 }), fc.nat(), fc.nat());
   await fc.assert(
-    fc.asyncProperty(part, async ([length, from, to]) => {
+    fc.property(part, async ([length, from, to]) => {
       const bytes = random(length, from);
       const stored = (await file.write(bytes))!;
       const [at, end] = [from % length, to % (length + 1)].sort((a, b) => a - b) as [number, number];

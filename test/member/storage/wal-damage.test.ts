@@ -5,7 +5,7 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeRecord } from '../../../src/member/storage/record.ts';
 import type { LogEntry, WalContents } from '../../../src/member/storage/storage-types.ts';
 import { Wal } from '../../../src/member/storage/wal.ts';
@@ -196,7 +196,7 @@ describe('RS-21 a crash in the middle of the last write', () => {
       maxLength: 6,
     });
     await fc.assert(
-      fc.asyncProperty(sizes, fc.double({ min: 0, max: 1, noNaN: true }), async (shape, where) => {
+      fc.property(sizes, fc.double({ min: 0, max: 1, noNaN: true }), async (shape, where) => {
         let index = 0;
         const { name, file, starts, end } = await build(
           shape.map((batch) => batch.map((size) => entry(++index, bytesOf(size, index)))),

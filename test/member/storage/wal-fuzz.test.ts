@@ -4,7 +4,7 @@
  * defect.
  */
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeRecord, encodeBatch, type RecordType, type WalRecord } from '../../../src/member/storage/record.ts';
 import { segmentName } from '../../../src/member/storage/segment.ts';
 import { WalCorruptError } from '../../../src/member/storage/storage-errors.ts';
@@ -75,7 +75,7 @@ beforeAll(async () => {
   // The last write is in the last segment, and other segments come before it.
   expect([names.length, segments > 3, whole === cut]).toEqual([segments, true, false]);
   const last = good.get(names.at(-1)!)!;
-  for (let found = decodeRecord(last, 0, segments - 1), fresh = true; found.is === 'record'; ) {
+  for (let found = decodeRecord(last, 0, segments - 1), fresh = true; found.is === 'record';) {
     if (fresh) lastStart = lastEnd;
     fresh = found.endsBatch;
     lastEnd = found.end;
@@ -178,7 +178,7 @@ describe('damage of any kind', () => {
     async (kind) => {
       let refused = 0;
       await fc.assert(
-        fc.asyncProperty(fc.array(damages[kind]!, { minLength: 1, maxLength: 2 }), async (list) => {
+        fc.property(fc.array(damages[kind]!, { minLength: 1, maxLength: 2 }), async (list) => {
           const files: Files = new Map([...good].map(([name, file]) => [name, Buffer.from(file)]));
           for (const damage of list) fc.pre(damage(files));
           const outcome = await read(files);
@@ -212,7 +212,7 @@ describe('records with valid checksums and invalid contents', () => {
     const [name, file] = [names.at(-1)!, good.get(names.at(-1)!)!];
     let refused = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(record, { minLength: 1, maxLength: 3 }), fc.boolean(), async (records, instead) => {
+      fc.property(fc.array(record, { minLength: 1, maxLength: 3 }), fc.boolean(), async (records, instead) => {
         const changed = Buffer.concat([file, Buffer.alloc(4096)]);
         const number = names.length - 1;
         const found = decodeRecord(file, lastStart, number);
@@ -235,8 +235,8 @@ describe('records with valid checksums and invalid contents', () => {
     expect(refused).toBeGreaterThan(200);
   });
 
-  test('no input is taken for a record by mistake, and no length is trusted before it is checked', () => {
-    fc.assert(
+  test('no input is taken for a record by mistake, and no length is trusted before it is checked', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 16, maxLength: 200 }), fc.nat(5), (random, number) => {
         const found = decodeRecord(Buffer.from(random), 0, number);
         expect(['empty', 'bad-header', 'cut', 'bad-payload']).toContain(found.is);

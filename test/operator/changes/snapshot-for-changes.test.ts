@@ -96,7 +96,7 @@ test('the snapshot after a restore is a base', () => {
 test('a need that never ends causes pauses that double up to an hour, and a later need is met at once', () => {
   let status: RaftSnapshotPolicyStatus = needs;
   const minutes: number[] = [];
-  for (let ms = 0; ms < 200 * 60_000; ) {
+  for (let ms = 0; ms < 200 * 60_000;) {
     const next = plan(status, {}, [], new Date(now.getTime() + ms));
     if (next.made) minutes.push(ms / 60_000);
     else ms += next.requeueAfterMs!;

@@ -45,7 +45,7 @@ test.concurrent.each(['Embedded', 'Etcd'])('%s takes more than its quota, and ke
     let revision = 1;
     const write = () => client.put({ key, value: valueAt(++revision) });
     const fillTo = async (percent: number) => {
-      for (let size = 0, before = 0; size >= before && size < (QUOTA_BYTES / 100) * percent; ) {
+      for (let size = 0, before = 0; size >= before && size < (QUOTA_BYTES / 100) * percent;) {
         await write();
         // etcd counts a write only once it has committed it to its file, which a hash makes it do.
         if (type === 'Etcd') await client.hashKv();

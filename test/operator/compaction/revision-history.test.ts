@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction, RaftCompactionPolicy } from '../../../src/api/compaction.ts';
 import type { Live } from '../../../src/kube/objects.ts';
@@ -55,8 +55,8 @@ describe('memory', () => {
     maxLength: 300,
   });
 
-  test('never has a revision that is too high, and covers some days with few samples', () => {
-    fc.assert(
+  test('never has a revision that is too high, and covers some days with few samples', async () => {
+    await fc.assert(
       fc.property(life, fc.integer({ min: 1, max: 100_000 }), (steps, keepSeconds) => {
         const memory = new RevisionMemory();
         const truth: { seconds: number; revision: number }[] = [];

@@ -1,6 +1,6 @@
 /** One answer to "is it all right?": what the operator records, and what the page and the plugin conclude. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberStatus, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import type { Condition } from '../../../src/api/conditions.ts';
 import type { RaftRestore } from '../../../src/api/restore.ts';
@@ -164,7 +164,7 @@ test('a cluster without a status needs an operator', () => {
   });
 });
 
-test('the recorded answer stays as it is until the time that it names, and never keeps itself alive', () => {
+test('the recorded answer stays as it is until the time that it names, and never keeps itself alive', async () => {
   const holds = ([, , , scene]: (typeof scenes)[number], laterMs: number) => {
     const { cluster, status, related } = setUp(scene);
     const first = recordHealth(cluster, status, related, now.getTime());
@@ -173,7 +173,7 @@ test('the recorded answer stays as it is until the time that it names, and never
     const none = { runs: [], policies: [] };
     expect(recordHealth(cluster, first.status, none, time)).toEqual(recordHealth(cluster, status, none, time));
   };
-  fc.assert(fc.property(fc.constantFrom(...scenes), fc.nat(3 * 86_400_000), holds), { seed: 45, numRuns: 300 });
+  await fc.assert(fc.property(fc.constantFrom(...scenes), fc.nat(3 * 86_400_000), holds), { seed: 45, numRuns: 300 });
 });
 
 describe('a change of a run wakes its cluster', () => {

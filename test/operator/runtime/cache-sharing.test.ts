@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sharing } from '../../../src/operator/runtime/cache.ts';
 
 test('the equal parts of two values are shared, and the others stay', () => {
@@ -12,7 +12,7 @@ test('the equal parts of two values are shared, and the others stay', () => {
   expect(sharing(structuredClone(given.spec), given.spec)).toBe(given.spec);
 });
 
-test('neither value changes, whatever it is compared with', () => {
+test('neither value changes, whatever it is compared with', async () => {
   const some = fc.jsonValue({ maxDepth: 4 });
   const pairs = fc.oneof(
     fc.tuple(some, some),
@@ -25,7 +25,7 @@ test('neither value changes, whatever it is compared with', () => {
         ] as const,
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, ([value, known]) => {
       const before = JSON.stringify([value, known]);
       const [mine, theirs] = JSON.parse(before) as [unknown, unknown];

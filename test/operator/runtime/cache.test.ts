@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FIELD_MANAGER } from '../../../src/kube/contract.ts';
 import { type ConfigMap, configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
@@ -181,13 +181,13 @@ describe('cache', () => {
     expect(cache.get('ns/a')?.data).toBeUndefined();
   });
 
-  test('in whatever order versions arrive, the newest of each object stays and every index agrees with a scan', () => {
+  test('in whatever order versions arrive, the newest of each object stays and every index agrees with a scan', async () => {
     const step = fc.record({
       name: fc.constantFrom('a', 'b', 'c'),
       version: fc.integer({ min: 1, max: 120 }),
       colour: fc.constantFrom('red', 'blue', ''),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const cache = createCache(configMaps, { indexes: byColour });
         const newest = new Map<string, number>();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createQueue } from '../../../src/operator/runtime/queue.ts';
 import { exponential } from '../../../src/operator/runtime/rate-limiter.ts';
 import { manualClock, settle } from '../../base/manual-clock.ts';
@@ -219,7 +219,7 @@ describe('work queue', () => {
     });
     await fc.assert(
       // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-      fc.asyncProperty(fc.array(operation, { maxLength: 60 }), fc.constantFrom(0, 20), async (operations, restMs) => {
+      fc.property(fc.array(operation, { maxLength: 60 }), fc.constantFrom(0, 20), async (operations, restMs) => {
         const clock = manualClock();
         const queue = createQueue({ clock, restMs });
         const working = new Set<string>();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createLog } from '../../../src/base/log.ts';
 import type { KubeClient, WatchEvent } from '../../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../../src/kube/errors.ts';
@@ -236,7 +236,7 @@ describe('which operator acts', () => {
     ] as const;
     await fc.assert(
       // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit. Split it when you change it.
-      fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 16 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 4, maxLength: 16 }), async (steps) => {
         const server = new Leases();
         const all = new Map<number, Installation>();
         const begin = (who: number) => {

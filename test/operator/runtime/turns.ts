@@ -15,7 +15,7 @@ export function countTurns(): Turns {
   let most = 0;
   return {
     work(milliseconds) {
-      for (const end = performance.now() + milliseconds; performance.now() < end; );
+      for (const end = performance.now() + milliseconds; performance.now() < end;);
       done++;
       most = Math.max(most, ++inTurn);
     },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decide,
   maxRunNameLength,
@@ -107,8 +107,8 @@ describe('a policy', () => {
     expect(decide(situation({ schedule: parseSchedule('0 0 31 2 *') }))).toEqual({ kind: 'never' });
   });
 
-  test('starts each run at most once, in order, at whatever times its controller looks', () => {
-    fc.assert(
+  test('starts each run at most once, in order, at whatever times its controller looks', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom('*/5 * * * *', '0 * * * *', '30 2 * * *'),
         fc.array(fc.integer({ min: 0, max: 90 * 60_000 }), { maxLength: 40 }),
@@ -140,9 +140,9 @@ describe('the name of a run', () => {
     expect(name).toBe(`nightly-${noon.getTime() / 60_000}`);
   });
 
-  test('is a DNS label of limited length, the same for the same time, and different for another policy or time', () => {
+  test('is a DNS label of limited length, the same for the same time, and different for another policy or time', async () => {
     const label = fc.stringMatching(/^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/);
-    fc.assert(
+    await fc.assert(
       fc.property(label, label, fc.integer({ min: 0, max: 60_000_000 }), (a, b, minute) => {
         const scheduled = new Date(minute * 60_000);
         expect(runName(a, scheduled)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);

@@ -1,6 +1,6 @@
 /// <reference lib="esnext.temporal" />
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { countDue, latestDue, nextAfter, parseSchedule, type Schedule } from '../../../src/operator/schedule/index.ts';
 import { golden, minutes, type Run, titleOf } from './golden.ts';
 
@@ -144,7 +144,7 @@ describe('when clocks change', () => {
     expect(new Set(five.slice(1).map((time, before) => +time! - +five[before]!))).toEqual(new Set([5 * MINUTE]));
   });
 
-  test('a daily schedule has its run on every date, in any zone and year', () => {
+  test('a daily schedule has its run on every date, in any zone and year', async () => {
     const zones = [
       'Europe/Berlin',
       'America/Havana',
@@ -160,7 +160,7 @@ describe('when clocks change', () => {
       const exists = earlier.toPlainDateTime().equals(clock);
       return exists ? earlier : earlier.getTimeZoneTransition('next')!;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...zones),
         fc.integer({ min: 2000, max: 2030 }),
@@ -181,7 +181,7 @@ describe('when clocks change', () => {
 });
 
 describe('the latest due time', () => {
-  test('is the last one of all due times before now', () => {
+  test('is the last one of all due times before now', async () => {
     const expressions = [
       '* * * * *',
       '*/7 * * * *',
@@ -191,7 +191,7 @@ describe('the latest due time', () => {
       '0 */6 * * MON-FRI',
       '@monthly',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...expressions),
         fc.constantFrom('Etc/UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata'),

@@ -1,6 +1,6 @@
 /** Retention of the snapshots that a policy takes because its changes have outgrown the data. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HOUR_MS } from '../../../src/base/time-units.ts';
 import { expired, expiredForSpace, type Kept, zoneOf } from '../../../src/operator/schedule/index.ts';
 
@@ -16,14 +16,14 @@ const taken = (hoursAgo: number, more: Partial<Kept> = {}): Kept => ({
   ...more,
 });
 
-test.each([expired, expiredForSpace])('interim snapshots push no other out: %p', (listExpired) => {
+test.each([expired, expiredForSpace])('interim snapshots push no other out: %p', async (listExpired) => {
   const count = fc.integer({ min: 1, max: 4 });
   const traits = fc.record({ isInterim: fc.boolean(), proven: fc.boolean(), of: fc.constantFrom('cafe', 'beef') });
   const rules = fc.record(
     { last: count, daily: count, momentDays: count, maxAgeDays: count, maxTotalBytes: fc.nat(100) },
     { requiredKeys: ['last'] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(traits, { maxLength: 30, size: 'max' }), rules, (drawn, { daily, ...rest }) => {
       const retention = { ...rest, failed: 0, periods: { zone: zoneOf('UTC'), daily } };
       const all = drawn.map((one, at) => taken(5 * at, one));

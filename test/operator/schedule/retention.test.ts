@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ageless,
   expired,
@@ -234,8 +234,8 @@ describe('with any snapshots and rules', () => {
     });
   const snapshots = fc.array(kept, { maxLength: 25 }).map((all) => all.map((one, at) => ({ ...one, name: `s${at}` })));
 
-  test('the result equals that of a slow model that looks at one snapshot after another', () => {
-    fc.assert(
+  test('the result equals that of a slow model that looks at one snapshot after another', async () => {
+    await fc.assert(
       fc.property(snapshots, retentions, (all, retention) => {
         expect(names(expired(all, retention, now)).sort()).toEqual(goesByModel(all, retention, now).sort());
       }),
@@ -243,8 +243,8 @@ describe('with any snapshots and rules', () => {
     );
   });
 
-  test('good, verified, used and running snapshots are never lost, and a second look deletes nothing', () => {
-    fc.assert(
+  test('good, verified, used and running snapshots are never lost, and a second look deletes nothing', async () => {
+    await fc.assert(
       fc.property(snapshots, retentions, fc.boolean(), (all, retention, isFull) => {
         const gone = new Set<Kept>((isFull ? expiredForSpace : expired)(all, retention, now));
         const left = all.filter((one) => !gone.has(one));
@@ -262,9 +262,9 @@ describe('with any snapshots and rules', () => {
     );
   });
 
-  test('the next snapshot to be deleted is the first one that later runs delete', () => {
+  test('the next snapshot to be deleted is the first one that later runs delete', async () => {
     const runs = Array.from({ length: 15 }, (_, at) => new Date(now.getTime() + (at + 1) * 12 * 3_600_000));
-    fc.assert(
+    await fc.assert(
       fc.property(snapshots, retentions, (all, wanted) => {
         // A limit for the size is left out, since the sizes of future snapshots are unknown.
         const retention = { ...wanted, maxTotalBytes: undefined };
@@ -360,7 +360,7 @@ describe('snapshots that archived changes build on', () => {
     expect(nextToGo(all, twoDays, now, [])).toEqual({ snapshot: all[0], at: new Date('2026-12-22T02:30:00Z') });
   });
 
-  test('as time passes, every moment of the window keeps a snapshot since the gap before it, and few others stay', () => {
+  test('as time passes, every moment of the window keeps a snapshot since the gap before it, and few others stay', async () => {
     const steps = fc.array(
       fc.record({ hours: fc.integer({ min: 1, max: 30 }), isBase: fc.constantFrom(false, false, false, true) }),
       { maxLength: 60, size: 'max' },
@@ -384,7 +384,7 @@ describe('snapshots that archived changes build on', () => {
         expect(kept.filter((one) => !one.isBase).length).toBeLessThanOrEqual(momentDays + 2);
       }
     });
-    fc.assert(property, { seed: 48, numRuns: 20 });
+    await fc.assert(property, { seed: 48, numRuns: 20 });
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createTask } from 'node-cron';
 import { nextAfter, parseSchedule } from '../../../src/operator/schedule/index.ts';
 
@@ -32,11 +32,11 @@ const plain = fc.oneof(
 );
 
 describe('an independent implementation', () => {
-  test('agrees on whether a minute is due, for expressions that both read alike', () => {
+  test('agrees on whether a minute is due, for expressions that both read alike', async () => {
     const zones = fc.constantFrom('Etc/UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'Pacific/Auckland');
     const minute = fc.integer({ min: Date.UTC(2015, 0) / 60_000, max: Date.UTC(2026, 0) / 60_000 });
     let due = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(plain, zones, fc.array(minute, { minLength: 5, maxLength: 20 }), (fields, timezone, instants) => {
         const expression = fields.join(' ');
         const schedule = parseSchedule(expression, timezone);

@@ -1,6 +1,6 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Role, roles } from '../../../src/operator/resources/tls/certificates.ts';
 import { encode, readAuthority } from '../../../src/operator/tls/authority.ts';
 import { certificatesOf, textAt, trustedUntil } from '../../../src/operator/tls/inspect-secret.ts';
@@ -342,7 +342,7 @@ interface Party {
 }
 
 describe('over the years', () => {
-  test('a member or client that is at most an overlap behind is accepted by all, in whatever order files arrive', () => {
+  test('a member or client that is at most an overlap behind is accepted by all, in whatever order files arrive', async () => {
     const managed = { caDays: 120, certificateDays: 30, renewBeforeDays: 10, caOverlapDays: 10 };
     const word = fc.record({
       // Days pass, and on each some files of members, some processes and the client get the latest certificates.
@@ -351,7 +351,7 @@ describe('over the years', () => {
       started: fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 2 }),
       generation: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 25, maxLength: 35 }), fc.boolean(), (words, reloads) => {
         const one = life(managed);
         let now = at(0);

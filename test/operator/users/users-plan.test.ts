@@ -100,7 +100,7 @@ function answer(step: Work, given: Case, found: Found): Found {
 function play(given: Case, more: Partial<UsersObserved> = {}) {
   const observed = { ...observe(given), ...more };
   const [steps, plans] = [[] as Work[], [] as ReturnType<typeof planUsers>[]];
-  for (let { found } = observed; steps.length < 20; ) {
+  for (let { found } = observed; steps.length < 20;) {
     const plan = planUsers({ ...observed, found });
     plans.push(plan);
     if (plan.step.kind === 'rest') return { ...plan, pace: plan.step.pace, steps, plans, found };

@@ -63,7 +63,7 @@ async function run(name: string, file: string, seed: number, forMs: number): Pro
   worker.on('error', (error: Error) => fail(error.stack ?? error.message));
   worker.on('exit', (code) => fail(`the thread ended with ${code}`));
   const watch = async () => {
-    for (let [before, since] = [-1, 0]; !ended.signal.aborted; ) {
+    for (let [before, since] = [-1, 0]; !ended.signal.aborted;) {
       await delay(250, undefined, { signal: ended.signal }).catch(() => {});
       const now = Atomics.load(state, 0);
       if (now !== before) [before, since] = [now, Date.now()];

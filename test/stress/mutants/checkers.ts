@@ -101,7 +101,7 @@ async function seeds(
   shows: RegExp,
   program: (from: number, count: number) => Promise<Found>,
 ): Promise<Verdict> {
-  for (let from = 1; from <= count; ) {
+  for (let from = 1; from <= count;) {
     const { seed, what } = await program(from, count - from + 1);
     if (seed === undefined) break;
     if (shows.test(what)) return { caught: true, after: runsOf(seed), what: `seed ${seed}: ${what}` };

@@ -70,7 +70,7 @@ export class DurableLog {
 
   #written(bytes: Uint8Array): void {
     const batch = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    for (let at = 0; at < batch.length; ) {
+    for (let at = 0; at < batch.length;) {
       const length = batch.readUInt32LE(at);
       const stored = batch.subarray(at + headerBytes, at + headerBytes + length);
       const mask = batch[at + 13]!;

@@ -17,7 +17,7 @@ export async function shrink(product: Product, plan: Plan, failed: Result): Prom
   let size = Math.ceil(deeds.length / 2);
   while (size >= 1 && runs < runsAtMost) {
     let isShorter = false;
-    for (let at = 0; at < deeds.length && runs < runsAtMost; ) {
+    for (let at = 0; at < deeds.length && runs < runsAtMost;) {
       const left = [...deeds.slice(0, at), ...deeds.slice(at + size)];
       if (await fails(left)) {
         deeds = left;

@@ -171,7 +171,7 @@ export class Cluster {
   }
 
   async #within(milliseconds: number, condition: () => boolean): Promise<void> {
-    for (const end = performance.now() + milliseconds; !condition() && performance.now() < end; ) await delay(50);
+    for (const end = performance.now() + milliseconds; !condition() && performance.now() < end;) await delay(50);
   }
 }
 

@@ -145,7 +145,7 @@ class Round {
 
   async #endure(): Promise<void> {
     const end = performance.now() + this.#options.seconds * 1000;
-    for (let left = 1; left > 0; ) {
+    for (let left = 1; left > 0;) {
       left = end - performance.now();
       await Promise.race([delay(Math.max(0, Math.min(left, checkEveryMs))), this.#failed.promise]);
       await this.#check();

@@ -68,7 +68,7 @@ export class Watchers {
       const watches = new TestWatches(endpoint);
       watches.create('\0', { rangeEnd: Buffer.from('\0'), startRevision: this.#next[n]! });
       try {
-        for (let isOpen = true; isOpen && !this.#ended; ) {
+        for (let isOpen = true; isOpen && !this.#ended;) {
           const answer = await Promise.race([watches.next(), delay(silentForMs, undefined, { ref: false })]);
           isOpen = answer !== undefined && this.#hear(n, endpoint, answer);
         }

@@ -7,7 +7,7 @@ export async function shrink(plan: Plan, kind: FailureKind): Promise<Plan> {
   const causeOf = async (tried: Plan) => (await run(tried)).story.failures.find((one) => one.kind === kind)?.cause;
   const cause = await causeOf(plan);
   let smallest = plan;
-  for (let before = Number.POSITIVE_INFINITY; smallest.steps.length < before; ) {
+  for (let before = Number.POSITIVE_INFINITY; smallest.steps.length < before;) {
     before = smallest.steps.length;
     for (let at = before - 1; at >= 0; at--) {
       const tried = withoutStep(smallest, at);

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseArchiveCommand } from '../../../src/tools/archive/archive-flags.ts';
 import { parseAddress, saveOfProduct } from '../../../src/tools/archive/product-save.ts';
 import { findHelper, findToken } from '../../../src/tools/archive/product-token.ts';
@@ -63,12 +63,12 @@ test.each([
 
 const parse = (value: string) => parseAddress({ name: 'VAULT_ADDR', value }, new Variables('Vault', false, {}));
 
-test('an address keeps host and path, and its password goes elsewhere', () => {
+test('an address keeps host and path, and its password goes elsewhere', async () => {
   const path = fc
     .array(fc.stringMatching(/^[a-z]{1,5}$/), { maxLength: 3 })
     .map((all) => all.map((one) => `/${one}`).join(''));
   const host = fc.constantFrom('vault.test', 'vault.test:8200', '[::1]:8200');
-  fc.assert(
+  await fc.assert(
     fc.property(host, path, fc.string({ minLength: 1 }), fc.constantFrom('', '/'), (host, path, password, end) => {
       const typed = `https://ann:${encodeURIComponent(password)}@${host}${path}${end}`;
       expect(parse(typed)).toEqual({ urls: [`https://${host}${path}`], user: `ann:${password}` });
@@ -81,8 +81,8 @@ test('an address keeps host and path, and its password goes elsewhere', () => {
   });
 });
 
-test('any text gives addresses, or a message that names the variable', () => {
-  fc.assert(
+test('any text gives addresses, or a message that names the variable', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom('', 'https://', 'unix://'), fc.string(), (start, rest) => {
       let urls: readonly string[];
       try {
@@ -96,14 +96,14 @@ test('any text gives addresses, or a message that names the variable', () => {
   );
 });
 
-test('the token helper is found in HCL and JSON, and not in a comment', () => {
+test('the token helper is found in HCL and JSON, and not in a comment', async () => {
   const comment = fc.constantFrom(
     '',
     '# token_helper = "/a"\n',
     '// token_helper = "/b"\n',
     '/* \ntoken_helper = "/c" */',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ minLength: 1 }), comment, comment, (path, before, after) => {
       expect(findHelper(`${before}token_helper = ${JSON.stringify(path)}\n${after}`)).toBe(path);
       expect(findHelper(JSON.stringify({ token_helper: path }))).toBe(path);

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { UsageError } from '../../../src/tools/archive/flag-table.ts';
 import { parseGet } from '../../../src/tools/archive/history-flags.ts';
 import { parseBound } from '../../../src/tools/plugin/flags/moment-words.ts';
@@ -33,12 +33,12 @@ test('a local time that occurred twice is refused, with both readings', () => {
   );
 });
 
-test('a printed time is read again to the millisecond, also in the future', () => {
+test('a printed time is read again to the millisecond, also in the future', async () => {
   const again = (time: number) => expect(read(new Date(time).toISOString())).toEqual({ time });
-  fc.assert(fc.property(fc.integer({ min: 0, max: 2 * now }), again), { seed: 20261229 });
+  await fc.assert(fc.property(fc.integer({ min: 0, max: 2 * now }), again), { seed: 20261229 });
 });
 
-test('both commands give the same time for a past date, or both refuse it', () => {
+test('both commands give the same time for a past date, or both refuse it', async () => {
   const digits = (max: number) => fc.nat(max).map((one) => String(one).padStart(2, '0'));
   const zone = fc.constantFrom('', 'Z', ' UTC', '+05:30', '-0800', ' Europe/Berlin', ' CET', '+25');
   const typed = fc
@@ -53,5 +53,5 @@ test('both commands give the same time for a past date, or both refuse it', () =
     }
   };
   const agree = (text: string) => outcome(() => read(text)) === outcome(() => parseBound('at', text, now));
-  fc.assert(fc.property(typed, agree), { seed: 20261229, numRuns: 1000 });
+  await fc.assert(fc.property(typed, agree), { seed: 20261229, numRuns: 1000 });
 });

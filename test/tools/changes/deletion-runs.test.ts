@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { DeletionRuns } from '../../../src/tools/changes/deletion-runs.ts';
 

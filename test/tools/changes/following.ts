@@ -228,7 +228,7 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
       const hex = (key: Uint8Array) => Buffer.from(key).toString('hex');
       const stateAt = async (revision: number) => {
         const state = new Map<string, string>();
-        for (let key: Uint8Array = all.key; ; ) {
+        for (let key: Uint8Array = all.key; ;) {
           const { kvs, more } = await client.range({ ...all, key, revision, limit: 200 });
           for (const one of kvs) state.set(hex(one.key), Buffer.from(KeyValue.encode(one).finish()).toString('latin1'));
           if (!more) return state;

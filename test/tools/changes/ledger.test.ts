@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ChangeEntry } from '../../../src/archives/changes/change-object.ts';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { type Cut, Ledger } from '../../../src/tools/changes/ledger.ts';
@@ -18,9 +18,9 @@ const changeAt = (revision: number, isDeletion = false, sub = 0): ChangeEntry =>
 const newLedger = () => new Ledger({ clusterId: 'a', folder: 'f/', revision: 1, safeUntil: 0, witnesses: [] });
 const readingAt = (time: number, revision: number) => ({ time, at: time, revision });
 
-test('objects follow one another, and none is safe until a time at which the cluster had more', () => {
+test('objects follow one another, and none is safe until a time at which the cluster had more', async () => {
   const steps = fc.array(fc.constantFrom('write', 'write', 'receive', 'read', 'cut'), { maxLength: 80 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (story) => {
       const ledger = newLedger();
       const revisionAt = [1];

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { versions } from '../../../hack/kubernetes/parts.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
@@ -135,7 +135,7 @@ test('any file gives its users and alarms, or is refused', async () => {
   const file = Buffer.concat(state);
   const places = fc.tuple(fc.nat(file.length >> 12), fc.nat(400)).map(([page, at]) => (page << 12) + at);
   await fc.assert(
-    fc.asyncProperty(places, fc.nat(255), async (at, value) => {
+    fc.property(places, fc.nat(255), async (at, value) => {
       const changed = Buffer.from(file);
       changed[at % file.length] = value;
       const said = await readStateFacts(async (from, length) => changed.subarray(from, from + length)).catch(

@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { chooseLayout } from '../../../src/tools/plugin/history/change-layouts.ts';
 import { findBursts } from '../../../src/tools/plugin/history/deleted-list.ts';
@@ -7,13 +7,13 @@ import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts
 import { formatTable, Screen, wrapped } from '../../../src/tools/plugin/screen.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../../operator/resources/objects.ts';
 
-test('a text is wrapped without losing a character', () => {
+test('a text is wrapped without losing a character', async () => {
   const keeps = (text: string, columns: number) => {
     const lines = wrapped(text, columns, '  ');
     expect(lines.filter((line) => line.length > columns)).toEqual([]);
     expect(lines.join('').replaceAll(' ', '')).toBe(text.replaceAll(' ', ''));
   };
-  fc.assert(fc.property(fc.string({ maxLength: 300, size: 'max' }), fc.integer({ min: 20, max: 100 }), keeps), {
+  await fc.assert(fc.property(fc.string({ maxLength: 300, size: 'max' }), fc.integer({ min: 20, max: 100 }), keeps), {
     seed: 37,
   });
 });

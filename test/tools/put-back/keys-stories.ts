@@ -185,7 +185,7 @@ export const putBackRandomHistories = (members: Members, seeds: readonly number[
           return writePutBack(way, planned, through, { signal, checkAfterMs: 0 });
         };
         let deaths = 0;
-        for (let isDone = false; !isDone; ) {
+        for (let isDone = false; !isDone;) {
           let isDead = false;
           let before: Promise<unknown> = Promise.resolve();
           const death = new Error('killed');

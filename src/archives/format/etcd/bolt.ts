@@ -204,7 +204,7 @@ export class Bucket {
   /** The pages from the root to the last leaf. */
   async lastPages(): Promise<readonly BoltPage[]> {
     const pages: BoltPage[] = [];
-    for (let root = this.root; pages.length < deepest; ) {
+    for (let root = this.root; pages.length < deepest;) {
       const page = await this.#bolt.page(root);
       pages.push(page);
       if (page.kind === 'leaf') return pages;

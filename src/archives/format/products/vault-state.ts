@@ -22,7 +22,7 @@ export const vaultForm: EntryForm = {
 /** The bytes that follow their length. Undefined if they are not all there. */
 function partAt(bytes: Buffer, at: number): { readonly from: number; readonly to: number } | undefined {
   let length = 0;
-  for (let from = at; from < at + 5; ) {
+  for (let from = at; from < at + 5;) {
     const byte = bytes[from];
     if (byte === undefined) return undefined;
     length += (byte & 0x7f) * 128 ** (from - at);

@@ -79,7 +79,7 @@ export class KeyOrder {
     let buffer = Buffer.allocUnsafe(bufferBytes);
     let used = 0;
     const flush = () => {
-      for (let at = 0; at < used; ) {
+      for (let at = 0; at < used;) {
         const bytes = writeSync(this.#file.fd, buffer, at, used - at, this.#written);
         at += bytes;
         this.#written += bytes;

@@ -79,7 +79,7 @@ export class KeySort {
   *places(): Generator<RecordPlace, void, undefined> {
     this.#sort();
     const place = { position: 0, length: 0 };
-    for (let at = 0; at < this.#count; ) {
+    for (let at = 0; at < this.#count;) {
       let last = this.#order[at]!;
       for (at += 1; at < this.#count && this.#isEqual(last, this.#order[at]!); at++)
         last = Math.max(last, this.#order[at]!);

@@ -86,7 +86,7 @@ export async function* stateOf(
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const end = summary.meta.size - seal.length;
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     signal?.throwIfAborted();
     const chunk = await readAt(file, at, Math.min(chunkBytes, end - at));
     if (chunk.length === 0) throw new ArchiveError('ARCHIVE_CHANGED', `it ends after ${at} of ${end} bytes meanwhile`);

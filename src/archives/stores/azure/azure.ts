@@ -232,10 +232,14 @@ export class AzureStore extends RemoteStore {
   }
 
   #page(operation: StoreOperation, prefix: string, { marker, isShallow, size = 1000 }: PageOptions): Promise<Page> {
-    const options = { prefix: `${this.root}${prefix}`, includeMetadata: true };
+    // The library's own choice is Apache Arrow, which is not in our bundle or in our version of the API.
+    const options = { prefix: `${this.root}${prefix}`, includeMetadata: true, responseFormat: 'Xml' } as const;
     return this.#call(operation, async (container) => {
       const blobs = isShallow ? container.listBlobsByHierarchy('/', options) : container.listBlobsFlat(options);
-      return (await blobs.byPage({ continuationToken: marker, maxPageSize: size }).next()).value;
+      const page: Page = (await blobs.byPage({ continuationToken: marker, maxPageSize: size }).next()).value;
+      // The library takes any other text for an empty list, and a list that was cut off for a whole one.
+      if (!page._response.bodyAsText.trimEnd().endsWith('</EnumerationResults>')) throw new Error('no whole list');
+      return page;
     });
   }
 

@@ -75,7 +75,7 @@ async function layOut(header: ResponseHeader | undefined, result: Result, caller
     return parts;
   }
   const part = { tag: recordTags[result.kind], records: listRecords(result), length: 0 };
-  for (let n = 0; n < part.records.length; ) {
+  for (let n = 0; n < part.records.length;) {
     part.length += sized(recordSize(part.records[n]!));
     if (++n % RECORDS_PER_TURN === 0) await pause(caller);
   }

@@ -117,7 +117,7 @@ export function rangeStreamRoute(parts: RangeStreamParts): Route {
     };
     const last = encodeRangeFields(header(first.revision), first.more && first.count > wanted, first.count);
     let left = request.countOnly ? 0 : Math.min(first.count, wanted);
-    for (let { records } = first; ; ) {
+    for (let { records } = first; ;) {
       left -= records.length;
       const batch = await encodeAnswer(undefined, { ...first, records, more: false, count: 0 }, caller, memory);
       try {

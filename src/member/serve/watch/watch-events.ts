@@ -96,7 +96,7 @@ export function fragmentsOf(events: Events, limit: number): Events[] {
   const parts: Events[] = [];
   let from = 0;
   let inside = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = fieldLength(bytes, at);
     if (inside > 0 && at + length - from >= limit) {
       parts.push({ count: inside, bytes: bytes.subarray(from, at) });

@@ -21,8 +21,7 @@ import type { Secret } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 
 export type AccessFound =
-  | { readonly access: Access; readonly identities?: readonly ProductIdentity[] }
-  | { readonly obstacle: Explanation };
+  { readonly access: Access; readonly identities?: readonly ProductIdentity[] } | { readonly obstacle: Explanation };
 
 const no = (reason: string, message: string): AccessFound => ({
   obstacle: { reason, message: `spec.external.secretNames: ${message}` },

@@ -18,8 +18,7 @@ export interface EncryptionFile {
 
 /** `key`: `provider:name` of the key that an object needs. */
 type Outcome =
-  | { readonly kind: 'plain' | 'opened' | 'plainRefused' }
-  | { readonly kind: 'kms' | 'closed'; readonly key: string };
+  { readonly kind: 'plain' | 'opened' | 'plainRefused' } | { readonly kind: 'kms' | 'closed'; readonly key: string };
 
 const label = 'Secrets';
 const MAX_NAMED = 5;

@@ -24,7 +24,7 @@ export class Rounds {
   async run(round: () => Promise<number>, onError: (error: unknown) => void, signal: AbortSignal): Promise<void> {
     const stop = () => this.wake();
     signal.addEventListener('abort', stop);
-    for (let retryMs: number = RETRY.firstMs; !signal.aborted; ) {
+    for (let retryMs: number = RETRY.firstMs; !signal.aborted;) {
       this.#alarm = new AbortController();
       try {
         const waitMs = await round();

@@ -220,7 +220,7 @@ export class StoreKeeper {
 
   async #merge(objects: Set<StoredChanges>, signal: AbortSignal): Promise<void> {
     // A merge may take only some of its objects, or give a damaged one. The next plan has the rest.
-    for (let hasWritten = true; hasWritten; ) {
+    for (let hasWritten = true; hasWritten;) {
       hasWritten = false;
       for (const merge of planMerges(this.#hold(objects), this.#kept, this.#options.now())) {
         const merged = await this.#takeTurn(() => this.#mergeOnce(objects, merge, signal));

@@ -277,7 +277,7 @@ function membersIn({ voters, learners, outgoingVoters, nextLearners }: ConfState
 
 /** Whether a sector of these bytes was never written. */
 function hasEmptySector(bytes: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
     if (bytes.subarray(at, end).every((byte) => byte === 0)) return true;
     at = end;

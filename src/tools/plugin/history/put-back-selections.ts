@@ -36,7 +36,7 @@ export async function selectPutBacks(
   limits = selectionLimits,
 ): Promise<KeySelection[] | undefined> {
   const chosen: KeySelection[] = [];
-  for (let groups = [keys.map(toTypable)]; groups.length > 0; ) {
+  for (let groups = [keys.map(toTypable)]; groups.length > 0;) {
     if (chosen.length + groups.length > MAX_PUT_BACKS) return undefined;
     const selections = groups.map(selectGroup);
     const sizes = await measure(history, revision, selections, signal);

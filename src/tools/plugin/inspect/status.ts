@@ -43,7 +43,7 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
   const redraws = flags.watch && screen.isTerminal && !output;
   if (!flags.watch) output ? screen.data(seen.data, output) : screen.print(seen.lines);
   if (!flags.watch) return;
-  for (let before = '', silence: string[] = []; !signal.aborted; ) {
+  for (let before = '', silence: string[] = []; !signal.aborted;) {
     const json = JSON.stringify(seen.data);
     if (redraws) screen.redraw([...silence, ...seen.lines]);
     else if (json !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);

@@ -93,7 +93,7 @@ async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<
   try {
     const notices = new Set(run.spec.target.objects ? [firstRefusal, refusedJob] : []);
     const findDue = (restore: RaftRestore) => [...notices].find(({ isDue }) => isDue(restore));
-    for (let seen = run; ; ) {
+    for (let seen = run; ;) {
       seen = await follow(session, raftRestore, seen, (restore) => asks(restore) || findDue(restore) !== undefined);
       const due = findDue(seen);
       if (due === undefined) return seen;

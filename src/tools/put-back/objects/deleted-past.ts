@@ -109,7 +109,7 @@ export async function readDeletedPast(source: ObjectHistory, start: number, end:
 
 /** Controllers scale down and empty what a deleted parent has. So its deletion is the beginning of theirs. */
 function inheritMoments(past: PastObjects, moments: Map<string, number>): void {
-  for (let isChanged = true; isChanged; ) {
+  for (let isChanged = true; isChanged;) {
     isChanged = false;
     for (const object of past.all)
       for (const parent of past.findParents(object)) {

@@ -104,7 +104,7 @@ export function judgeObjects(
   const comesBack = new Set(selected.filter((object) => !leftOut.has(object)));
   const scene = { past, present, comesBack };
   // An object that is left out takes those with it that need it.
-  for (let size = -1; size !== comesBack.size; ) {
+  for (let size = -1; size !== comesBack.size;) {
     size = comesBack.size;
     for (const object of comesBack) {
       const live = present.objects.get(object.key);
@@ -129,7 +129,7 @@ function findDoomed(past: PastObjects, selected: readonly ObjectFacts[], { objec
   const isLost = (parent: ObjectFacts | undefined) => parent !== undefined && (doomed.has(parent) || isGoing(parent));
   // An orphan has lost its reference, and stays.
   const losesOwners = (live: ObjectFacts) => live.owners.length > 0 && isEach(past.findOwners(live), isLost);
-  for (let size = -1; size !== doomed.size; ) {
+  for (let size = -1; size !== doomed.size;) {
     size = doomed.size;
     for (const object of selected) {
       if (doomed.has(object)) continue;

@@ -184,7 +184,7 @@ export class ObjectsWriter {
     // Only deletions count: kubelets may go on changing pods for ever.
     const countLeft = async () =>
       [...(await this.#cluster.find(inside)).values()].reduce((sum, object) => sum + (object.isTerminating ? 1 : 2), 0);
-    for (let quiet = 0, least = await countLeft(); quiet < quietSeconds; ) {
+    for (let quiet = 0, least = await countLeft(); quiet < quietSeconds;) {
       await this.#pace.pause(1000);
       const left = await countLeft();
       quiet = left < least ? 0 : quiet + 1;
@@ -214,7 +214,7 @@ export class ObjectsWriter {
 
   /** One key in each transaction: a watch of Kubernetes that resumes skips the rest of a revision. */
   async #writeKey(object: ObjectFacts, value: Buffer): Promise<LeftOutReason | undefined> {
-    for (let replaces: ObjectFacts | undefined; ; ) {
+    for (let replaces: ObjectFacts | undefined; ;) {
       const ifModRevision = replaces?.modRevision ?? 0;
       const { revision, found } = await this.#live.change([{ key: object.key, value, ifModRevision }]);
       const outcome = found[0]!;

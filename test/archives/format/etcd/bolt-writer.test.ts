@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bolt, type BoltPage } from '../../../../src/archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../../src/archives/format/etcd/bolt-writer.ts';
 import { openNameless, readAt } from '../../../../src/archives/format/file.ts';
@@ -49,7 +49,7 @@ test('buckets with any keys and values are read as they were written', async () 
       maxLength: 150,
     })
     .map((all) => all.sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b))));
-  await fc.assert(fc.asyncProperty(fc.record({ meta: entries, key: entries }), expectSame), {
+  await fc.assert(fc.property(fc.record({ meta: entries, key: entries }), expectSame), {
     seed: 20261221,
     numRuns: 30,
   });

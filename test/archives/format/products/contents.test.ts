@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ContentsReader, entriesIn, MAX_KINDS } from '../../../../src/archives/format/products/contents.ts';
 import { EntrySet } from '../../../../src/archives/format/products/entry-set.ts';
 import { endOfValue } from '../../../../src/archives/format/products/message-pack.ts';
@@ -38,8 +38,8 @@ const states = fc.oneof(
 );
 
 describe('the contents of a state', () => {
-  test('are the same however it is cut into chunks', () => {
-    fc.assert(
+  test('are the same however it is cut into chunks', async () => {
+    await fc.assert(
       fc.property(states, fc.integer({ min: 1, max: 200 }), ({ product, state, entries }, size) => {
         const { contents } = read(state, size);
         expect([contents?.product, entriesIn(contents!.kinds!)]).toEqual([product, entries]);
@@ -49,8 +49,8 @@ describe('the contents of a state', () => {
     );
   });
 
-  test('are unknown, and no error, if any bytes are changed or missing', () => {
-    fc.assert(
+  test('are unknown, and no error, if any bytes are changed or missing', async () => {
+    await fc.assert(
       fc.property(states, fc.nat(), bytes, ({ state }, at, other) => {
         const damaged = Buffer.concat([state.subarray(0, at % state.length), other]);
         const kinds = read(damaged, 7).contents?.kinds ?? [];
@@ -248,7 +248,7 @@ describe('what users have stored', () => {
     expect(read(vaultState([[path, 'x']])).set.without(read(vaultState([])).set).size).toBe(count);
   });
 
-  test('is read from any record without an error, and is equal in any order of its fields', () => {
+  test('is read from any record without an error, and is equal in any order of its fields', async () => {
     const reverse = (one: Packed): Packed => {
       if (one === null || typeof one !== 'object' || Buffer.isBuffer(one)) return one;
       if (Array.isArray(one)) return one.map(reverse);
@@ -258,7 +258,7 @@ describe('what users have stored', () => {
           .map(([name, part]) => [name, reverse(part)]),
       );
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('Consul', 'Nomad'), fc.nat(70), value, (product, type, record) => {
         const { contents, set } = read((product === 'Consul' ? consulState : nomadState)([[type, record]]));
         expect(contents?.kinds).toBeDefined();

@@ -1,12 +1,6 @@
 /** States as Vault, Nomad and Consul write them. */
 export type Packed =
-  | null
-  | boolean
-  | number
-  | string
-  | Buffer
-  | readonly Packed[]
-  | { readonly [field: string]: Packed };
+  null | boolean | number | string | Buffer | readonly Packed[] | { readonly [field: string]: Packed };
 
 function head(size: number, small: number, smallLimit: number, wide: readonly [number, number]): Buffer {
   if (size < smallLimit) return Buffer.of(small | size);

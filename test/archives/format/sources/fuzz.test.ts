@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { convertToFile } from '../../../../src/archives/format/convert.ts';
 import { openSource } from '../../../../src/archives/format/sources/open.ts';
 import type { SourceKind } from '../../../../src/archives/format/sources/source.ts';
@@ -108,7 +108,7 @@ describe('any bytes', () => {
       .tuple(fc.constantFrom(...heads), fc.uint8Array({ maxLength: 600 }))
       .map(([head, rest]) => Uint8Array.from([...head, ...rest]));
     await fc.assert(
-      fc.asyncProperty(bytes, async (input) => {
+      fc.property(bytes, async (input) => {
         expect(await archiveContent(input)).toBeUndefined();
         await writeFile(path, input);
         for (const kind of [undefined, 'goraft', 'snap'] as const) expect(await content(path, kind)).toBeUndefined();
@@ -142,7 +142,7 @@ describe('any bytes', () => {
     );
     let good = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.oneof({ weight: 5, arbitrary: shape }, { weight: 1, arbitrary: fc.jsonValue() }),
         async (value) => {
           await writeFile(path, goraftFile(text(value)));
@@ -165,7 +165,7 @@ describe('good bytes with any change', () => {
     const was = await archiveContent(good);
     expect(was).toBeDefined();
     await fc.assert(
-      fc.asyncProperty(fc.array(damage, { minLength: 1, maxLength: 3 }), async (damages) => {
+      fc.property(fc.array(damage, { minLength: 1, maxLength: 3 }), async (damages) => {
         const now = await archiveContent(damages.reduce((bytes, apply) => apply(bytes), good as Uint8Array));
         if (now !== undefined) expect(now).toEqual(was);
       }),
@@ -180,7 +180,7 @@ describe('good bytes with any change', () => {
     const was = await content(path, 'goraft');
     expect(was).toBeDefined();
     await fc.assert(
-      fc.asyncProperty(fc.array(damage, { minLength: 1, maxLength: 3 }), async (damages) => {
+      fc.property(fc.array(damage, { minLength: 1, maxLength: 3 }), async (damages) => {
         await writeFile(
           path,
           damages.reduce((bytes, apply) => apply(bytes), good as Uint8Array),
@@ -201,7 +201,7 @@ describe('good bytes with any change', () => {
     const was = (await content(path)) as { state: string };
     expect(was.state).toBe(Buffer.from(state).toString('base64'));
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom('meta.json', 'state.bin'), damage, async (name, apply) => {
+      fc.property(fc.constantFrom('meta.json', 'state.bin'), damage, async (name, apply) => {
         await writeFile(join(path, 'meta.json'), name === 'meta.json' ? apply(meta) : meta);
         await writeFile(join(path, 'state.bin'), name === 'state.bin' ? apply(state) : state);
         const now = (await content(path)) as { state: string } | undefined;
@@ -225,7 +225,7 @@ describe('good bytes with any change', () => {
     const converted = { ...was.meta, peers: expect.any(Uint8Array), raftsman: { engine: 'HashicorpRaft' } };
     let refused = 0;
     await fc.assert(
-      fc.asyncProperty(damage, async (apply) => {
+      fc.property(damage, async (apply) => {
         await writeFile(path, apply(good));
         const done = await said(async () =>
           convertToFile(await openSource(path, { kind: 'snap' }), target, { now: new Date(0) }),

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyOrder } from '../../../../src/archives/state/digest/key-order.ts';
 import { KeySort } from '../../../../src/archives/state/digest/key-sort.ts';
 
@@ -44,7 +44,7 @@ test.each([
   ['in pieces of 30 keys', 30],
 ])('keys come in the order of their bytes, each with its last place: %s', async (_, max) => {
   await fc.assert(
-    fc.asyncProperty(keys, async (added) => {
+    fc.property(keys, async (added) => {
       expect(await ordered(added, new KeySort(1 << 16, max))).toEqual(expected(added));
     }),
     { seed: 20261221, numRuns: 150 },

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
 import { readBackendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
@@ -64,7 +64,7 @@ function content({ store }: Pick<KeyValues, 'store'>): unknown {
 
 test('any state becomes an etcd database with the same history, keys and leases', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(anyPut, anyDelete, anyTxn), { maxLength: 60 }),
       fc.integer({ min: 0, max: 30 }),
       fc.boolean(),

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BackendFacts } from '../../../../src/archives/format/etcd/backend-facts.ts';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
 import { readBackendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
@@ -60,7 +60,7 @@ describe('the backend file of etcd', () => {
       fc.tuple(fc.nat(file.length >> 12), fc.nat(256)).map(([page, at]) => (page << 12) + at),
     );
     await fc.assert(
-      fc.asyncProperty(places, fc.nat(255), async (at, value) => {
+      fc.property(places, fc.nat(255), async (at, value) => {
         const changed = Uint8Array.from(file);
         changed[at % file.length] = value;
         const said = await verdict(changed);

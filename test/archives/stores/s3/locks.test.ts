@@ -74,7 +74,7 @@ test.each([
     store = openAzure(endpoint);
     await store.put('ns/a.snap', stream(Buffer.alloc(length)), { lockUntil });
     const commit = asked.find(({ request }) => request.url?.endsWith(ending));
-    expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'Locked' });
+    expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'locked' });
     expect(deletions(asked)).toBe(0);
   },
 );

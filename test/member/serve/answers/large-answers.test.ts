@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TxnResponse } from '../../../../src/etcd/gen/rpc.ts';
 import { jsonMethod } from '../../../../src/etcd/json.ts';
 import { jsonPieces } from '../../../../src/etcd/json-pieces.ts';
@@ -29,7 +29,7 @@ test('any answer has the bytes of the generated encoder, and the same JSON in pi
   const json = jsonMethod(methods.txn.path)!;
   const stories = fc.array(anyTxn, { maxLength: 30, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(stories, fc.boolean(), fc.nat(200), async (operations, isSlow, pieceBytes) => {
+    fc.property(stories, fc.boolean(), fc.nat(200), async (operations, isSlow, pieceBytes) => {
       const { store } = newStore(64, isSlow);
       for (const lease of ['7', '-8']) store.grantLease(lease, 60);
       for (const operation of operations) {

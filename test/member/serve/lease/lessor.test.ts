@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../../../src/etcd/gen/rpc.ts';
 import { encodeEntry } from '../../../../src/member/state/kv-entries.ts';
 import { electionMs, Replicas, settle } from './replicas.ts';
@@ -265,7 +265,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
 
 test('RS-28 no lease ends before the time that its owner was told, and every lease ends, whoever leads and however late clocks are', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anyStep, { minLength: 30, maxLength: 60, size: 'max' }), async (steps) => {
+    fc.property(fc.array(anyStep, { minLength: 30, maxLength: 60, size: 'max' }), async (steps) => {
       const replicas = new Replicas(3);
       /** For each lease, the time until which its owner may rely on it. */
       const promised = new Map<string, number>();

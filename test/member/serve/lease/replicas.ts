@@ -49,7 +49,7 @@ export class Replicas {
 
   /** All members that know the leader apply the log. */
   async apply(): Promise<void> {
-    for (let before = -1; before !== this.entries.length; ) {
+    for (let before = -1; before !== this.entries.length;) {
       before = this.entries.length;
       for (const replica of this.all) if (replica.term === this.term) replica.apply();
       await settle();

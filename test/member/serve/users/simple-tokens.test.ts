@@ -101,7 +101,7 @@ test('a running member accepts new tokens although its clock is an hour ahead', 
 test('a token in constant use costs ten entries in its lifetime', async () => {
   const token = await first.signIn();
   let entries = 0;
-  for (const end = time + ttlMs; time < end; ) {
+  for (const end = time + ttlMs; time < end;) {
     time += 1000;
     first.tokens.userOf(token);
     const uses = first.tokens.takeUses();

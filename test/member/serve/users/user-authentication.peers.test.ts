@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { Client, credentials, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { EtcdError } from '../../../../src/etcd/errors.ts';
 import {
@@ -386,7 +386,7 @@ describe('users beside a real etcd', () => {
       fc.tuple(role, span).map((of) => ['revoke', of, change.revoke(of[0], ...of[1])] as const),
       fc.constant(['status', '', change.status] as const),
     );
-    for (const [at, [what, of, asked]] of fc.sample(step, { seed: 19, numRuns: 600 }).entries())
+    for (const [at, [what, of, asked]] of (await fc.sample(step, { seed: 19, numRuns: 600 })).entries())
       await same([at, what, of], asked);
   });
 });

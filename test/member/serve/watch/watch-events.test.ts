@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Event, KeyValue, Event_EventType as Type } from '../../../../src/etcd/gen/kv.ts';
 import { WatchResponse } from '../../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../../src/etcd/requests.ts';
@@ -47,8 +47,8 @@ const anyChanges = fc
 const everything = { puts: true, deletes: true, previous: true };
 
 describe('events', () => {
-  test('are encoded as the generated code does it', () => {
-    fc.assert(
+  test('are encoded as the generated code does it', async () => {
+    await fc.assert(
       fc.property(anyChanges, (changes) => {
         const { count, bytes } = encodeEvents(changes, everything, -1);
         expect(count).toBe(changes.length);
@@ -59,8 +59,8 @@ describe('events', () => {
     );
   });
 
-  test('are split where a part would grow too large, without a loss', () => {
-    fc.assert(
+  test('are split where a part would grow too large, without a loss', async () => {
+    await fc.assert(
       fc.property(anyChanges, fc.integer({ min: 1, max: 1_000 }), (changes, limit) => {
         const events = encodeEvents(changes, everything, -1);
         const parts = fragmentsOf(events, limit);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { KeyRange } from '../../../../src/member/mvcc/types.ts';
 import { KeyRanges } from '../../../../src/member/state/users/key-ranges.ts';
 
@@ -24,7 +24,7 @@ describe('key ranges', () => {
     expect(new KeyRanges(ranges).covers(asked)).toBe(isCovered);
   });
 
-  test('cover a range exactly when every key of it is in one of them', () => {
+  test('cover a range exactly when every key of it is in one of them', async () => {
     const letter = fc.constantFrom(...letters);
     const range = fc.oneof(
       letter.map(one),
@@ -40,7 +40,7 @@ describe('key ranges', () => {
       if (asked.kind === 'one') return key === asked.key;
       return key >= asked.from && (asked.kind === 'from' || key < asked.to);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(range, { maxLength: 6 }), range, (ranges, asked) => {
         const isCovered = keys.filter((key) => holds(asked, key)).every((key) => ranges.some((r) => holds(r, key)));
         expect(new KeyRanges(ranges).covers(asked)).toBe(isCovered);

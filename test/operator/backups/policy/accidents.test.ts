@@ -1,6 +1,6 @@
 /** What a policy takes and keeps after snapshots have failed, or archives have gone. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
@@ -119,7 +119,7 @@ describe('an absent archive', () => {
     expect(plan(all, lastTwo).deleted).toEqual([`n${MAX_MISSING + 2}`]);
   });
 
-  test('never causes a deletion', () => {
+  test('never causes a deletion', async () => {
     const one = fc.record({
       hours: fc.nat(400),
       mebibytes: fc.nat(4),
@@ -145,7 +145,7 @@ describe('an absent archive', () => {
       const { deleted } = plan([...runs.map((run, at) => marked(run, drawn[at]!.presence)), ...copies], options);
       expect(plan([...runs, ...copies], options).deleted).toEqual(expect.arrayContaining(deleted));
     });
-    fc.assert(holds, { seed: 1, numRuns: 400 });
+    await fc.assert(holds, { seed: 1, numRuns: 400 });
   });
 
   test('is neither verified nor copied, and a lost copy is made again once its record is deleted', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
 import type { ArchiveFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts';
@@ -41,8 +41,8 @@ describe('the RaftSnapshot of an earlier archive', () => {
     expect(buildSnapshotRecord(store, known('by-hand'), []).metadata.labels).toBeUndefined();
   });
 
-  test('has run, whatever the file beside the archive contains', () => {
-    fc.assert(
+  test('has run, whatever the file beside the archive contains', async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 200 }), fc.string({ maxLength: 200 }), (hash, engine) => {
         const record = buildSnapshotRecord(store, known('by-hand', { sizeBytes: 9, hash, engine }), []);
         expect(pastOf(record)).toMatchObject({ kind: 'returned', write: { key: 'default/c/by-hand-0badcafe.snap' } });
@@ -65,7 +65,7 @@ describe('the RaftSnapshot of an earlier archive', () => {
     expect(ownsArchive(foreign, saying('Owned'))).toBe(false);
   });
 
-  test('is short enough for many to fit into the result of a Job', () => {
+  test('is short enough for many to fit into the result of a Job', async () => {
     const many = Array.from({ length: 300 }, (_, at) =>
       known(`nightly-${29_000_000 + 60 * at}`, { sizeBytes: 9, revision: at * 977, keys: 7, engine: 'Etcd' }),
     );
@@ -74,7 +74,7 @@ describe('the RaftSnapshot of an earlier archive', () => {
     const back = unpack(text);
     expect(back.length).toBeGreaterThan(40);
     expect(back.at(-1)).toMatchObject({ held: { key: many.at(-1)!.held.key }, facts: { revision: 299 * 977 } });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (anything) => {
         expect(unpack(anything)).toEqual([]);
       }),

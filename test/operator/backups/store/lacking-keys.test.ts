@@ -1,6 +1,6 @@
 /** Archives that no encryption key opens: their marks, what a person reads, and what the policy takes and keeps. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
@@ -194,7 +194,7 @@ describe('the policy', () => {
     expect(plan([withoutKey(lost), a, b, c], lastOne).deleted).toEqual(['a', 'b']);
   });
 
-  test('deletes no snapshot and no copy that it would keep if all opened', () => {
+  test('deletes no snapshot and no copy that it would keep if all opened', async () => {
     const anyArchive = fc.record({
       state: fc.constantFrom('good', 'good', 'good', 'missing', 'bad'),
       clusterId: fc.constantFrom('old', 'older', formedStatus.clusterId),
@@ -221,7 +221,7 @@ describe('the policy', () => {
         expect(allowed).toEqual(expect.arrayContaining(plan(build(false), spec, { full }).deleted));
       },
     );
-    fc.assert(property, { seed: 9, numRuns: 200 });
+    await fc.assert(property, { seed: 9, numRuns: 200 });
     expect(judgeArchive(withoutKey(a))).toBe('NoKey');
   });
 });

@@ -1,6 +1,6 @@
 /** The outcome in a record's annotation is used only if it is complete, final and belongs to exactly this order. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { raftCompaction, withDefaults } from '../../../../src/api/kinds.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
@@ -123,8 +123,8 @@ describe('the content of the annotation', () => {
 
   test('a good one is used', () => expect(read(good)).toEqual(ended));
 
-  test('any other text or JSON is ignored', () => {
-    fc.assert(
+  test('any other text or JSON is ignored', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => read(text) === undefined),
       seeded,
     );
@@ -141,10 +141,10 @@ describe('the content of the annotation', () => {
     return Array.isArray(value) ? value.with(Number(field), inner) : { ...(value as object), [field]: inner };
   };
 
-  test('a good one with any value replaced is ignored, or gives a status that the API server accepts', () => {
+  test('a good one with any value replaced is ignored, or gives a status that the API server accepts', async () => {
     const whole = JSON.parse(good) as object;
     let believed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...paths(whole)), fc.jsonValue(), (path, by) => {
         const status = read(JSON.stringify(replaced(whole, path, by)));
         if (status === undefined) return;

@@ -1,6 +1,6 @@
 /** Finds out whether two RaftClusters observe the same members, by the applied index in each answer. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   areSame,
   type Heard,
@@ -42,10 +42,10 @@ test('the last four answers of each member are kept, and only one of two address
   );
 });
 
-test('one running member is never taken for two, however late the answers come', () => {
+test('one running member is never taken for two, however late the answers come', async () => {
   const steps = fc.array(fc.record({ grows: fc.nat(50), elects: fc.boolean() }), { minLength: 60, maxLength: 60 });
   const late = fc.array(fc.nat(SURELY_BEFORE_MS), { minLength: 2 * KEPT, maxLength: 2 * KEPT });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, late, (life, delays) => {
       const stepMs = (KEPT * BEAT_MS + SURELY_BEFORE_MS) / life.length;
       const statusAt = (ms: number) => {

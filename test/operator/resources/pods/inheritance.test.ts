@@ -1,6 +1,6 @@
 /** What objects get from `spec.inheritedMetadata`, and what they keep when it changes. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ownedBy } from '../../../../src/kube/objects.ts';
 import { clusterObjects } from '../../../../src/operator/clusters/managed/objects/cluster-objects.ts';
 import { withCure } from '../../../../src/operator/resources/jobs/job-state.ts';
@@ -9,29 +9,29 @@ import { diffMarks, mergeInherited, withInherited } from '../../../../src/operat
 import { clusterOf, settings } from '../objects.ts';
 
 const seeded = { seed: 20270104, numRuns: 1000 };
-const entries = fc.dictionary(fc.constantFrom('team', 'app', 'example.com/a', 'constructor'), fc.string(), {
+const entries = fc.dictionary(fc.constantFrom<string>('team', 'app', 'example.com/a', 'constructor'), fc.string(), {
   noNullPrototype: true,
 });
 const marks = fc.record({ labels: entries, annotations: entries }, { noNullPrototype: true });
 
 describe('an object', () => {
-  test('has its own keys, and of the inherited ones only the latest', () => {
+  test('has its own keys, and of the inherited ones only the latest', async () => {
     const property = fc.property(marks, fc.array(marks), marks, (own, earlier, latest) => {
       const { labels, annotations } = [...earlier, latest].reduce((all, one) => withInherited(all, one), own);
       const { [INHERITED.labels]: _labels, [INHERITED.annotations]: _annotations, ...told } = annotations;
       expect(labels).toEqual({ ...latest.labels, ...own.labels });
       expect(told).toEqual({ ...latest.annotations, ...own.annotations });
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  test('is as before when the field is removed, and needs no second patch', () => {
+  test('is as before when the field is removed, and needs no second patch', async () => {
     const property = fc.property(marks, marks, (own, inherited) => {
       const once = withInherited(own, inherited);
       expect(withInherited(once, inherited)).toBe(once);
       expect(diffMarks(own, withInherited(once, undefined))).toBeUndefined();
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
   test('gets the value of its store where its cluster has the same key', () => {

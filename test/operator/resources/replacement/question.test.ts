@@ -1,6 +1,6 @@
 /** Plugins and operators of other versions read these messages: a failure here is a break of the format. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   formatRecoveryQuestion,
   formatRestoreQuestion,
@@ -29,12 +29,12 @@ test.each([
   expect(parseQuestionFacts(stored)).toBe('It loses data.');
 });
 
-test('the facts come back whole, whatever the user has put into spec.acknowledge', () => {
+test('the facts come back whole, whatever the user has put into spec.acknowledge', async () => {
   const given = fc.oneof(fc.string(), fc.constantFrom(undefined, 'a To go on: b', 'a spec.acknowledge is "b"'));
   const formats = fc.constantFrom(formatRestoreQuestion, formatRecoveryQuestion);
   const isRead = fc.property(fc.string(), given, formats, (facts, acknowledge, format) => {
     expect(parseQuestionFacts(format(run(acknowledge), facts, 'v'))).toBe(facts);
     expect(parseQuestionFacts(facts)).toBe(facts);
   });
-  fc.assert(isRead, { seed: 1 });
+  await fc.assert(isRead, { seed: 1 });
 });

@@ -3,7 +3,7 @@
  * and their disks would, with whatever may go wrong at each moment.
  */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { RaftRestore, RaftRestoreStatus, Replacement } from '../../../../src/api/restore.ts';
 import { quorumOf } from '../../../../src/engines/engine.ts';
@@ -283,8 +283,8 @@ describe('the data of an existing cluster are replaced', () => {
     { requiredKeys: [] },
   );
 
-  test('whatever happens, clients are let in again in the end, to one state that all members share', () => {
-    fc.assert(
+  test('whatever happens, clients are let in again in the end, to one state that all members share', async () => {
+    await fc.assert(
       fc.property(troubles, (trouble) => {
         // The only member is needed.
         fc.pre(trouble.size !== 1 || (trouble.away?.forSeconds ?? 0) < 100);

@@ -3,7 +3,7 @@
  * user would, with whatever may go wrong at each moment.
  */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
@@ -446,9 +446,9 @@ const troubles: fc.Arbitrary<Trouble> = fc.record(
   { requiredKeys: ['size', 'engine', 'logs', 'first', 'more'] },
 );
 
-test('whatever happens, one state is served, and it lacks no more than the user has accepted', () => {
+test('whatever happens, one state is served, and it lacks no more than the user has accepted', async () => {
   const ends = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(troubles, (trouble) => {
       const world = new World(trouble).run();
       const { state } = world;

@@ -1,6 +1,6 @@
 /** The rights that a RaftClient gets, against a model that judges one key at a time. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { commonRights, type Right, refusedRights } from '../../../../src/api/client-rights.ts';
 
 /** `/a/=rw /b/=r` */
@@ -42,7 +42,7 @@ const someRights = fc.uniqueArray(
 const levelOf = (held: readonly Right[], key: string): number =>
   Math.max(0, ...held.filter(({ prefix }) => key.startsWith(prefix)).map((one) => (one.permission === 'Read' ? 1 : 2)));
 
-test('each key gets the lower of what is asked for and what is allowed', () => {
+test('each key gets the lower of what is asked for and what is allowed', async () => {
   const holds = fc.property(someRights, someRights, (asked, allowed) => {
     const granted = commonRights(asked, allowed);
     const lower = keys.map((key) => Math.min(levelOf(asked, key), levelOf(allowed, key)));
@@ -53,5 +53,5 @@ test('each key gets the lower of what is asked for and what is allowed', () => {
     expect(refused).toEqual(asked.filter((one) => keys.some((key) => levelOf([one], key) > levelOf(allowed, key))));
     if (refused.length === 0) expect(granted).toEqual(asked);
   });
-  fc.assert(holds, { seed: 1, numRuns: 500 });
+  await fc.assert(holds, { seed: 1, numRuns: 500 });
 });

@@ -54,7 +54,7 @@ const decoders = {
 /** Makes each line the payload of a record. The first record is a head. */
 function records(input: Buffer): Buffer {
   const payloads: WalRecord[] = [];
-  for (let at = 0; at < input.length && payloads.length < 50; ) {
+  for (let at = 0; at < input.length && payloads.length < 50;) {
     const type = payloads.length === 0 ? 'head' : types[input[at]! % types.length]!;
     const end = input.indexOf('\n', at + 1);
     payloads.push({ type, payload: input.subarray(at + 1, end < 0 ? undefined : end) });

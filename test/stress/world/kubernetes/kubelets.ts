@@ -172,7 +172,7 @@ export class Kubelets {
       statuses.set(name, { ...statuses.get(name)!, state, started: state.running !== undefined, ...more });
       this.#report(sandbox);
     };
-    for (let pauseMs = 0, starts = statuses.get(name)!.restartCount!; !sandbox.isEnding; ) {
+    for (let pauseMs = 0, starts = statuses.get(name)!.restartCount!; !sandbox.isEnding;) {
       const command = commandOf(this.#api, pod.metadata.name, container);
       if (!command) {
         set({ waiting: { reason: 'CreateContainerConfigError' } });

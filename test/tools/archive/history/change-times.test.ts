@@ -1,6 +1,6 @@
 /** The times beside listed changes, from the samples of the real operator's memory and the real follower's ledger. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AnyCluster } from '../../../../src/api/cluster.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { joinTimes, type RevisionTimes, thinTimes } from '../../../../src/base/revision-times.ts';
@@ -82,7 +82,7 @@ const anyWrites = fc
 const [anyPhase, anyLatency] = [fc.nat(20_000), fc.nat(800)];
 const noPause = { from: 0, ms: 0 };
 
-test('a restore to before a listed time never has that change, whichever samples the list and the restore have', () => {
+test('a restore to before a listed time never has that change, whichever samples the list and the restore have', async () => {
   const anyPause = fc.record({ from: fc.integer({ min: 1_000, max: 120_000 }), ms: fc.nat(120_000) });
   const anyFleet = fc.constantFrom(1, 1, 100, 300, 1_000);
   const property = fc.property(
@@ -99,10 +99,10 @@ test('a restore to before a listed time never has that change, whichever samples
       expect(printed.filter((one) => one.madeAfter !== one.text || Date.parse(one.madeBy) < one.made)).toEqual([]);
     },
   );
-  fc.assert(property, { seed: 20270104, numRuns: 100 });
+  await fc.assert(property, { seed: 20270104, numRuns: 100 });
 });
 
-test('usually each change has a time, at most 15 seconds early, which a restore accepts', () => {
+test('usually each change has a time, at most 15 seconds early, which a restore accepts', async () => {
   const property = fc.property(anyWrites, anyPhase, anyLatency, (writes, phase, latency) => {
     for (const times of [sampleByOperator(writes, 1, phase, latency), sampleByFollower(writes, noPause)]) {
       const printed = listPrinted(writes, times);
@@ -113,7 +113,7 @@ test('usually each change has a time, at most 15 seconds early, which a restore 
       expect(known.filter(({ time }) => resolve(times, time) === 0)).toEqual([]);
     }
   });
-  fc.assert(property, { seed: 20270104, numRuns: 30 });
+  await fc.assert(property, { seed: 20270104, numRuns: 30 });
 });
 
 // biome-ignore format: a table

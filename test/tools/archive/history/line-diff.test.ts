@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { diffLines } from '../../../../src/tools/archive/history/line-diff.ts';
 
-test('the hunks make the second text of the first', () => {
+test('the hunks make the second text of the first', async () => {
   const text = fc.array(fc.constantFrom('a', 'b', '', '+c', '-d'), { maxLength: 40 });
   const property = fc.property(text, text, text, (from, shared, to) => {
     const [before, after] = [
@@ -21,5 +21,5 @@ test('the hunks make the second text of the first', () => {
     }
     expect([...patched, ...before.slice(at)]).toEqual(after);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });

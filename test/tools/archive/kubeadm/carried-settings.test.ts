@@ -1,6 +1,6 @@
 /** Which flags and mounts of a lost node reach the ClusterConfiguration of its replacement. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { carrySettings } from '../../../../src/tools/archive/kubeadm/carried-settings.ts';
 import { type PodName, readProgram } from '../../../../src/tools/archive/kubeadm/static-pods.ts';
 import { parseKubeadm, toRequestWords } from '../../../../src/tools/archive/kubeadm-flags.ts';
@@ -110,11 +110,11 @@ test('v1beta3 gets a map, and a volume that is mounted twice gets two names', ()
   });
 });
 
-test('the words that finish a restore are the same request', () => {
+test('the words that finish a restore are the same request', async () => {
   const text = fc.stringMatching(/^[a-z][a-z '"$.]{0,12}$/);
   const property = fc.property(text, text, fc.constantFrom('30m', '2027-01-04 03:35:00 UTC'), (store, name, at) => {
     const { request } = parseKubeadm({ store, 'store-name': name, cluster: 'a/b', at }, [], Date.parse('2027-02-01'));
     expect(toRequestWords(request)).toEqual(['--store', store, '--store-name', name, '--cluster', 'a/b', '--at', at]);
   });
-  fc.assert(property, { seed: 20270104, numRuns: 300 });
+  await fc.assert(property, { seed: 20270104, numRuns: 300 });
 });

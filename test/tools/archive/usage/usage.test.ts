@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { DigestedRecord } from '../../../../src/archives/state/digest/digest-file.ts';
 import { measureUsage } from '../../../../src/tools/archive/usage/measure-usage.ts';
 import { addUp } from '../../../../src/tools/archive/usage/shares.ts';
@@ -97,7 +97,7 @@ test('for any keys, the rows add up, and fit one screen without a control charac
     fc.constant('/registry/namespaces/kube-system'),
   );
   const writes = fc.array(fc.tuple(key, fc.option(fc.nat(2_000_000))), { maxLength: 600, size: 'max' });
-  const holds = fc.asyncProperty(writes, async (all) => {
+  const holds = fc.property(writes, async (all) => {
     const usage = await measure(all);
     const weigh = (some: readonly Write[]) => some.reduce((sum, [name, bytes]) => sum + name.length + (bytes ?? 0), 0);
     const live = [...new Map(all)].filter(([, bytes]) => bytes !== null);

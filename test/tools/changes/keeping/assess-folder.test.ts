@@ -1,6 +1,6 @@
 /** What the names of objects and the snapshots tell about gaps, the earliest moment, and the need for a snapshot. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Link } from '../../../../src/archives/changes/change-chain.ts';
 import { coverRevisions } from '../../../../src/archives/changes/change-chain.ts';
 import { MINUTE_MS } from '../../../../src/base/time-units.ts';
@@ -68,7 +68,7 @@ test('after a restore under the same ID, snapshots of the earlier history are no
   expect(assessFolder(folder, folders, [baseOf(25, at(55))], 0).anyMomentSince).toBeUndefined();
 });
 
-test('from the first base on, a revision is in a gap exactly if nothing restores it', () => {
+test('from the first base on, a revision is in a gap exactly if nothing restores it', async () => {
   const objects = fc.array(fc.record({ size: fc.nat(4), isLost: fc.nat(4) }), { minLength: 1, maxLength: 25 });
   const snapshots = fc.array(fc.record({ place: fc.nat(), back: fc.nat(12) }), { maxLength: 5 });
   const property = fc.property(objects, snapshots, (written, taken) => {
@@ -92,5 +92,5 @@ test('from the first base on, a revision is in a gap exactly if nothing restores
     expect(found.needsSnapshotAfter === undefined).toBe(canRestore(last));
     expect(assessFolder(folder, new Map([[folder, condenseLinks(links)]]), bases, 0)).toEqual(found);
   });
-  fc.assert(property, { seed: 48, numRuns: 300 });
+  await fc.assert(property, { seed: 48, numRuns: 300 });
 });

@@ -1,6 +1,6 @@
 /** Which objects are merged, deleted and copied: tables, and properties over random stores, clocks and pods. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { coverRevisions, findRuns } from '../../../../src/archives/changes/change-chain.ts';
 import type { StoredChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
@@ -172,7 +172,7 @@ describe('expiry', () => {
     restore: fc.constantFrom(...Array<undefined>(25).fill(undefined), 'newId', 'sameId'),
   });
 
-  test('no moment within keepDays loses its base, whatever restores there were and however the clocks differ', () => {
+  test('no moment within keepDays loses its base, whatever restores there were and however the clocks differ', async () => {
     let deletions = 0;
     const rules = fc.record({ keepDays: fc.integer({ min: 1, max: 4 }), pod: skew, store: skew });
     const property = fc.property(
@@ -211,7 +211,7 @@ describe('expiry', () => {
         }
       },
     );
-    fc.assert(property, { seed: 48, numRuns: 150 });
+    await fc.assert(property, { seed: 48, numRuns: 150 });
     expect(deletions).toBeGreaterThan(1000);
   });
 });
@@ -224,7 +224,7 @@ describe('two pods', () => {
   });
   const move = fc.record({ pod: fc.nat(1), minutes: fc.nat(25), dies: fc.nat(9), random: fc.nat(0xfff) });
 
-  test('lose no revision, in whatever order they act on old lists and die, and leave only merged objects in the end', () => {
+  test('lose no revision, in whatever order they act on old lists and die, and leave only merged objects in the end', async () => {
     const moves = fc.array(move, { minLength: 30, maxLength: 150 });
     const property = fc.property(fc.tuple(stream, stream), moves, (streams, schedule) => {
       const store = new Set<StoredChanges>();
@@ -271,7 +271,7 @@ describe('two pods', () => {
       expect([...store].filter((one) => !isMerged(one))).toEqual([]);
       expect(new Set([...store].map(({ key }) => key.slice(0, -13))).size).toBe(store.size);
     });
-    fc.assert(property, { seed: 48, numRuns: 80 });
+    await fc.assert(property, { seed: 48, numRuns: 80 });
   });
 });
 

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';
 import { type EtcdVersion, versions } from '../../../../hack/kubernetes/parts.ts';
 import type { EngineType } from '../../../../src/api/engine.ts';
@@ -61,7 +61,7 @@ const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 /** In pages, so that an answer is never too large. */
 export async function readKeys(client: EtcdClient, revision = 0) {
   const all = [];
-  for (let { key } = everything; ; ) {
+  for (let { key } = everything; ;) {
     const { kvs, more } = await client.range({ ...everything, key, revision, limit: 20_000 });
     for (const one of kvs) all.push(JSON.stringify({ ...one, key: toText(one.key), value: toText(one.value) }));
     if (!more) return all;
@@ -195,7 +195,10 @@ export async function rebuildRandomHistory(member: RealMember, { seed, steps, mo
   await using followed = await follow(member.engine, member.url);
   const savedAfter = steps >> 2;
   const compactAfter = [steps >> 3, steps >> 1, steps - (steps >> 2)];
-  const random = fc.sample(fc.noBias(fc.integer({ min: savedAfter + 10, max: steps })), { seed, numRuns: moments });
+  const random = await fc.sample(fc.noBias(fc.integer({ min: savedAfter + 10, max: steps })), {
+    seed,
+    numRuns: moments,
+  });
   const said: Said[] = [];
   const onStep = async (done: number, revision: number) => {
     if (done === savedAfter) await followed.save('base');

@@ -2,7 +2,7 @@
  * What is read of a log that was cut off, torn or damaged anywhere. Logs of real etcds: survivor.long.peers.test.ts.
  */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shutId } from '../../../../src/base/lineage.ts';
 import { DamagedLog, LogReader, othersIn, shutRequest } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
 import {
@@ -51,8 +51,8 @@ const lastIn = (known: readonly Known[], file: number, at: number) =>
   known.findLast((each) => each.file === file && each.at <= at);
 
 describe('a log', () => {
-  test('is read to its last record, over all files, without entries that later ones have replaced', () => {
-    fc.assert(
+  test('is read to its last record, over all files, without entries that later ones have replaced', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(2_000), (given, zeros) => {
         const { files, known } = logOf(given);
         const allocated = files.with(-1, Buffer.concat([files.at(-1)!, Buffer.alloc(zeros)]));
@@ -67,8 +67,8 @@ describe('a log', () => {
     );
   });
 
-  test('that ends at any byte is read up to the last whole record', () => {
-    fc.assert(
+  test('that ends at any byte is read up to the last whole record', async () => {
+    await fc.assert(
       fc.property(steps, fc.double({ min: 0, max: 1, noNaN: true }), (given, part) => {
         const { files, known } = logOf(given);
         const last = files.length - 1;
@@ -83,8 +83,8 @@ describe('a log', () => {
     );
   });
 
-  test('whose last sectors never reached the disk is read up to the last whole record', () => {
-    fc.assert(
+  test('whose last sectors never reached the disk is read up to the last whole record', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(100), (given, sector) => {
         const { files, known } = logOf(given);
         const last = files.length - 1;
@@ -99,9 +99,9 @@ describe('a log', () => {
     );
   });
 
-  test('with a wrong byte anywhere is refused with its place, or read without loss of what was committed', () => {
+  test('with a wrong byte anywhere is refused with its place, or read without loss of what was committed', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(), fc.integer({ min: 1, max: 255 }), (given, place, change) => {
         const { files, known } = logOf(given);
         const file = place % files.length;

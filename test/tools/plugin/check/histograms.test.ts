@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Histogram, Registry } from '@prometheus-io/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   countSamples,
   estimateQuantileMs,
@@ -26,7 +26,7 @@ test('a quantile of the samples between two readings lies in the bucket of the t
     expect(countSamples(between)).toBe(later.length);
     expect(Math.abs(Math.log2(estimateQuantileMs(between, share) / exact))).toBeLessThanOrEqual(1);
   };
-  await fc.assert(fc.asyncProperty(samples, samples, fc.constantFrom(0.5, 0.99), holds), { seed: 1 });
+  await fc.assert(fc.property(samples, samples, fc.constantFrom(0.5, 0.99), holds), { seed: 1 });
 });
 
 test("Go's exponents count, other metrics do not, and samples above the last limit get that limit", () => {

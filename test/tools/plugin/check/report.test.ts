@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import { extraFlags } from '../../../../src/engines/member-containers.ts';
@@ -758,7 +758,7 @@ test('an external etcd and a product get the lines that apply', () => {
   expect(ofVault).toMatchObject({ data: { result: 'Good' }, namespace: { secrets: ['token'] } });
 });
 
-test('a node or zone gets a tick exactly if a majority serves after each such loss', () => {
+test('a node or zone gets a tick exactly if a majority serves after each such loss', async () => {
   const nodes = fc.array(fc.constantFrom('a1', 'a2', 'b1', 'b2', 'c1', 'd1', 'e1'), { minLength: 1, maxLength: 9 });
   const holds = (on: string[], down: number[]) => {
     const survives = (letters: number, absent = down) =>
@@ -771,7 +771,7 @@ test('a node or zone gets a tick exactly if a majority serves after each such lo
     expect([node?.result === 'Good', zone?.result === 'Good']).toEqual([survives(2), survives(1)]);
     expect(factsOf({ on }).details.crowding !== undefined).toBe(on.length >= 3 && !survives(2, []));
   };
-  fc.assert(fc.property(nodes, fc.array(fc.nat(12), { maxLength: 2 }), holds), { seed: 1, numRuns: 300 });
+  await fc.assert(fc.property(nodes, fc.array(fc.nat(12), { maxLength: 2 }), holds), { seed: 1, numRuns: 300 });
 });
 
 const near = snapshot('n', {}, { ...tested, key: 'n' });

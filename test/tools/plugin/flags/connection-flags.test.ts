@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseRequestTimeout } from '../../../../src/tools/plugin/flags/connection-flags.ts';
 
 test.each([
@@ -16,9 +16,9 @@ test.each(['', '-1s', '1.5', '1M', '5 s', '1m30'])('--request-timeout "%s" is re
   expect(() => parseRequestTimeout(text)).toThrow(`--request-timeout is "${text}"`);
 });
 
-test('the parts of --request-timeout add up', () => {
+test('the parts of --request-timeout add up', async () => {
   const property = fc.property(fc.nat(99), fc.nat(99), fc.integer({ min: 1, max: 99 }), (h, m, s) => {
     expect(parseRequestTimeout(`${h}h${m}m${s}s`)).toBe(((h * 60 + m) * 60 + s) * 1000);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatTime, parseZone, utc } from '../../../../src/tools/archive/time-zones.ts';
 import { durationIn } from '../../../../src/tools/archive/typed-time.ts';
 import { UsageError } from '../../../../src/tools/plugin/flags/flag.ts';
@@ -150,7 +150,7 @@ test.each([
   expect(`${printed}`.trim()).toBe(said);
 });
 
-test('both halves of a time that is said back are read again as that time, in any zone', () => {
+test('both halves of a time that is said back are read again as that time, in any zone', async () => {
   const zone = fc.constantFrom(...Intl.supportedValuesOf('timeZone'), 'UTC+5:45', '-12:00', '+14').map(parseZone);
   const again = (seconds: number, one: ReturnType<typeof parseZone>) => {
     const time = now - seconds * 1000;
@@ -162,10 +162,10 @@ test('both halves of a time that is said back are read again as that time, in an
       expect((error as Error).message).toContain('occurred twice');
     }
   };
-  fc.assert(fc.property(fc.nat(3e8), zone, again), { seed: 37, numRuns: 500 });
+  await fc.assert(fc.property(fc.nat(3e8), zone, again), { seed: 37, numRuns: 500 });
 });
 
-test('any words give a moment in the past, or a message', () => {
+test('any words give a moment in the past, or a message', async () => {
   const word = fc.oneof(
     fc.constantFrom(
       ...`${MOMENTS} 0 99:99 999999d -99:99 0000-01-01 9999-12-31 pm 1M - Etc/GMT-14 UTC+`.split(/[\s,]+/),
@@ -180,14 +180,14 @@ test('any words give a moment in the past, or a message', () => {
       return error instanceof UsageError;
     }
   };
-  fc.assert(fc.property(fc.array(word, { maxLength: 4 }), isGood), { seed: 37, numRuns: 5_000 });
+  await fc.assert(fc.property(fc.array(word, { maxLength: 4 }), isGood), { seed: 37, numRuns: 5_000 });
 });
 
-test('a time or a duration that is printed is read again', () => {
+test('a time or a duration that is printed is read again', async () => {
   const again = (seconds: number) => {
     expect(read(new Date(now - seconds * 1000).toISOString())).toEqual({ time: now - seconds * 1000 });
     expect(durationIn(`${Math.floor(seconds / 3600)}h ${seconds % 3600} seconds`)).toBe(seconds * 1000);
     expect(durationIn(formatDuration(seconds + 1))).toBe((seconds + 1) * 1000);
   };
-  fc.assert(fc.property(fc.nat(1e9), again), { seed: 37 });
+  await fc.assert(fc.property(fc.nat(1e9), again), { seed: 37 });
 });

@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { raftCluster } from '../../../../src/api/kinds.ts';
 import { complete } from '../../../../src/tools/plugin/completion.ts';
 import { UsageError } from '../../../../src/tools/plugin/flags/flag.ts';
@@ -39,7 +39,7 @@ test('flags take the names of objects as kubectl prints them', () => {
   expect(parse('status -l=a=b -o=wide').flags).toEqual({ selector: 'a=b', wide: true });
 });
 
-test('any word is a name without a slash, or is refused with a sentence', () => {
+test('any word is a name without a slash, or is refused with a sentence', async () => {
   const part = fc.oneof(fc.constantFrom('raft', 'RaftCluster', '.', '/', 'raftsman.dev', 'v1alpha1'), fc.string());
   const holds = (parts: readonly string[]) => {
     const word = parts.join('');
@@ -51,7 +51,7 @@ test('any word is a name without a slash, or is refused with a sentence', () => 
     }
     return word.endsWith(name) && !name.includes('/');
   };
-  fc.assert(fc.property(fc.array(part, { maxLength: 5 }), holds), { seed: 45 });
+  await fc.assert(fc.property(fc.array(part, { maxLength: 5 }), holds), { seed: 45 });
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { KubeObject } from '../../../../src/kube/objects.ts';
 import { withoutPasswords, withoutSecrets } from '../../../../src/tools/plugin/inspect/bundle-secrets.ts';
 
@@ -33,14 +33,14 @@ test.each([
   expect(withoutPasswords(text)).toBe(text);
 });
 
-test('the password of an address in an argument goes whole, whatever characters it has', () => {
+test('the password of an address in an argument goes whole, whatever characters it has', async () => {
   const unit = fc.constantFrom(...'@\'"/\\:?#% ,}\nä1a');
   const property = fc.property(fc.string({ unit }), fc.constantFrom('https://', ''), (password, scheme) => {
     expect(cleaned({ args: [`--prometheus=${scheme}me:${password}@host:9090/p`] })).toEqual({
       args: [`--prometheus=${scheme}(removed)@host:9090/p`],
     });
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test('an object loses secret flags, headers and fields, also in a manifest that an annotation repeats', () => {

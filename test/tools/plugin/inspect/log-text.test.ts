@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createLog } from '../../../../src/base/log.ts';
 import { formatLogLine, formatLogText } from '../../../../src/tools/plugin/inspect/log-text.ts';
 
@@ -29,13 +29,13 @@ test.each([
   expect(formatLogText(text)).toBe(readable);
 });
 
-test('no field is lost, whatever its value', () => {
+test('no field is lost, whatever its value', async () => {
   const keeps = (message: string, value: unknown) =>
     expect(formatLogText(JSON.stringify({ message, first: value, last: 1 }))).toMatch(/ first[.=].* last=1$/s);
-  fc.assert(fc.property(fc.string(), fc.jsonValue(), keeps), { seed: 45 });
+  await fc.assert(fc.property(fc.string(), fc.jsonValue(), keeps), { seed: 45 });
 });
 
-test('a terminal gets all of a line within its width, and a pipe gets it as one', () => {
+test('a terminal gets all of a line within its width, and a pipe gets it as one', async () => {
   const fits = (source: string, text: string) => {
     const line = { time: '2026-12-22T14:03:07.999999999Z', source, text };
     const screen = { columns: 60, toned: (_: unknown, one: string) => one };
@@ -45,7 +45,7 @@ test('a terminal gets all of a line within its width, and a pipe gets it as one'
     expect(lines.filter(({ length }) => length > 60)).toEqual([]);
     expect(lines.join('').replaceAll(' ', '')).toBe(whole.replaceAll(' ', ''));
   };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.stringMatching(/^[a-z0-9-]{1,58}$/, { size: 'max' }),
       fc.string({ maxLength: 300, size: 'max' }),

@@ -4,7 +4,7 @@
  * real state of the members.
  */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RaftCluster } from '../../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../../src/api/conditions.ts';
 import { EngineError } from '../../../../../src/base/engine-error.ts';
@@ -247,7 +247,7 @@ function make(truth: Truth, move: Move): void {
 describe('an operator that cannot see the members', () => {
   test('takes down no more members than the quorum bears, whatever else fails', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(1, 2, 3, 5), moves, async (size, happenings) => {
+      fc.property(fc.constantFrom(1, 2, 3, 5), moves, async (size, happenings) => {
         const truth = new Truth(size);
         for (const move of happenings) {
           make(truth, move);

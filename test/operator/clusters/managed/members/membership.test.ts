@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberState } from '../../../../../src/api/cluster.ts';
 import { authority, sizeOf } from '../../../../../src/operator/clusters/managed/cluster-facts.ts';
 import type {
@@ -633,8 +633,8 @@ describe('followed step by step', () => {
     expect(model.voters.map(({ ordinal }) => ordinal).sort()).toEqual([0, 1, 2]);
   });
 
-  test('from any state, a cluster whose pods come back reaches the wanted size, and no step costs data or a quorum', () => {
-    fc.assert(
+  test('from any state, a cluster whose pods come back reaches the wanted size, and no step costs data or a quorum', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5 }),
         fc.boolean(),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { NetworkPolicySettings } from '../../../../../src/api/network.ts';
 import type { PodTemplate } from '../../../../../src/api/pod.ts';
 import { etcdProfile } from '../../../../../src/engines/etcd/etcd-profile.ts';
@@ -38,9 +38,9 @@ describe('how many members may be evicted at once', () => {
     expect(mayBeEvicted(5, 0)).toBe(2);
   });
 
-  test('while members are added and removed, never so many that the present or the next voters lose their quorum', () => {
+  test('while members are added and removed, never so many that the present or the next voters lose their quorum', async () => {
     const sizes = fc.integer({ min: 1, max: 9 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, sizes, (voters, asked) => {
         fc.pre(voters !== asked);
         const next = voters + Math.sign(asked - voters);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RaftCluster } from '../../../../../src/api/cluster.ts';
 import { NEAR_ENTRIES } from '../../../../../src/engines/engine.ts';
 import type { StatefulSet } from '../../../../../src/kube/kinds.ts';
@@ -410,8 +410,8 @@ function make(world: World, move: Move): void {
 }
 
 describe('after any sequence of failures', () => {
-  test('the operator never takes two members down, nor the leader; a bad template reaches one member, and a good one all', () => {
-    fc.assert(
+  test('the operator never takes two members down, nor the leader; a bad template reaches one member, and a good one all', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(1, 2, 3, 4, 5), moves, (size, happenings) => {
         const world = new World(size);
         for (const move of happenings) {

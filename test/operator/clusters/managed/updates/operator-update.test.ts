@@ -1,6 +1,6 @@
 /** How clusters follow an update of the operator, and wait for each other. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type OperatorUpdate,
   SETTLE_MS,
@@ -124,8 +124,8 @@ describe('for any clusters', () => {
     return { all, begun, most };
   }
 
-  test('never more than the limit are updated at once, those of one member are last, and all are updated', () => {
-    fc.assert(
+  test('never more than the limit are updated at once, those of one member are last, and all are updated', async () => {
+    await fc.assert(
       fc.property(fleet, (given) => {
         const { all, begun, most } = follow(given, () => false);
         expect(most).toBeLessThanOrEqual(given.atOnce);
@@ -137,8 +137,8 @@ describe('for any clusters', () => {
     );
   });
 
-  test('one with a problem of its own delays no other', () => {
-    fc.assert(
+  test('one with a problem of its own delays no other', async () => {
+    await fc.assert(
       fc.property(fleet, fc.nat(29), (given, troubled) => {
         const { all } = follow(given, (at) => at === troubled % given.sizes.length);
         expect(all.filter(({ operatorUpdate }) => operatorUpdate?.state !== 'Done')).toHaveLength(1);
@@ -147,8 +147,8 @@ describe('for any clusters', () => {
     );
   });
 
-  test('an update that breaks every cluster reaches only the first few', () => {
-    fc.assert(
+  test('an update that breaks every cluster reaches only the first few', async () => {
+    await fc.assert(
       fc.property(fleet, (given) => {
         const { begun } = follow(given, () => true);
         expect(begun.length).toBeLessThanOrEqual(given.atOnce + 1);
