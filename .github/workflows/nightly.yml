@@ -32,6 +32,10 @@ jobs:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/tools
+      - uses: actions/setup-python@v6
+        with: {python-version-file: .python-version}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
       - name: Search with the seeds of this day
         run: echo "FIRST_SEED=$(date -u +%y%j)0000" | tee --append "$GITHUB_ENV"
       - run: sudo --preserve-env env "PATH=$PATH" make test-all PART="$PART"

@@ -58,7 +58,10 @@ async function javaProgram(name: string, source: string): Promise<string> {
   const folder = await installed(name, ['pom.xml', source], async (aside) => {
     const settings = { cwd: aside, failure: 'DOWNLOAD_FAILED' } as const;
     await run('mvn', ['-B', '-q', 'dependency:copy-dependencies', '-DoutputDirectory=jars'], settings);
-    await run('javac', ['-cp', 'jars/*', '-d', '.', source], { cwd: aside, failure: 'BUILD_FAILED' });
+    await run('javac', ['--release', '25', '-cp', 'jars/*', '-d', '.', source], {
+      cwd: aside,
+      failure: 'BUILD_FAILED',
+    });
   });
   return `${folder}:${join(folder, 'jars/*')}`;
 }

@@ -45,5 +45,5 @@ export const thisMachine: Machine = {
   history: { words: 'git, tar and a clone with its whole history', isThere: () => has('git', 'tar') && isInHistory },
   linux: { words: 'Linux', isThere: () => process.platform === 'linux' },
   chromium: command('chromium'),
-  clients: { words: 'Python, Java and Maven', isThere: () => has('python3', 'java', 'mvn') },
+  clients: { words: 'Python 3.15, Java 25 and Maven 3.10', isThere: () => has('python3', 'java', 'mvn') },
 };

@@ -7,7 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"sort"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -64,7 +64,7 @@ func summary(latencies [][]time.Duration, took time.Duration) figures {
 	for _, some := range latencies {
 		all = append(all, some...)
 	}
-	sort.Slice(all, func(a, b int) bool { return all[a] < all[b] })
+	slices.Sort(all)
 	return figures{
 		PerSecond: float64(len(all)) / took.Seconds(),
 		P99:       float64(all[len(all)*99/100].Microseconds()) / 1000,
@@ -75,12 +75,10 @@ func summary(latencies [][]time.Duration, took time.Duration) figures {
 func watch(ctx context.Context, clients []*clientv3.Client, count, total int) figures {
 	latencies := make([][]time.Duration, count)
 	var created, done sync.WaitGroup
-	for n := 0; n < count; n++ {
+	for n := range count {
 		events := clients[n%len(clients)].Watch(ctx, key, clientv3.WithCreatedNotify())
 		created.Add(1)
-		done.Add(1)
-		go func() {
-			defer done.Done()
+		done.Go(func() {
 			first := true
 			for response := range events {
 				check(response.Err())
@@ -97,20 +95,18 @@ func watch(ctx context.Context, clients []*clientv3.Client, count, total int) fi
 					return
 				}
 			}
-		}()
+		})
 	}
 	created.Wait()
 	begin := time.Now()
 	var puts sync.WaitGroup
 	for n, client := range clients {
-		puts.Add(1)
-		go func() {
-			defer puts.Done()
+		puts.Go(func() {
 			for i := n; i < total; i += len(clients) {
 				_, err := client.Put(ctx, key, strconv.FormatInt(time.Now().UnixNano(), 10))
 				check(err)
 			}
-		}()
+		})
 	}
 	puts.Wait()
 	done.Wait()
@@ -135,20 +131,18 @@ func leases(ctx context.Context, clients []*clientv3.Client, count, total int) f
 	begin := time.Now()
 	var done sync.WaitGroup
 	for n, client := range clients {
-		done.Add(1)
-		go func() {
-			defer done.Done()
+		done.Go(func() {
 			stream, err := pb.NewLeaseClient(client.ActiveConnection()).LeaseKeepAlive(ctx, grpc.WaitForReady(true))
 			check(err)
 			mine := total / len(clients)
 			sent := make(chan time.Time, underWay)
 			go func() {
-				for i := 0; i < mine; i++ {
+				for i := range mine {
 					sent <- time.Now()
 					check(stream.Send(&pb.LeaseKeepAliveRequest{ID: ids[n][i%len(ids[n])]}))
 				}
 			}()
-			for i := 0; i < mine; i++ {
+			for range mine {
 				answer, err := stream.Recv()
 				check(err)
 				if answer.TTL <= 0 {
@@ -157,7 +151,7 @@ func leases(ctx context.Context, clients []*clientv3.Client, count, total int) f
 				latencies[n] = append(latencies[n], time.Since(<-sent))
 			}
 			check(stream.CloseSend())
-		}()
+		})
 	}
 	done.Wait()
 	found := summary(latencies, time.Since(begin))
@@ -173,14 +167,12 @@ func atOnce(clients []*clientv3.Client, ids [][]int64, act func(*clientv3.Client
 	const workers = 16
 	var done sync.WaitGroup
 	for n, client := range clients {
-		for worker := 0; worker < workers; worker++ {
-			done.Add(1)
-			go func() {
-				defer done.Done()
+		for worker := range workers {
+			done.Go(func() {
 				for i := worker; i < len(ids[n]); i += workers {
 					check(act(client, &ids[n][i]))
 				}
-			}()
+			})
 		}
 	}
 	done.Wait()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"go.etcd.io/etcd/client/v3"
@@ -222,22 +223,22 @@ func recipes(ctx context.Context, t *teller) error {
 			return err
 		}
 	}
-	order := ""
+	var order strings.Builder
 	for range 3 {
 		value, err := queue.Dequeue()
 		if err != nil {
 			return err
 		}
-		order += value
+		order.WriteString(value)
 	}
 	for range 3 {
 		value, err := ranked.Dequeue()
 		if err != nil {
 			return err
 		}
-		order += value
+		order.WriteString(value)
 	}
-	if err := expect("what came out of the queues", order, "abccba"); err != nil {
+	if err := expect("what came out of the queues", order.String(), "abccba"); err != nil {
 		return err
 	}
 

@@ -8,7 +8,7 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-interop-testing</artifactId>
-      <version>1.76.0</version>
+      <version>1.79.0</version>
       <!-- What would look for a cloud around it, and nothing here needs. -->
       <exclusions>
         <exclusion><groupId>io.grpc</groupId><artifactId>grpc-googleapis</artifactId></exclusion>

@@ -28,7 +28,7 @@ import (
 // state is a machine whose whole state is one run of bytes.
 type state struct{ bytes []byte }
 
-func (s *state) Apply(entry *raft.Log) interface{} {
+func (s *state) Apply(entry *raft.Log) any {
 	s.bytes = append([]byte(nil), entry.Data...)
 	return nil
 }
@@ -194,7 +194,7 @@ func open(base, id string) error {
 	if _, err := io.Copy(hash, in); err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(map[string]interface{}{"meta": meta, "sha256": fmt.Sprintf("%x", hash.Sum(nil))})
+	return json.NewEncoder(os.Stdout).Encode(map[string]any{"meta": meta, "sha256": fmt.Sprintf("%x", hash.Sum(nil))})
 }
 
 // head writes what Consul's and Nomad's machines write first, with the encoder and the shapes that they use.

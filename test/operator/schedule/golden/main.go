@@ -50,7 +50,7 @@ func evaluate(expression, zone string, after time.Time, count int) run {
 	}
 	result := run{Expression: expression, TimeZone: zone, After: after.Unix(), Due: []int64{}}
 	at := after.In(location)
-	for i := 0; i < count; i++ {
+	for range count {
 		at = schedule.Next(at)
 		if at.IsZero() {
 			result.Ends = true
@@ -184,7 +184,7 @@ func main() {
 	months := []string{"JAN", "feb", "Mar", "APR", "may", "JUN", "JUL", "aug", "SEP", "oct", "NOV", "DEC"}
 	days := []string{"SUN", "mon", "Tue", "WED", "thu", "FRI", "sat"}
 	from := instant("2016-01-01T00:00:00Z").Unix()
-	for i := 0; i < 1500; i++ {
+	for range 1500 {
 		expression := strings.Join([]string{
 			randomField(random, 0, 59, nil), randomField(random, 0, 23, nil), randomField(random, 1, 31, nil),
 			randomField(random, 1, 12, months), randomField(random, 0, 6, days),
@@ -195,7 +195,7 @@ func main() {
 	// One case a line: a change of the table shows as the lines that it is.
 	write := func(name string, length int, at func(int) any, last bool) {
 		fmt.Printf("  %q: [\n", name)
-		for i := 0; i < length; i++ {
+		for i := range length {
 			line, err := json.Marshal(at(i))
 			if err != nil {
 				fmt.Fprintln(os.Stderr, err)

@@ -200,10 +200,10 @@ func (s state) run(actions []action, told *answer) (state, bool) {
 	return s, true
 }
 
-func step(from, input, output interface{}) []interface{} {
+func step(from, input, output any) []any {
 	s, op, told := from.(state), input.(operation), output.(*answer)
 	yes, no := s.holds(op.Compare)
-	var next []interface{}
+	var next []any
 	if yes && (told == nil || told.Succeeded) {
 		met := s
 		// Who was told that it succeeded knows the revision from here on.
@@ -235,17 +235,17 @@ func (s *state) learn(c condition) {
 }
 
 var nondeterministic = porcupine.NondeterministicModel{
-	Init:              func() []interface{} { return []interface{}{state{}} },
+	Init:              func() []any { return []any{state{}} },
 	Step:              step,
 	DescribeOperation: describe,
-	DescribeState: func(s interface{}) string {
+	DescribeState: func(s any) string {
 		return fmt.Sprintf("%+v", s)
 	},
 }
 
-func describe(input, output interface{}) string {
+func describe(input, output any) string {
 	op, told := input.(operation), output.(*answer)
-	text := func(value interface{}) string {
+	text := func(value any) string {
 		line, _ := json.Marshal(value)
 		return string(line)
 	}

@@ -29,7 +29,7 @@ func order(files []string, out *json.Encoder) error {
 		if wrong > 20 {
 			return nil
 		}
-		return out.Encode(map[string]interface{}{"wrong": what, "first": first, "second": second})
+		return out.Encode(map[string]any{"wrong": what, "first": first, "second": second})
 	}
 	var newest acknowledged
 	ended := 0
