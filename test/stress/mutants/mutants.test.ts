@@ -1,5 +1,8 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import swc from '@swc/core';
+import { rules as rulesOfYear } from '../year/rules.ts';
 import { mutants } from './all.ts';
 import { changedFiles, changedText } from './mutant.ts';
 
@@ -26,6 +29,14 @@ describe('mutants', () => {
       const files = [...changedFiles(mutant)];
       expect(files.length).toBeGreaterThan(0);
       for (const [, text] of files) swc.parseSync(text, { syntax: 'typescript', target: 'es2024' });
+    },
+  );
+
+  test.each(Object.entries(rulesOfYear))(
+    'the rule %s, which a year can switch off, is in the source once',
+    (_, change) => {
+      const text = readFileSync(join(import.meta.dirname, '../../../src', change.file), 'utf8');
+      expect(changedText(text, change)).not.toBe(text);
     },
   );
 

@@ -2,8 +2,8 @@
 import { registerHooks } from 'node:module';
 import { type Change, changedText } from '../mutants/mutant.ts';
 
-const rules: Readonly<Record<string, Change>> = {
-  'interim-bases': { file: 'operator/schedule/retention.ts', from: 'cuts.includes(one) ||', to: '' },
+export const rules: Readonly<Record<string, Change>> = {
+  'interim-bases': { file: 'operator/schedule/retention.ts', from: 'cuts.includes(snapshot) ||', to: '' },
   retries: {
     file: 'operator/backups/policy/make-up.ts',
     from: 'if (inARow === 0) return replacement;',
@@ -11,7 +11,7 @@ const rules: Readonly<Record<string, Change>> = {
   },
   'waiting-for-store': {
     file: 'operator/rebuild/choose-backup.ts',
-    from: 'one.silence !== undefined',
+    from: 'answer.silence !== undefined',
     to: 'false',
   },
   'all-stores': {
@@ -31,7 +31,7 @@ const rules: Readonly<Record<string, Change>> = {
     from: 'isDamaged(observed.snapshot) ||',
     to: '',
   },
-  holds: { file: 'operator/schedule/retention.ts', from: "keep(one, 'held');", to: ';' },
+  holds: { file: 'operator/schedule/retention.ts', from: "keep(snapshot, 'held');", to: ';' },
   'own-history': { file: 'archives/moments/choose-history.ts', from: '(running === undefined)', to: '(true)' },
   forks: { file: 'archives/moments/choose-history.ts', from: 'beside.length > 0', to: 'false' },
   'returning-records': {
@@ -63,8 +63,8 @@ const rules: Readonly<Record<string, Change>> = {
   },
   'retention-with-keys': {
     file: 'operator/schedule/retention.ts',
-    from: '[...reasons, ...(alone.get(one) ?? [])]',
-    to: 'alone.get(one) ?? []',
+    from: '[...reasons, ...(alone.get(snapshot) ?? [])]',
+    to: 'alone.get(snapshot) ?? []',
   },
   'leaving-archives': {
     file: 'operator/resources/stores/expired-snapshots.ts',
