@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { run } from './command.ts';
 import { unpackDebian } from './debian.ts';
 import { type ImageFile, writeImage } from './images.ts';
@@ -12,6 +12,15 @@ import type { Progress } from './progress.ts';
 export function parseLdd(text: string): string[] {
   const paths = text.split('\n').map((line) => /=> (\/\S+)/.exec(line)?.[1] ?? /^\s*(\/\S+) \(/.exec(line)?.[1]);
   return paths.filter((path) => path !== undefined);
+}
+
+/**
+ * Where an image needs these libraries. A machine may find some through its ld.so.cache, such as those of a newer GCC.
+ * The image has no such cache, so all go beside the C library. Only the loader is named by its path.
+ */
+export function placeLibraries(paths: readonly string[]): { path: string; from: string }[] {
+  const folder = dirname(paths.find((path) => basename(path) === 'libc.so.6')!);
+  return paths.map((from) => ({ path: basename(from).startsWith('ld-') ? from : join(folder, basename(from)), from }));
 }
 
 const APPLETS = [
@@ -44,7 +53,7 @@ export async function baseFiles(busybox: string): Promise<ImageFile[]> {
   const more = loaded
     .filter((path) => path.endsWith('/libc.so.6'))
     .flatMap((path) => ['libresolv.so.2', 'librt.so.1'].map((name) => join(path, '..', name)));
-  const libraries = [...new Set([...loaded, ...more])];
+  const libraries = placeLibraries([...new Set([...loaded, ...more])]);
   const folders = [
     '/tmp',
     '/home',
@@ -70,7 +79,7 @@ export async function baseFiles(busybox: string): Promise<ImageFile[]> {
     // The same path as in the public image. npm itself is mounted there during a build (npm.ts).
     { path: '/usr/local/bin/npm', link: '../lib/node_modules/npm/bin/npm-cli.js' },
     { path: '/usr/bin/env', link: '/bin/busybox' },
-    ...libraries.map((path): ImageFile => ({ path, from: realpathSync(path) })),
+    ...libraries.map(({ path, from }): ImageFile => ({ path, from: realpathSync(from) })),
     { path: '/bin/busybox', from: busybox },
     ...APPLETS.map((name): ImageFile => ({ path: `/bin/${name}`, link: 'busybox' })),
   ];
@@ -80,7 +89,7 @@ export async function baseFiles(busybox: string): Promise<ImageFile[]> {
 export async function baseArchive(progress: Progress): Promise<string> {
   const busybox = join(await unpackDebian('node', progress), 'bin', 'busybox');
   const version = execFileSync(realpathSync(process.execPath), ['--version'], { encoding: 'utf8' }).trim();
-  const archive = join(cacheRoot(), 'images', `base-node-${version}-6.tar`);
+  const archive = join(cacheRoot(), 'images', `base-node-${version}-7.tar`);
   return withLock('images', async () => {
     if (!existsSync(archive)) {
       await progress.step(`base image from Node ${version}`, async () =>

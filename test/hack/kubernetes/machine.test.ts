@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { addressesOf, freeSlot, SLOTS } from '../../../hack/kubernetes/addresses.ts';
 import { pathOf } from '../../../hack/kubernetes/api.ts';
-import { parseLdd } from '../../../hack/kubernetes/base-image.ts';
+import { parseLdd, placeLibraries } from '../../../hack/kubernetes/base-image.ts';
 import { startTimeOf } from '../../../hack/kubernetes/command.ts';
 import { compileSettings, diskComplaint, goComplaint } from '../../../hack/kubernetes/go-settings.ts';
 import {
@@ -149,6 +149,11 @@ test('shared libraries are read from what ldd prints', () => {
     '\t/lib64/ld-linux-x86-64.so.2 (0x00007f02)',
   ].join('\n');
   expect(parseLdd(text)).toEqual(['/lib/x86_64-linux-gnu/libm.so.6', '/lib64/ld-linux-x86-64.so.2']);
+});
+
+test('a library that the machine finds only through its cache goes where the loader of an image looks', () => {
+  const paths = ['/opt/gcc/lib/libatomic.so.1', '/lib/x86_64-linux-gnu/libc.so.6', '/lib64/ld-linux-x86-64.so.2'];
+  expect(placeLibraries(paths).map(({ path }) => path)).toEqual(paths.with(0, '/lib/x86_64-linux-gnu/libatomic.so.1'));
 });
 
 test('a step logs when it is done and how long it took, and when it fails', async () => {
