@@ -24,6 +24,9 @@ const unchecked: Readonly<Record<string, string>> = {
   false: 'the shell’s own',
   nomad: 'test/e2e/products.long.test.ts types its commands',
   consul: 'test/e2e/products.long.test.ts types its commands',
+  'back-up-etcd': 'test/e2e/backup-timer.ts types it',
+  systemctl: 'no program of ours',
+  cat: 'no program of ours',
   sed: 'no program of ours',
   grep: 'no program of ours',
   diff: 'no program of ours',
@@ -85,7 +88,7 @@ const untypedRecipes: Readonly<Record<string, string>> = {
 
 /** Kinds of Kubernetes, cert-manager and Kamaji, as the pages name them. */
 const otherKinds =
-  'node statefulset secret secrets configmap pv pvc networkpolicy pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding clusterrole clusterrolebinding volumeattachments'.split(
+  'node job statefulset secret secrets configmap pv pvc networkpolicy pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding clusterrole clusterrolebinding volumeattachments'.split(
     ' ',
   );
 const kubectlVerbs =

@@ -7,6 +7,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { s3, s3Address } from '../../hack/kubernetes/s3.ts';
+import { methods } from '../../src/etcd/methods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { mainFile } from '../setup/program.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
@@ -30,7 +31,12 @@ beforeAll(() => bringEtcd(['3.5.37']), patienceMs);
 
 /** Runs `work` for a reader who has told the operator where `theirs` is, as the page says. */
 async function withReader(theirs: Theirs, page: string, work: (reader: Reader) => Promise<void>): Promise<void> {
-  const places = { ...theirs.places, 'raftsman archive': `${process.execPath} ${mainFile} archive` };
+  const program = `${process.execPath} ${mainFile}`;
+  const places = {
+    ...theirs.places,
+    'raftsman archive': `${program} archive`,
+    'raftsman connect': `${program} connect`,
+  };
   const reader = await Reader.of(kubeconfig(), places, theirs.files);
   try {
     const heading = /(?<=^## ).*Tell Raftsman where.*/m.exec(pageOf(page))![0];
@@ -203,10 +209,46 @@ async function machines(): Promise<void> {
     );
     expect(sizes).toHaveLength(3);
     await reader.type(recipe('remove-restored'));
+    await movePrefix(reader, kubectl, theirs.target);
     await kubectl.run(['delete', 'raftcluster', 'theirs']);
     expect(differences(written.expected, (await readData(theirs.target)).items)).toEqual([]);
   });
   await removeNamespace(kubectl);
+}
+
+/** Clients go on writing after the restore. The pause brings only what they have done below their prefix. */
+async function movePrefix(reader: Reader, kubectl: Kubectl, old: Target): Promise<void> {
+  const page = 'docs/external/moving.md';
+  const client = patientClient({ endpoints: [old.url], tls: old.tls });
+  const put = (key: string, value: string, lease?: string) =>
+    client.put({ key: Buffer.from(key), value: Buffer.from(value), lease });
+  const read = async (target: Target) =>
+    (await readData(target, ['/', '0'])).items.map(({ key, value }) => `${key}=${Buffer.from(value, 'hex')}`);
+  try {
+    for (const key of ['/apisix/same', '/apisix/changed', '/apisix/deleted', '/other']) await put(key, 'old');
+    writeFileSync(join(reader.folder, 'move.yaml'), /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))![0]);
+    await reader.type(commandsOf(pageOf(page), 'The pause')[0]!);
+    for (const key of ['/apisix/changed', '/apisix/created', '/other']) await put(key, 'new');
+    await put('/apisix/leased', 'new', (await client.call(methods.leaseGrant, { ID: '0', TTL: 600 })).ID);
+    await client.deleteRange({ key: Buffer.from('/apisix/deleted') });
+    const before = await read(old);
+
+    await reader.type('mkdir old; cp ca.crt old; cp client.crt old/tls.crt; cp client.key old/tls.key');
+    const began = performance.now();
+    await reader.type(recipe('move-prefix').replace('OLD_URL', old.url).replace('OLD_TLS', 'old'));
+    process.stderr.write(`the pause for one prefix: ${((performance.now() - began) / 1000).toFixed(1)} s\n`);
+    expect(await onCluster(kubectl, 'moved', read)).toEqual([
+      '/apisix/changed=new',
+      '/apisix/created=new',
+      '/apisix/same=old',
+      '/other=old',
+    ]);
+    expect(await read(old)).toEqual(before);
+    await onCluster(kubectl, 'moved', (target) => writeData(target, '/apisix', 10));
+    await client.deleteRange({ key: Buffer.from('/'), rangeEnd: Buffer.from('0') });
+  } finally {
+    client.close();
+  }
 }
 
 /** The policy compacts now instead of on Sunday, and even if it frees only little space. */
@@ -242,7 +284,7 @@ test.concurrent(
 test.concurrent('a chart’s StatefulSet, with root’s password under the chart’s own key, and its clients move', chart);
 test.concurrent('Kamaji: two Secrets, users without passwords, and a tenant that is put back', kamaji, patienceMs);
 test.concurrent(
-  'three machines: also their metrics, and a defragmentation of one after the other',
+  'three machines: also their metrics, a defragmentation of one after the other, and one prefix moves',
   machines,
   patienceMs,
 );

@@ -24,6 +24,7 @@ import { condition, Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
+import { image } from './setup.ts';
 import { onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 import { testUpkeepRecipes } from './upkeep-recipes.ts';
@@ -338,6 +339,28 @@ describe('under an admission rule that demands the label team', () => {
     expect((await staging.get('raftcluster', 'demo'))?.spec?.['inheritedMetadata']).toEqual({
       labels: { team: 'orders' },
     });
+  });
+
+  test('the nightly clone replaces what staging has written, night after night', async () => {
+    const file = join(newFolder(), 'clone-nightly.yaml');
+    const nightly = example('clone-nightly.yaml', {
+      'raftsman:dev': image,
+      '=production': `=${there.namespace}`,
+      'metadata:\n  name': 'metadata:\n  labels: {team: shop}\n  name',
+      'jobTemplate:\n': 'jobTemplate:\n    metadata: {labels: {team: shop}}\n',
+      'template:\n': 'template:\n        metadata: {labels: {team: shop}}\n',
+    });
+    writeFileSync(file, nightly);
+    const places = { '-n staging': `-n ${staging.namespace}`, 'examples/clone-nightly.yaml': file };
+    const reader = await Reader.of(kubeconfig(), places);
+    for (const night of ['/first', '/second']) {
+      await onCluster(staging, 'demo', (target) => writeData(target, '/staging', 10));
+      const { revision } = await onCluster(there, 'demo', (target) => writeData(target, night, 10));
+      await untilArchived(there, 'demo', ({ archivedRevision = 0 }) => archivedRevision >= revision);
+      await reader.type(recipe('clone-every-night'));
+      const [original, clone] = await Promise.all([there, staging].map((one) => onCluster(one, 'demo', readData)));
+      expect(clone!.items).toEqual(original!.items);
+    }
   });
 
   test('nothing of these clusters was refused', async () => {
