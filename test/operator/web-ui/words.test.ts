@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { splitMessage } from '../../../src/operator/web-ui/browser/message-words.ts';
+import { formatTimes, splitMessage } from '../../../src/operator/web-ui/browser/message-words.ts';
 import { describeSchedule } from '../../../src/operator/web-ui/browser/schedule-words.ts';
 
 const now = Date.parse('2026-11-22T02:20:00Z');
@@ -9,6 +9,12 @@ test('a message gets a paragraph for each statement, and times for people', () =
     'pod "c-0" cannot start',
     'no majority since 02:14:00 UTC (6 minutes ago)',
   ]);
+});
+
+test('both ends of a span are times for people', () => {
+  expect(formatTimes('revisions 1 to 9 (from 2026-11-22T02:14:00Z to 2026-11-22T02:15:00Z)')).toBe(
+    'revisions 1 to 9 (from 2026-11-22 02:14:00 UTC to 2026-11-22 02:15:00 UTC)',
+  );
 });
 
 test.each(['key "a; b" (c; d) e;f', 'use --at 2026-11-22T02:14:00Z or {time: 2026-11-22T02:14:00Z}', 'a " and a ('])(

@@ -4,7 +4,7 @@ import { formatUtc, fromNow } from '../../health/time-words.ts';
 /** Up to a semicolon outside of quotes and brackets. */
 const STATEMENT = /(?:"[^"]*"|\([^)]*\)|\{[^}]*\}|;(?! )|[^;])+/g;
 /** Only in prose: a time in a command or a spec must stay as it is. */
-const TIME = /(?<= (?:since|until|at|of|between|and) )\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+const TIME = /(?<=[ (](?:since|until|at|of|between|and|from|to) )\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
 export function splitMessage(message: string, now: number): string[] {
   const today = `${new Date(now).toISOString().slice(0, 10)} `;
