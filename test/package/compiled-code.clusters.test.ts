@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
 import { newFolder } from '../setup/folder.ts';
@@ -19,4 +20,14 @@ test('each command uses the code that was compiled for all of them, as the image
     expect(said).toMatch(/main\.mjs was accepted/);
     expect(said.match(/\S+ was rejected/g)).toBeNull();
   }
+});
+
+test('the command keeps compiled code in a home, and in no shared folder if it has none', async () => {
+  const start = async (more: object) => {
+    const env = { PATH: process.env['PATH'], NODE_DEBUG_NATIVE: 'COMPILE_CACHE', ...more };
+    return (await promisify(execFile)(join(import.meta.dirname, '../../bin/raftsman'), ['version'], { env })).stderr;
+  };
+  const HOME = newFolder();
+  expect(await start({ HOME })).toContain(`${HOME}/.cache/raftsman/compiled`);
+  expect(await start({})).toBe('');
 });
