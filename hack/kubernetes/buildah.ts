@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './command.ts';
 import { debianEnvironment, unpackDebian } from './debian.ts';
+import { withLock } from './lock.ts';
 import { cacheRoot, isOverlay } from './places.ts';
 import type { Progress } from './progress.ts';
 
@@ -41,8 +42,11 @@ export async function openBuildah(temporary: string, progress: Progress): Promis
   // For a RUN step, buildah starts itself again without its environment. So it finds its libraries through a linker
   // cache of its own, which covers the machine's in a mount namespace.
   const libraries = join(config, 'ld.so');
-  writeFileSync(`${libraries}.conf`, `${LD_LIBRARY_PATH.replaceAll(':', '\n')}\ninclude /etc/ld.so.conf\n`);
-  await run('/sbin/ldconfig', ['-X', '-C', `${libraries}.cache`, '-f', `${libraries}.conf`]);
+  // Two runs of ldconfig would write the same temporary file.
+  await withLock('buildah-libraries', async () => {
+    writeFileSync(`${libraries}.conf`, `${LD_LIBRARY_PATH.replaceAll(':', '\n')}\ninclude /etc/ld.so.conf\n`);
+    await run('/sbin/ldconfig', ['-X', '-C', `${libraries}.cache`, '-f', `${libraries}.conf`]);
+  });
   const script = `mount --bind '${libraries}.cache' /etc/ld.so.cache && exec buildah "$@"`;
   return ([command = '', ...args]) => {
     const policy = ['build', 'pull', 'push'].includes(command)
