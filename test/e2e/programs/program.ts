@@ -13,8 +13,11 @@ import { processesOf } from '../live-cluster.ts';
 import { pageOf } from '../pages.ts';
 import { secretPod } from '../stubborn-application.ts';
 
-/** The program gets the mounted Secret as an open folder, since it may not look into the pod's files. */
-const MOUNTED = '/proc/self/fd/3';
+/**
+ * The program gets the mounted Secret as an open folder, since it may not look into the pod's files. The path names its
+ * first process, because Python's further processes inherit no open files.
+ */
+const MOUNTED = '/proc/1/fd/3';
 
 /** The block of an application's page whose first line names this file, or its chart's values. */
 export function fileOf(application: string, name: string): string {
