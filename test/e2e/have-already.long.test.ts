@@ -235,7 +235,8 @@ async function movePrefix(reader: Reader, kubectl: Kubectl, old: Target): Promis
 
     await reader.type('mkdir old; cp ca.crt old; cp client.crt old/tls.crt; cp client.key old/tls.key');
     const began = performance.now();
-    await reader.type(recipe('move-prefix').replace('OLD_URL', old.url).replace('OLD_TLS', 'old'));
+    const copy = () => reader.type(recipe('move-prefix').replace('OLD_URL', old.url).replace('OLD_TLS', 'old'));
+    await copy();
     process.stderr.write(`the pause for one prefix: ${((performance.now() - began) / 1000).toFixed(1)} s\n`);
     expect(await onCluster(kubectl, 'moved', read)).toEqual([
       '/apisix/changed=new',
@@ -243,6 +244,7 @@ async function movePrefix(reader: Reader, kubectl: Kubectl, old: Target): Promis
       '/apisix/same=old',
       '/other=old',
     ]);
+    expect(await copy()).toContain('There is nothing to write');
     expect(await read(old)).toEqual(before);
     await onCluster(kubectl, 'moved', (target) => writeData(target, '/apisix', 10));
     await client.deleteRange({ key: Buffer.from('/'), rangeEnd: Buffer.from('0') });
