@@ -69,6 +69,13 @@ export async function type(machine: KubeadmMachine, commands: string): Promise<s
   return said;
 }
 
+/** What a reader replaces in the example of a store. */
+export const describeBucket = (site: Site) => ({
+  'https://s3.example.com': site.bucketUrl,
+  YOUR_KEY_ID: s3.accessKeyId,
+  YOUR_SECRET_KEY: s3.secretAccessKey,
+});
+
 export class KubeadmCluster {
   readonly site: Site;
   readonly machines: readonly KubeadmMachine[];
@@ -121,11 +128,7 @@ export class KubeadmCluster {
   async #backUp(): Promise<void> {
     const first = this.machines[0]!;
     const files = {
-      'store-s3-encrypted.yaml': example('store-s3-encrypted.yaml', {
-        'https://s3.example.com': this.site.bucketUrl,
-        YOUR_KEY_ID: s3.accessKeyId,
-        YOUR_SECRET_KEY: s3.secretAccessKey,
-      }),
+      'store-s3-encrypted.yaml': example('store-s3-encrypted.yaml', describeBucket(this.site)),
       'policy-external.yaml': example('policy-external.yaml'),
     };
     for (const [name, input] of Object.entries(files))

@@ -19,6 +19,7 @@ import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { configMaps } from '../../src/kube/kinds.ts';
 import { until } from '../setup/until.ts';
+import { backUpByTimer } from './backup-timer.ts';
 import {
   blockOf,
   goBackTo,
@@ -42,7 +43,10 @@ const times = { first: '', second: '' };
 
 beforeAll(async () => {
   site = await Site.start(`kubeadm-${process.pid}`, { ephemeral: true, progress: toStderr() });
-  cluster = await KubeadmCluster.start(site, [1], await awaitImage(), followYourEtcd);
+  cluster = await KubeadmCluster.start(site, [1], await awaitImage(), async (first) => {
+    await followYourEtcd(first);
+    await backUpByTimer(site, first);
+  });
   machine = site.machine(1);
   judge = await Judge.of(cluster);
   await judge.backUp('first');
