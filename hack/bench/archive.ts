@@ -2,19 +2,20 @@
  * Measures how fast archives are written and verified compared with HashiCorp's own code, and what saving one costs
  * in memory and in writes.
  */
+
 import { existsSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startS3 } from '../../test/archives/stores/s3/versitygw.ts';
 import { buildOracle } from '../../test/compat/raft-snapshot/oracle.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
-import { versions } from '../kubernetes/parts.ts';
 import { type Beside, jobNiceness, measureSaves, memoryOfSaving, writesMeanwhile } from './archive-flow.ts';
 import type { EngineName } from './bare.ts';
 import { type Content, withDatabase } from './database.ts';
 import { archive, promises } from './figures.ts';
 import { judge, type Limit, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
+import { peerVersion } from './peer.ts';
 import { median, row, title } from './table.ts';
 
 const withinMs = 1_800_000;
@@ -32,7 +33,7 @@ interface Spent {
 
 /** `raftsman`: the path of the command. */
 export async function benchArchive(raftsman: string, rounds: number, megabytes = 512): Promise<readonly Verdict[]> {
-  const tools = await etcdTools(versions.etcd);
+  const tools = await etcdTools(peerVersion());
   const oracle = await buildOracle();
   // In real use, the store runs on another machine. Here it must not slow down the members' processor or disk.
   const s3 = await startS3({ niceness: jobNiceness, within: besideDisk() });

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Failure } from '../kubernetes/failure.ts';
-import { buildParts, tool } from '../kubernetes/go-build.ts';
-import { partFolder } from '../kubernetes/go-settings.ts';
+import { etcdTools, tool } from '../kubernetes/go-build.ts';
+import { etcdVersions } from '../kubernetes/parts.ts';
 import { toStderr } from '../kubernetes/progress.ts';
 import { benchArchive } from './archive.ts';
 import { benchArchiveGet } from './archive-get.ts';
@@ -25,6 +25,7 @@ import { benchMoment } from './moment.ts';
 import { benchNetwork } from './network.ts';
 import { benchObjectHistory } from './object-history.ts';
 import { benchPause } from './pause.ts';
+import { choosePeer, peerTool, peerVersion, usualPeer } from './peer.ts';
 import { benchPutKeys } from './put-keys.ts';
 import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
 import { benchQuestions } from './questions.ts';
@@ -49,6 +50,7 @@ const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] 
                 [get] [history] [questions] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
                 [moment] [moment-released] [serving] [stalls]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
+                [--etcd VERSION]                           (${usualPeer}; one of ${etcdVersions.join(', ')})
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
                                                            (of serving: ${servingMeasures.join(', ')})
                 [--keys N]                                 (of cloud-disk, moment, recover and restart: 200000; of stalls: 500000)
@@ -63,7 +65,7 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   restart   a single member takes puts of 8 KiB and is killed: seconds to the first write, and peak memory
   ranges    linearizable and serializable ranges per second with 256 clients, and p99
   stalls    the longest write and the elections beside a count, a list and a sort of all keys
-  serving   processor time of a single member for imports, lists, old watches, large values, connections and sign-ins, over TLS;
+  serving   processor time of a single member for imports, lists, lists of keys, old watches, large values, connections and sign-ins, over TLS;
             and for a list after a pause, beside the next one
   streams   events per second to 100 and to 10,000 watchers, and how late they come; keep-alives of 10,000 leases
   pause     the longest pause of a member's event loop while it takes, sends or installs a snapshot of 250 MB; once
@@ -119,9 +121,11 @@ const ours = (delayMs = 0): Kind => {
   };
 };
 
+const bothKinds = async () => [ours(), { name: 'etcd', command: [await peerTool('etcd')] }] as const;
+
 async function putOptions(rounds: number): Promise<PutOptions> {
-  const etcd = await tool('etcd');
-  const slow = await slowEtcd(toStderr());
+  const etcd = await peerTool('etcd');
+  const slow = await slowEtcd(peerVersion(), toStderr());
   const theirs = (delayMs: number): Kind =>
     delayMs === 0
       ? { name: 'etcd', command: [etcd] }
@@ -136,14 +140,12 @@ async function unlimited(measuring: Promise<void>): Promise<readonly Verdict[]> 
 }
 
 async function cloudDisk(rounds: number, keys: number): Promise<readonly Verdict[]> {
+  const [kinds, etcdctl] = [await bothKinds(), await peerTool('etcdctl')];
   // Earlier versions have no RangeStream.
-  const streaming = 'etcd-3.7.5';
-  await buildParts([streaming], toStderr());
-  const beside = (etcd: string) => [ours(), { name: 'etcd', command: [etcd] }] as const;
-  const [kinds, etcdctl] = [beside(await tool('etcd')), await tool('etcdctl')];
+  const streaming = { name: 'etcd', command: [(await etcdTools(usualPeer)).etcd] };
   return [
     ...(await benchCloudDisk({ kinds, etcdctl, keys, rounds: Math.min(rounds, 2) })),
-    ...(await benchCachedLists(beside(join(partFolder(streaming), 'etcd')), Math.round(keys * 0.75), rounds)),
+    ...(await benchCachedLists([ours(), streaming], Math.round(keys * 0.75), rounds)),
   ];
 }
 
@@ -158,25 +160,18 @@ type Benchmark = (
 /** In the order in which they run. */
 const benchmarks: Readonly<Record<string, Benchmark>> = {
   puts: async (rounds) => benchPuts(await putOptions(rounds)),
-  cpu: async (rounds) =>
-    benchCpu(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
-  memory: async (rounds) => benchMemory(await tool('benchmark'), await tool('etcd'), rounds),
-  sizes: async () => benchSizes(await tool('etcd')),
+  cpu: async (rounds) => benchCpu(await tool('benchmark'), await bothKinds(), rounds),
+  memory: async (rounds) => benchMemory(await tool('benchmark'), await peerTool('etcd'), rounds),
+  sizes: async () => benchSizes(await peerTool('etcd')),
   restart: async (rounds, _engines, _measures, keys = KEYS) =>
-    benchRestart(await tool('benchmark'), await tool('etcd'), keys, rounds),
-  ranges: async (rounds) =>
-    benchRanges(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
+    benchRestart(await tool('benchmark'), await peerTool('etcd'), keys, rounds),
+  ranges: async (rounds) => benchRanges(await tool('benchmark'), await bothKinds(), rounds),
   stalls: async (rounds, _engines, _measures, keys = 500_000) =>
-    benchStalls(await tool('etcdctl'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], keys, rounds),
-  serving: async (rounds, _engines, measures) => benchServing(await tool('etcd'), rounds, measures),
-  streams: async (rounds) => benchStreams([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
-  join: async (rounds) => unlimited(benchJoin([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds)),
-  network: async (rounds) =>
-    benchNetwork(
-      await tool('benchmark'),
-      [ours(), { name: 'etcd', command: [await tool('etcd')] }],
-      Math.min(rounds, 3),
-    ),
+    benchStalls(await peerTool('etcdctl'), await bothKinds(), keys, rounds),
+  serving: async (rounds, _engines, measures) => benchServing(await peerTool('etcd'), rounds, measures),
+  streams: async (rounds) => benchStreams(await bothKinds(), rounds),
+  join: async (rounds) => unlimited(benchJoin(await bothKinds(), rounds)),
+  network: async (rounds) => benchNetwork(await tool('benchmark'), await bothKinds(), Math.min(rounds, 3)),
   pause: () => benchPause(ours()),
   'cloud-disk': (rounds, _engines, _measures, keys = KEYS) => cloudDisk(rounds, keys),
   convert: (rounds) => benchConvert(join(root, 'bin/raftsman'), rounds),
@@ -185,7 +180,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   'cloud-jobs': (rounds) => benchCloudJobs(Math.min(rounds, 3)),
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
-  questions: async (rounds) => benchQuestions(rounds, await tool('etcdctl')),
+  questions: async (rounds) => benchQuestions(rounds, await peerTool('etcdctl')),
   history: (rounds, engines) => benchObjectHistory(rounds, engines, startMembers),
   keys: benchPutKeys,
   follow: benchFollow,
@@ -219,6 +214,7 @@ export async function bench(): Promise<number> {
         help: { type: 'boolean' },
         rounds: { type: 'string', default: '5' },
         engine: { type: 'string' },
+        etcd: { type: 'string', default: usualPeer },
         measure: { type: 'string' },
         keys: { type: 'string' },
       },
@@ -228,6 +224,7 @@ export async function bench(): Promise<number> {
       return 0;
     }
     what = positionals.length > 0 ? positionals : unlessTold;
+    choosePeer(values.etcd);
     rounds = Number(values.rounds);
     if (values.engine !== undefined) engines = engineNames.filter((name) => name === values.engine);
     if (engines.length === 0) throw new Error(`--engine ${values.engine}: must be one of ${engineNames.join(', ')}`);
@@ -249,6 +246,7 @@ export async function bench(): Promise<number> {
     process.stderr.write(`bench: ${(error as Error).message}\n${usage}`);
     return 2;
   }
+  console.log(`The peer is etcd ${peerVersion()}.`);
   const verdicts: Verdict[] = [];
   let stoppedIn: string | undefined;
   for (const [name, run] of Object.entries(benchmarks)) {

@@ -2,14 +2,15 @@
  * Compares the conversion of a snapshot that etcdctl has saved with a restore of the same file by etcd's own tool and
  * `sha256sum`.
  */
+
 import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdTools } from '../kubernetes/go-build.ts';
-import { versions } from '../kubernetes/parts.ts';
 import { makeSnapshot } from './database.ts';
 import { convert, promises } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
+import { peerVersion } from './peer.ts';
 import { median, row, title } from './table.ts';
 import { timed, watched } from './timed.ts';
 
@@ -19,7 +20,7 @@ const sizes = [200_000_000, 2_000_000_000] as const;
 
 /** `raftsman`: the path of the command. */
 export async function benchConvert(raftsman: string, rounds: number): Promise<readonly Verdict[]> {
-  const tools = await etcdTools(versions.etcd);
+  const tools = await etcdTools(peerVersion());
   const folder = temporaryFolder('raftsman-bench-convert-');
   const verdicts: Verdict[] = [];
   const memory: number[] = [];

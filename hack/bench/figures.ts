@@ -60,12 +60,13 @@ export const restart = aim('a large member: from kill -9 to the first write, com
 
 const servingAim = (work: string, value = 1.5) => aim(`${work}: processor time, compared with etcd`, value);
 export const serving = {
-  import: servingAim('an import of 100,000 keys'),
+  import: servingAim('an import of 100,000 keys', 1),
   list: servingAim('a list of 1,000 scattered keys', 1.2),
   pages: servingAim('100,000 keys in pages of 500', 0.5),
+  'keys-only': servingAim('lists of 100,000 keys without values', 1),
   'old-watch': servingAim('a watch from an old revision'),
   'large-values': servingAim('puts and gets of 1 MB'),
-  connections: servingAim('new connections', 1.2),
+  connections: servingAim('new connections', 1),
   'sign-ins': servingAim('sign-ins with a password', 1.2),
 };
 

@@ -2,6 +2,7 @@
  * Measures the pod that archives changes: how long writes are at risk, what it costs the cluster, and what it takes at
  * rest.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -24,6 +25,7 @@ import { judge, type Verdict } from './limits.ts';
 import { runLoad } from './load.ts';
 import { Members } from './members.ts';
 import { kill, output, removeFolder, start, temporaryFolder, withFarewell } from './owned.ts';
+import { peerTool } from './peer.ts';
 import { memoryOf, processorMicroseconds } from './spent.ts';
 import { median, row, title } from './table.ts';
 
@@ -95,7 +97,7 @@ async function withPod<T>(s3: S3Server, clusters: readonly FollowedCluster[], wo
 
 export async function benchFollow(rounds: number, engines: readonly EngineName[]): Promise<readonly Verdict[]> {
   const benchmark = await tool('benchmark');
-  const commands = { Embedded: [process.execPath, mainFile, 'node'], Etcd: [await tool('etcd')] };
+  const commands = { Embedded: [process.execPath, mainFile, 'node'], Etcd: [await peerTool('etcd')] };
   const verdicts: Verdict[] = [];
   title(
     `Changes are archived: three members, ${load.clients} clients, and the pod on one machine; medians of ${rounds}`,

@@ -2,6 +2,7 @@
  * A local Kubernetes with the operator, for benchmarks. They observe it through watches, so that they cause few
  * requests.
  */
+
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createLog } from '../../src/base/log.ts';
@@ -17,9 +18,9 @@ import { abandonStart, startCluster } from '../kubernetes/cluster.ts';
 import { etcdImage } from '../kubernetes/etcd-image.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { buildImage } from '../kubernetes/image-build.ts';
-import { versions } from '../kubernetes/parts.ts';
 import { toStderr } from '../kubernetes/progress.ts';
 import { withFarewell } from './owned.ts';
+import { peerVersion } from './peer.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -44,7 +45,7 @@ export async function withGround(work: (ground: Ground) => Promise<void>): Promi
     async () => {
       try {
         await buildImage({ name, file: join(root, 'Dockerfile'), tag: raftsman }, progress);
-        const etcd = await etcdImage(name, versions.etcd, progress);
+        const etcd = await etcdImage(name, peerVersion(), progress);
         const { kubeconfig } = cluster;
         const kubectl = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig, namespace: 'default' });
         const helm = await tool('helm');

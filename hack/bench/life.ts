@@ -30,6 +30,7 @@ import { until } from '../../test/setup/until.ts';
 import { bare, type EngineName } from './bare.ts';
 import { type Ground, makeNamespace, Watching } from './ground.ts';
 import { type Figures, isWanted } from './life-measures.ts';
+import { peerVersion } from './peer.ts';
 import { now, Writer } from './writer.ts';
 
 const clusters = raftCluster;
@@ -165,11 +166,12 @@ export class Life {
   }
 
   apply(engine: EngineName, name: string, spec: object = {}): Promise<unknown> {
+    const version = engine === 'Etcd' ? peerVersion() : undefined;
     return this.#client.apply(clusters, {
       apiVersion,
       kind: 'RaftCluster',
       metadata: this.#ref(name),
-      spec: { replicas: 3, engine: { type: engine }, storage: { size: '128Mi' }, ...spec },
+      spec: { replicas: 3, engine: { type: engine, version }, storage: { size: '128Mi' }, ...spec },
     } as unknown as RaftCluster);
   }
 

@@ -1,14 +1,15 @@
 /** What a restore to a time costs in all its pods, with one member: beside the way by hand, or beside 0.6.0. */
+
 import { join } from 'node:path';
 import { beforeSeeds } from '../../test/e2e/released.ts';
 import { programAt } from '../../test/member/released-program.ts';
-import { tool } from '../kubernetes/go-build.ts';
 import { writeChangeObjects } from './archived-changes.ts';
 import type { EngineName } from './bare.ts';
 import { withConfinements } from './confine.ts';
 import { fill } from './database.ts';
 import { moment } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
+import { peerTool } from './peer.ts';
 import { type Pods, placeIn, prefix, runJob, startMember, storeIn, withFolder } from './pod-processes.ts';
 import { type Cost, restoreAndCompare, restoreByHand, Setting } from './setting.ts';
 import { median, row, title } from './table.ts';
@@ -78,7 +79,7 @@ export const benchMoment = (peer: Peer, rounds: number, engines: readonly Engine
 async function prepareByHand(setting: Setting, folder: string, megabytes: number) {
   const saved = join(folder, 'saved.db');
   await withFilled('Etcd', megabytes, async (url) =>
-    setting.run(await tool('etcdctl'), `--endpoints=${url}`, 'snapshot', 'save', saved),
+    setting.run(await peerTool('etcdctl'), `--endpoints=${url}`, 'snapshot', 'save', saved),
   );
   await setting.run('zstd', '--rm', saved);
   return ({ pods }: Backup) => restoreByHand(setting, { ...pods, engine: 'Etcd' }, saved);

@@ -1,4 +1,5 @@
 /** Runs what the pods of a backup and a restore run, as processes of this machine. */
+
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ArchiveResult, parseOutcome } from '../../src/archives/contract/job-result.ts';
@@ -7,10 +8,10 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { volumeStore } from '../../test/engines/etcd/pods.ts';
 import { freePorts } from '../../test/setup/ports.ts';
 import { until } from '../../test/setup/until.ts';
-import { tool } from '../kubernetes/go-build.ts';
 import type { EngineName } from './bare.ts';
 import { memberEnvironment } from './memory.ts';
 import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
+import { peerTool } from './peer.ts';
 import { diskBytesOf, memoryOf } from './spent.ts';
 import { timed, watched } from './timed.ts';
 
@@ -44,7 +45,7 @@ export async function withFolder<T>(use: (folder: string) => Promise<T>): Promis
 }
 
 export const commandOf = async (engine: EngineName, program?: string): Promise<readonly [string, ...string[]]> =>
-  engine === 'Etcd' ? [await tool('etcd')] : [process.execPath, program ?? (await bundle()).main, 'node'];
+  engine === 'Etcd' ? [await peerTool('etcd')] : [process.execPath, program ?? (await bundle()).main, 'node'];
 
 let bundled: Promise<{ main: string; env: NodeJS.ProcessEnv }> | undefined;
 

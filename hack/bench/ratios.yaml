@@ -1,5 +1,5 @@
 # The measured ratio of each regression in figures.ts. `make bench` fails if all its rounds are clearly worse.
-# A new ratio here is a new limit: take it from a run on a quiet machine.
+# A new ratio here is a new limit: take it from a run on a quiet machine, beside the default version of etcd.
 
 etcdctl snapshot save, JSON, embedded to etcd: 1.1
 etcdctl snapshot save, hardly compresses, embedded to etcd: 1.25
@@ -23,55 +23,55 @@ resident memory, Vaults to external etcds: 0.94
 
 embedded, apply to three Ready, to bare embedded: 1.5
 embedded, deleted follower back, to bare embedded: 1.46
-"embedded, outage: `kill -9` of the leader, to bare etcd": 0.0401
+"embedded, outage: `kill -9` of the leader, to bare etcd": 0.0514
 etcd, apply to three Ready, to bare etcd: 2.52
 etcd, deleted follower back, to bare etcd: 1.75
-"etcd, outage: `kill -9` of the leader, to bare etcd": 1.1
+"etcd, outage: `kill -9` of the leader, to bare etcd": 1.11
 
-memory, new member, to etcd: 2.06
-memory, 250,000 puts of 256 bytes to 100,000 keys, to etcd: 1.42
-memory, 150,000 keys of 1 KiB, to etcd: 1.4
+memory, new member, to etcd: 2.33
+memory, 250,000 puts of 256 bytes to 100,000 keys, to etcd: 1.52
+memory, 150,000 keys of 1 KiB, to etcd: 1.65
 
-CPU time of a leader per put, 64 clients, to etcd: 0.42
-CPU time of a follower per put, 64 clients, to etcd: 0.48
-CPU time of a leader per put, 256 clients, to etcd: 0.41
-CPU time of a follower per put, 256 clients, to etcd: 0.51
+CPU time of a leader per put, 64 clients, to etcd: 0.434
+CPU time of a follower per put, 64 clients, to etcd: 0.607
+CPU time of a leader per put, 256 clients, to etcd: 0.374
+CPU time of a follower per put, 256 clients, to etcd: 0.416
 
-puts of 1 client, per second, to etcd: 1.19
-puts of 1 client, p99, to etcd: 0.43
-puts of 16 clients, per second, to etcd: 1.86
-puts of 16 clients, p99, to etcd: 0.7
-puts of 64 clients, per second, to etcd: 1.94
-puts of 64 clients, p99, to etcd: 0.84
-puts of 256 clients, per second, to etcd: 1.86
-puts of 256 clients, p99, to etcd: 0.6
+puts of 1 client, per second, to etcd: 1.18
+puts of 1 client, p99, to etcd: 0.463
+puts of 16 clients, per second, to etcd: 1.58
+puts of 16 clients, p99, to etcd: 0.701
+puts of 64 clients, per second, to etcd: 1.72
+puts of 64 clients, p99, to etcd: 0.899
+puts of 256 clients, per second, to etcd: 2.24
+puts of 256 clients, p99, to etcd: 0.417
 puts of 1 client, +1 ms, per second, to etcd: 1.05
-puts of 1 client, +1 ms, p99, to etcd: 0.68
-puts of 16 clients, +1 ms, per second, to etcd: 1.52
-puts of 16 clients, +1 ms, p99, to etcd: 0.67
-puts of 64 clients, +1 ms, per second, to etcd: 1.69
-puts of 64 clients, +1 ms, p99, to etcd: 0.68
-puts of 256 clients, +1 ms, per second, to etcd: 2.25
-puts of 256 clients, +1 ms, p99, to etcd: 0.54
-puts of 1 client, +10 ms, per second, to etcd: 1.11
-puts of 1 client, +10 ms, p99, to etcd: 0.63
-puts of 16 clients, +10 ms, per second, to etcd: 1.91
-puts of 16 clients, +10 ms, p99, to etcd: 0.42
-puts of 64 clients, +10 ms, per second, to etcd: 1.98
-puts of 64 clients, +10 ms, p99, to etcd: 0.48
-puts of 256 clients, +10 ms, per second, to etcd: 1.92
-puts of 256 clients, +10 ms, p99, to etcd: 0.63
+puts of 1 client, +1 ms, p99, to etcd: 0.522
+puts of 16 clients, +1 ms, per second, to etcd: 1.44
+puts of 16 clients, +1 ms, p99, to etcd: 0.836
+puts of 64 clients, +1 ms, per second, to etcd: 1.75
+puts of 64 clients, +1 ms, p99, to etcd: 0.606
+puts of 256 clients, +1 ms, per second, to etcd: 2.17
+puts of 256 clients, +1 ms, p99, to etcd: 0.433
+puts of 1 client, +10 ms, per second, to etcd: 1.1
+puts of 1 client, +10 ms, p99, to etcd: 0.601
+puts of 16 clients, +10 ms, per second, to etcd: 1.99
+puts of 16 clients, +10 ms, p99, to etcd: 0.436
+puts of 64 clients, +10 ms, per second, to etcd: 2.18
+puts of 64 clients, +10 ms, p99, to etcd: 0.556
+puts of 256 clients, +10 ms, per second, to etcd: 1.65
+puts of 256 clients, +10 ms, p99, to etcd: 0.708
 
-linearizable ranges, per second, to etcd: 1.64
-linearizable ranges, p99, to etcd: 0.67
-serializable ranges, per second, to etcd: 2
-serializable ranges, p99, to etcd: 0.48
+linearizable ranges, per second, to etcd: 2.01
+linearizable ranges, p99, to etcd: 0.606
+serializable ranges, per second, to etcd: 2.11
+serializable ranges, p99, to etcd: 0.416
 
-events to 100 watchers, per second, to etcd: 1.62
-events to 100 watchers, p99, to etcd: 0.46
-events to 10,000 watchers, per second, to etcd: 1.56
-events to 10,000 watchers, p99, to etcd: 0.64
-keep-alives of 10,000 leases, per second, to etcd: 2.05
-keep-alives of 10,000 leases, p99, to etcd: 0.55
+events to 100 watchers, per second, to etcd: 2.11
+events to 100 watchers, p99, to etcd: 0.612
+events to 10,000 watchers, per second, to etcd: 1.8
+events to 10,000 watchers, p99, to etcd: 0.577
+keep-alives of 10,000 leases, per second, to etcd: 4.29
+keep-alives of 10,000 leases, p99, to etcd: 0.447
 
 a Job's snapshot, to Vault's own command: 0.98

@@ -1,14 +1,15 @@
 /** Compares a checked backup and restore with unchecked ones by hand, and the engines' new members and restarts. */
+
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../../test/setup/until.ts';
-import { tool } from '../kubernetes/go-build.ts';
 import type { EngineName } from './bare.ts';
 import { withConfinements } from './confine.ts';
 import { fill } from './database.ts';
 import { DELAY_MS, startFarStore } from './far-store.ts';
 import { recover } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
+import { peerTool } from './peer.ts';
 import {
   type MemberPlace,
   type Pods,
@@ -108,7 +109,7 @@ const measureRound = (setting: Setting, pods: Pods, place: MemberPlace, round: n
       });
       if (engine === 'Etcd')
         await measure('save, by hand', async () => {
-          await setting.run(await tool('etcdctl'), `--endpoints=${place.url}`, 'snapshot', 'save', saved);
+          await setting.run(await peerTool('etcdctl'), `--endpoints=${place.url}`, 'snapshot', 'save', saved);
           await setting.run('zstd', '--rm', saved);
         });
       if (setting.limits === 'free') await measure(`join, ${engine}`, () => addMember(pods, place));

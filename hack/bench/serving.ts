@@ -32,6 +32,7 @@ const PAUSE_MS = 11_000;
 const needs: Partial<Record<Measure, string>> = {
   list: 'import',
   pages: 'import',
+  'keys-only': 'import',
   'old-watch': 'update',
   'sign-ins': 'add-root',
 };

@@ -1,10 +1,11 @@
 /** Runs the processes of backups and restores with the limits of their pods, and counts what they cost. */
+
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { openEngine } from '../../src/engines/register.ts';
 import { readRestoredFingerprint } from '../../src/engines/restored-fingerprint.ts';
-import { tool } from '../kubernetes/go-build.ts';
 import { type Allowance, type Confine, cloudVolume } from './confine.ts';
+import { peerTool } from './peer.ts';
 import { type Pods, placeIn, restore, startMember, withFolder } from './pod-processes.ts';
 import { processorMicroseconds, transferredBytes } from './spent.ts';
 import { timed, watched } from './timed.ts';
@@ -80,7 +81,7 @@ export const restoreByHand = (setting: Setting, pods: Pods, saved: string): Prom
       `--initial-advertise-peer-urls=${place.peer}`,
     ];
     await setting.run('zstd', '--decompress', `${saved}.zst`, '-o', join(folder, 'db'));
-    await setting.run(await tool('etcdutl'), 'snapshot', 'restore', join(folder, 'db'), ...flags);
+    await setting.run(await peerTool('etcdutl'), 'snapshot', 'restore', join(folder, 'db'), ...flags);
     await using member = await startMember(pods, place);
     await member.write();
     await member.waitFor('its hash', (client) => client.hashKv(0, { deadlineMs: WITHIN_MS }).then(() => true));

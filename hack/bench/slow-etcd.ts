@@ -20,7 +20,7 @@ import { run } from '../kubernetes/command.ts';
 import { Failure } from '../kubernetes/failure.ts';
 import { compileSettings, partFolder } from '../kubernetes/go-settings.ts';
 import { withLock } from '../kubernetes/lock.ts';
-import { goParts } from '../kubernetes/parts.ts';
+import { type EtcdVersion, etcdPart, type GoPart, goParts } from '../kubernetes/parts.ts';
 import { cacheRoot } from '../kubernetes/places.ts';
 import type { Progress } from '../kubernetes/progress.ts';
 
@@ -76,22 +76,24 @@ func benchDelay() {
 `;
 
 /** The path of an `etcd` that waits before each sync as `delayVariable` says. It is built if it is not in the cache. */
-export async function slowEtcd(progress: Progress): Promise<string> {
+export async function slowEtcd(version: EtcdVersion, progress: Progress): Promise<string> {
   const key = createHash('sha256')
     .update(readFileSync(import.meta.filename))
     .digest('hex')
     .slice(0, 8);
-  const folder = `${partFolder('etcd')}-slow-${key}`;
+  const part = etcdPart('etcd', version);
+  const folder = `${partFolder(part)}-slow-${key}`;
   const binary = join(folder, 'etcd');
   if (existsSync(binary)) return binary;
   await withLock('go-build', async () => {
-    if (!existsSync(binary)) await progress.step('build etcd with slower syncs', () => build(folder), { begin: true });
+    if (!existsSync(binary))
+      await progress.step('build etcd with slower syncs', () => build(goParts[part], folder), { begin: true });
   });
   return binary;
 }
 
-async function build(folder: string): Promise<void> {
-  const { sources, environment, flags } = compileSettings();
+async function build(part: GoPart, folder: string): Promise<void> {
+  const { sources, environment, flags } = compileSettings(part);
   const aside = join(cacheRoot(), 'parts', `.slow-etcd-${process.pid}`);
   rmSync(aside, { recursive: true, force: true });
   mkdirSync(aside, { recursive: true });
@@ -110,7 +112,7 @@ async function build(folder: string): Promise<void> {
     }
     const made = join(aside, 'made');
     mkdirSync(made);
-    const args = ['build', `-modfile=${modFile}`, ...flags, '-o', join(made, 'etcd'), goParts.etcd.package];
+    const args = ['build', `-modfile=${modFile}`, ...flags, '-o', join(made, 'etcd'), part.package];
     await run('go', args, { cwd: sources, env: environment, failure: 'BUILD_FAILED' });
     renameSync(made, folder);
   } finally {

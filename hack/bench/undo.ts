@@ -11,13 +11,13 @@ import type { Endpoint } from '../../src/engines/engine.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../../test/setup/until.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
-import { versions } from '../kubernetes/parts.ts';
 import type { EngineName } from './bare.ts';
 import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';
 import { undo as aims, floorSeconds } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder, withFarewell } from './owned.ts';
+import { peerVersion } from './peer.ts';
 import { median, row, title } from './table.ts';
 import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
@@ -108,7 +108,7 @@ async function restoreAndUndo(members: Members, bytes: number) {
 }
 
 async function secondsOfEtcdutl(endpoint: string): Promise<number> {
-  const { etcdctl, etcdutl } = await etcdTools(versions.etcd);
+  const { etcdctl, etcdutl } = await etcdTools(peerVersion());
   const folder = temporaryFolder('raftsman-bench-undo-');
   const [saved, restored] = [join(folder, 'saved.db'), join(folder, 'restored')];
   try {

@@ -31,7 +31,7 @@ var (
 	ctx    = context.Background()
 	config clientv3.Config
 	works  = map[string]func(*clientv3.Client){
-		"import": importKeys, "list": list, "pages": pages, "update": update, "old-watch": oldWatch,
+		"import": importKeys, "list": list, "pages": pages, "keys-only": keysOnly, "update": update, "old-watch": oldWatch,
 		"large-values": largeValues, "connections": connections, "add-root": addRoot, "sign-ins": signIns,
 	}
 )
@@ -125,6 +125,13 @@ func pages(client *clientv3.Client) {
 		expect("count of a page", int(page.Count), left)
 		left -= len(page.Kvs)
 		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+	}
+}
+
+func keysOnly(client *clientv3.Client) {
+	for range 30 {
+		all := must(client.Get(ctx, "/keys/", clientv3.WithPrefix(), clientv3.WithKeysOnly()))
+		expect("keys", len(all.Kvs), prefixes*keysPerPrefix)
 	}
 }
 
