@@ -121,7 +121,8 @@ const ours = (delayMs = 0): Kind => {
   };
 };
 
-const bothKinds = async () => [ours(), { name: 'etcd', command: [await peerTool('etcd')] }] as const;
+const bothKinds = async (version = peerVersion()) =>
+  [ours(), { name: 'etcd', command: [(await etcdTools(version)).etcd] }] as const;
 
 async function putOptions(rounds: number): Promise<PutOptions> {
   const etcd = await peerTool('etcd');
@@ -142,10 +143,10 @@ async function unlimited(measuring: Promise<void>): Promise<readonly Verdict[]> 
 async function cloudDisk(rounds: number, keys: number): Promise<readonly Verdict[]> {
   const [kinds, etcdctl] = [await bothKinds(), await peerTool('etcdctl')];
   // Earlier versions have no RangeStream.
-  const streaming = { name: 'etcd', command: [(await etcdTools(usualPeer)).etcd] };
+  const streaming = await bothKinds(usualPeer);
   return [
     ...(await benchCloudDisk({ kinds, etcdctl, keys, rounds: Math.min(rounds, 2) })),
-    ...(await benchCachedLists([ours(), streaming], Math.round(keys * 0.75), rounds)),
+    ...(await benchCachedLists(streaming, Math.round(keys * 0.75), rounds)),
   ];
 }
 

@@ -17,7 +17,7 @@ import { bringEtcd } from './etcd-images.ts';
 import type { Kubectl } from './kubectl.ts';
 import { processesOf } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import { commandsOf, manifestOn, pageOf, Reader, recipe } from './pages.ts';
 import { image } from './setup.ts';
 import { onCluster } from './target.ts';
 import { installBitnamiCluster } from './theirs/charts.ts';
@@ -26,7 +26,6 @@ import { upload } from './theirs/upload.ts';
 const [, , version] = etcdVersions;
 const pods = ['my-etcd-0', 'my-etcd-1', 'my-etcd-2'];
 const [startMembers, compareMembers] = [recipe('start-bitnami-members'), recipe('compare-bitnami-members')];
-const manifestOn = (page: string): string => /^```yaml\n(.*?)^```/ms.exec(pageOf(page))![1]!;
 const moveFile = `${manifestOn('docs/external/moving.md')}        tls: {mode: Disabled}\n`;
 
 beforeAll(() => bringEtcd([version]));

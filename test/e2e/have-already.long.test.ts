@@ -15,7 +15,7 @@ import { bringEtcd } from './etcd-images.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { anywhere, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import { commandsOf, manifestOn, pageOf, Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { onCluster, type Target } from './target.ts';
 import { installBitnami, installKamaji } from './theirs/charts.ts';
@@ -117,8 +117,7 @@ async function chart(): Promise<void> {
  */
 async function move(reader: Reader, kubectl: Kubectl, old: Target, { expected }: Written): Promise<void> {
   const page = 'docs/external/moving.md';
-  const [manifests] = /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))!;
-  writeFileSync(join(reader.folder, 'move.yaml'), `${manifests}        tls: {mode: Disabled}\n`);
+  writeFileSync(join(reader.folder, 'move.yaml'), `${manifestOn(page)}        tls: {mode: Disabled}\n`);
   const [givePassword] = commandsOf(pageOf(page), 'Keeping the address');
   const staying = patientClient({ endpoints: [old.url], user: old.user });
   const key = Buffer.from('lock');
@@ -226,7 +225,7 @@ async function movePrefix(reader: Reader, kubectl: Kubectl, old: Target): Promis
     (await readData(target, ['/', '0'])).items.map(({ key, value }) => `${key}=${Buffer.from(value, 'hex')}`);
   try {
     for (const key of ['/apisix/same', '/apisix/changed', '/apisix/deleted', '/other']) await put(key, 'old');
-    writeFileSync(join(reader.folder, 'move.yaml'), /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))![0]);
+    writeFileSync(join(reader.folder, 'move.yaml'), manifestOn(page));
     await reader.type(commandsOf(pageOf(page), 'The pause')[0]!);
     for (const key of ['/apisix/changed', '/apisix/created', '/other']) await put(key, 'new');
     await put('/apisix/leased', 'new', (await client.call(methods.leaseGrant, { ID: '0', TTL: 600 })).ID);

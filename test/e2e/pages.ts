@@ -24,6 +24,9 @@ export function pageOf(link: string): string {
   return `# ${section.replace(/^#(?=##+ )/gm, '')}`;
 }
 
+/** The first block of YAML on a page. */
+export const manifestOn = (page: string): string => /^```yaml\n(.*?)^```/ms.exec(pageOf(page))![1]!;
+
 /** The blocks of commands below a heading of a page. */
 export function commandsOf(page: string, heading: string): string[] {
   const section = page.split(/^## /m).find((one) => one.startsWith(`${heading}\n`));
