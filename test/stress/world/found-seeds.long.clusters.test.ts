@@ -17,6 +17,7 @@ describe('the operator in a simulated Kubernetes', () => {
     ['ends the alarm of a full cluster that has a dead node', 270_050_474],
     ['keeps a working store ready when it starts again in a restore', 270_050_879],
     ['keeps status short if two members have long messages in a restore', 270_060_119],
+    ['ends an undo although the restore that it undoes is created again', 270_108_044],
   ])('%s', async (_, seed) => {
     expectNoFailures(await runSeeds(seed, 1));
   });

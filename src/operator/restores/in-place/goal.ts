@@ -41,7 +41,8 @@ function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
   const name = `RaftRestore "${undoOf}"`;
   const cluster = `RaftCluster "${target.metadata.name}"`;
   const refuse = (message: string): Obstacle => ({ reason: 'NothingToUndo', message, isFinal: true });
-  if (undone && undone.status?.completionTime === undefined)
+  // Once the undo has begun, an unfinished restore of that name is a later one, which waits for the lock.
+  if (undone && undone.status?.completionTime === undefined && !restore.status?.replacement)
     return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };
   const past = pastRestores.findLast((earlier) => earlier.name === undoOf);
   if (past === undefined)

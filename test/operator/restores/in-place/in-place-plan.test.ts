@@ -607,6 +607,15 @@ describe('an undo', () => {
     expect(completeIn(observed)).toEqual(begins ? undefined : expect.objectContaining(refusal));
   });
 
+  test('goes on if the restore that it undoes is created again while clients are kept out', () => {
+    const replacement = { step: 'Shutting', since: after } as const;
+    const conditions = [condition('Complete', 'False', 'Shutting')];
+    const restore = restoreInto({ undoOf: 'first' }, { ...inSecond, conditions, replacement });
+    const operation = { type: 'Restore', holder: 'RaftRestore/r', since: after } as const;
+    const observed = undo({ restore, ...target({}, { ...kept, operation }), ...undone({}) });
+    expect(completeIn(observed)).toMatchObject({ reason: 'Shutting' });
+  });
+
   test('needs only the record of the cluster', () => expect(actionsOf(undo({}))).toMatchObject([{ kind: 'lock' }]));
 
   test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([
