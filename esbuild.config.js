@@ -107,7 +107,7 @@ const program = build({
   },
 });
 
-/** The plugin alone, as one file for the Node that a laptop has. */
+/** The plugin alone, as one file for the Node.js on PATH. */
 const pluginFile = join(outdir, 'kubectl-raftsman');
 const plugin = build({
   ...forNode,
@@ -120,14 +120,15 @@ const plugin = build({
     ...['ini', 'process', 'sso', 'web-identity'].map((one) => `@aws-sdk/credential-provider-${one}`),
   ],
   minifyIdentifiers: true,
-  target: 'node20',
+  // An older Node.js must be able to parse the file, to print the refusal below.
+  target: 'es2022',
   // A file without an ending is CommonJS or an ES module, as a package.json above it says. This code runs as both.
   format: 'iife',
   // Only in code that runs from the sources.
   logOverride: { 'empty-import-meta': 'silent' },
   banner: {
     js: `#!/usr/bin/env node
-if (!process.getBuiltinModule) console.error('kubectl raftsman needs Node.js 20.16 or newer'), process.exit(1);
+if (parseInt(process.versions.node) < 26) console.error('kubectl raftsman needs Node.js 26 or newer, and PATH has ' + process.version + '. Install it from https://nodejs.org, or take the plugin from the archive for your machine, which brings its own'), process.exit(1);
 var require = process.getBuiltinModule('module').createRequire(process.argv[1]);`,
   },
 });

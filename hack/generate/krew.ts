@@ -56,7 +56,7 @@ export async function packForKrew(built: string, address: string, folder: string
       shortDescription: 'Inspect, back up and restore Raftsman clusters',
       description:
         'Shows the clusters of the Raftsman operator, connects etcdctl to them, takes snapshots, and restores their data. ' +
-        'On processors other than amd64 and arm64, it needs Node.js 20.16 or newer on the PATH.',
+        'On processors other than amd64 and arm64, it needs Node.js 26 or newer on the PATH.',
       platforms: [...withNode, otherProcessors],
     },
   };

@@ -2,7 +2,6 @@
  * `ChangeFeed` of a member that speaks etcd's protocol. It has connections of its own: after a failure, the next feed
  * begins afresh.
  */
-import { setMaxListeners } from 'node:events';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
@@ -42,7 +41,6 @@ export class EtcdFeed implements ChangeFeed {
     this.maxBehind = maxBehind;
     this.#client = client;
     this.#translate = translate;
-    setMaxListeners(0, this.#closed.signal);
   }
 
   async isLeader(timeoutMs: number): Promise<boolean> {

@@ -159,13 +159,7 @@ function readPem(choice: Choice, field: 'certificate-authority' | 'client-certif
 }
 
 /** Node trusts its own list of CAs. kubectl trusts those of the machine, where a company puts its own. */
-function readMachineAuthorities(): string {
-  const bundle = process.env['SSL_CERT_FILE'] || '/etc/ssl/certs/ca-certificates.crt';
-  // Node 20 cannot ask the machine.
-  if (tls.getCACertificates) return [...tls.getCACertificates(), ...tls.getCACertificates('system')].join('\n');
-  const files = [bundle, process.env['NODE_EXTRA_CA_CERTS'] ?? ''].filter((file) => existsSync(file));
-  return [...tls.rootCertificates, ...files.map((file) => readFileSync(file, 'utf8'))].join('\n');
-}
+const readMachineAuthorities = () => [...tls.getCACertificates(), ...tls.getCACertificates('system')].join('\n');
 
 function logIn(choice: Choice, options: KubeconfigOptions, run: LoginRun): Promise<Login> {
   const { exec } = choice.user;

@@ -13,7 +13,6 @@ import type { EtcdClient } from '../../src/etcd/client.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
-import { asNode20 } from '../tools/plugin/old-node.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { type KeyValue, readData, writeData } from './data.ts';
@@ -244,10 +243,10 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
       },
       { everyMs: 2_000, withinMs: 300_000 },
     );
-  // The machine's own Node.js may be too old to read archives.
+  // The machine's own Node.js may be too old for the plugin.
   await reader.type(`ln -s '${process.execPath}' bin/node`);
-  const forecast = async (options = '') => {
-    const line = `PATH=$PWD/bin:$PATH NODE_OPTIONS='${options}' kubectl raftsman check demo -o json || true`;
+  const forecast = async () => {
+    const line = `PATH=$PWD/bin:$PATH kubectl raftsman check demo -o json || true`;
     return JSON.parse(await reader.type(line)).lines.rebuild;
   };
   try {
@@ -272,11 +271,6 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
     expect(await forecast()).toEqual({
       result: 'Note',
       message: expect.stringMatching(/^it would restore .* from store backups$/),
-      advice: expect.stringContaining('whenEmpty: Wait'),
-    });
-    expect(await forecast(asNode20()['NODE_OPTIONS'])).toEqual({
-      result: 'Unknown',
-      message: expect.stringContaining('were not read from here (that needs Node.js 22.15 or newer)'),
       advice: expect.stringContaining('whenEmpty: Wait'),
     });
 

@@ -9,9 +9,7 @@ import { blockBytes, blocksOf, readingOn } from './blocks.ts';
 import { ByteReader } from './bytes.ts';
 import { ArchiveError } from './types.ts';
 
-/** The plugin loads this file also on Node.js 20, which has no zstd. */
-const decompress = (bytes: Uint8Array, options: ZstdOptions) =>
-  promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress)(bytes, options);
+const decompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
 /** One thread of libuv's four stays free for files. */
 const atOnce = 3;
 const magic = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);

@@ -49,7 +49,7 @@ export const fieldAt = (value: unknown, ...path: readonly string[]): Json | unde
     value as Json | undefined,
   );
 
-/** Keeps large integers exact. Node 20 does not give a reviver the source, and rounds them. */
+/** Keeps large integers exact. */
 export function parseJson(text: string): Json {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
   return JSON.parse(text, (_, value, context?: { readonly source?: string }) => {
@@ -60,6 +60,6 @@ export function parseJson(text: string): Json {
 
 /** `JSON.stringify`, for values that may hold a bigint. */
 export function formatJson(value: unknown, indent?: number): string {
-  const { rawJSON = Number } = JSON as { rawJSON?: (text: string) => unknown };
+  const { rawJSON } = JSON as JSON & { rawJSON: (text: string) => unknown };
   return JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? rawJSON(String(part)) : part), indent);
 }

@@ -2,7 +2,6 @@
  * Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up
  * no other.
  */
-import { setMaxListeners } from 'node:events';
 import { MARKER_MS } from '../../api/changes.ts';
 import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -59,7 +58,6 @@ export async function follow(options: FollowOptions): Promise<Following> {
   const clock = new StoreClock(options.home.store, options.log);
   const shared = { limits, openBytes: 0 };
   const giveUp = new AbortController();
-  setMaxListeners(0, stop, giveUp.signal);
   let timer: NodeJS.Timeout | undefined;
   stop.addEventListener('abort', () => {
     timer = setTimeout(() => giveUp.abort(), limits.stopMs);

@@ -2,7 +2,6 @@
  * `kubectl raftsman`: reads the command, runs it, and says in one sentence what went wrong. Exit status: 0 done, 1
  * failed, 2 wrong usage.
  */
-import { setMaxListeners } from 'node:events';
 import { version } from '../../base/version.ts';
 import { endWithReader } from '../archive/terminal.ts';
 import { describeFailure } from './failure-words.ts';
@@ -54,8 +53,6 @@ export async function runPlugin(argv: readonly string[], others: readonly string
   endWithReader();
   const screen = new Screen();
   const stop = new AbortController();
-  // `logs` has a request open for each container, and each listens to this.
-  setMaxListeners(0, stop.signal);
   // The timers of the Kubernetes client do not keep a process alive.
   const alive = setInterval(() => {}, 2 ** 30);
   let session: Session | undefined;

@@ -1,4 +1,4 @@
-/** What both command lines show of a put-back. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
+/** What both command lines show of a put-back. */
 import { explainPutBackReason, explainUnknownQuota, type LeftOutReason } from '../../api/put-back-reasons.ts';
 import type { WrittenCounts } from '../../archives/contract/job-result.ts';
 import type { NameList, Topic } from './name-list.ts';

@@ -2,7 +2,7 @@
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import type { Condition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { findingEntries } from '../../../src/operator/health/findings/list-findings.ts';
@@ -222,19 +222,6 @@ test.each(Object.entries(cases))('%s', (id, [expected, scene]) => {
   ];
   expect(readers.join(' ')).toBe(expected);
   if (id !== 'Recorded') expect(findContradiction(...setUp(scene))).toBeUndefined();
-});
-
-test('the plugin shows every finding on Node.js 20, which cannot group', () => {
-  const missing = [Object, Map].map((owner) =>
-    jest.spyOn(owner as ObjectConstructor, 'groupBy').mockImplementation(() => {
-      throw new TypeError('groupBy is not a function');
-    }),
-  );
-  try {
-    for (const [, scene] of Object.values(cases)) expect(readScreens(...setUp(scene)).status).toContain('default/c');
-  } finally {
-    for (const one of missing) one.mockRestore();
-  }
 });
 
 test('a cluster in good order has no finding, and its heartbeat is sent', () => {

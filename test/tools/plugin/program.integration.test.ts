@@ -20,7 +20,6 @@ import { newFolder } from '../../setup/folder.ts';
 import { mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
 import { forwardingTo, launchWith, oneFile } from './launch.ts';
-import { asNode20 } from './old-node.ts';
 import { external, kubeconfigWith, serving, start } from './typing.ts';
 
 let server: Plane;
@@ -74,6 +73,15 @@ describe('the program', () => {
     ['connect orders -n HERE', 1, /^raftsman: connect needs kubectl on the PATH\n$/],
   ])('%s ends with status %i and a sentence, and prints no result', async (line, code, words) => {
     expect(await plugin(line)).toEqual({ code, stdout: '', stderr: expect.stringMatching(words) });
+  });
+
+  test('refuses an older Node.js, and says where to get another', async () => {
+    const older = "--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'24.1.0'})";
+    expect(await plugin('version', { NODE_OPTIONS: older })).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringMatching(/needs Node.js 26 or newer.*https:\/\/nodejs.org/),
+    });
   });
 
   test('names what a deleted cluster has left', async () => {
@@ -135,7 +143,7 @@ describe('the program', () => {
     expect(await asked(' --client')).toEqual({ code: 0, stdout: `${version}\n`, stderr: '' });
   });
 
-  test('logs of many containers prints no warning, also with the limit on listeners of Node.js 20', async () => {
+  test('logs of many containers prints no warning', async () => {
     const containers = Array.from({ length: 12 }, (_, at) => ({ name: `c${at}`, image: 'raftsman:test' }));
     const containerStatuses = containers.map((one) => ({
       ...one,
@@ -146,7 +154,7 @@ describe('the program', () => {
     }));
     const spec = { serviceAccountName: (await here.account('runner')).name, containers };
     await here.put(pods, 'orders-0', spec, { containerStatuses }, { labels: { [CLUSTER]: 'orders' } });
-    expect(await plugin('logs orders -n HERE', asNode20())).toMatchObject({ code: 0, stderr: '' });
+    expect(await plugin('logs orders -n HERE')).toMatchObject({ code: 0, stderr: '' });
   });
 
   test('completes words if it is called by the name that kubectl uses for that', async () => {
@@ -218,7 +226,7 @@ describe('connect', () => {
 
 describe('changes', () => {
   const listed = (flags = '') =>
-    plugin(`changes raft/orders -n HERE${flags}`, { PATH: forwardingTo(members.members[0]!.clientUrl), ...asNode20() });
+    plugin(`changes raft/orders -n HERE${flags}`, { PATH: forwardingTo(members.members[0]!.clientUrl) });
   const rows = (stdout: string) =>
     stdout
       .trimEnd()
@@ -276,8 +284,7 @@ describe('changes', () => {
 
   test('usage counts the same history, and advises a compaction once most of it is history', async () => {
     const { client, clientUrl } = members.members[0]!;
-    const usage = (flags = '') =>
-      plugin(`usage orders -n HERE${flags}`, { PATH: forwardingTo(clientUrl), ...asNode20() });
+    const usage = (flags = '') => plugin(`usage orders -n HERE${flags}`, { PATH: forwardingTo(clientUrl) });
     const { total } = JSON.parse((await usage(' --prefix /shop/ -o json')).stdout);
     expect(total).toEqual({ liveBytes: 23, historyBytes: 28, keys: 1, writes: 2 });
     for (let at = 0; at < 4; at++) await client.put({ key: Buffer.from('/big/a'), value: Buffer.alloc(2 ** 19) });
@@ -295,12 +302,12 @@ describe('changes', () => {
     for (const key of keys) await client.put({ key, value: Buffer.from('a-secret-value') });
     for (const key of keys.slice(1)) await client.deleteRange({ key });
     const command = `kubectl raftsman undelete reachable -n ${here.namespace} deployment/web --in shop`;
-    const changed = await plugin('changes reachable -n HERE --prefix /registry/ --what delete', asNode20());
+    const changed = await plugin('changes reachable -n HERE --prefix /registry/ --what delete');
     expect(changed.stdout).toMatch(/delete +deployment\/web --in shop\n$/);
     expect(changed.stderr).toContain(`\n  ${command}\n`);
     // The operator has saved no times of this cluster so far.
     expect(changed.stderr).toContain('The newest changes have no time yet');
-    const { stdout } = await plugin('undelete reachable -n HERE', asNode20());
+    const { stdout } = await plugin('undelete reachable -n HERE');
     expect(stdout).toMatch(/^DELETED AFTER .*\n- /);
     expect(rows(stdout).map((row) => row.slice(1))).toEqual([
       ['REVISION', 'KIND', 'NAMESPACE', 'NAME', 'STATE'],

@@ -35,11 +35,9 @@ export const clientsRefused = defineTrouble({
   find({ status }: AnyCluster) {
     const { refused = [] } = status?.clientCertificates ?? {};
     if (refused[0] === undefined) return undefined;
-    // The plugin runs this on Node.js 20, which has no `Map.groupBy`.
-    const addressesOf = (reason: string) =>
-      refused.flatMap((refusal) => (refusal.reason === reason ? refusal.address : []));
-    const reasons = new Set(refused.map(({ reason }) => reason));
-    const causes = [...reasons].map((reason) => `${addressesOf(reason).join(', ')}: ${reason}`);
+    const causes = [...Map.groupBy(refused, ({ reason }) => reason)].map(
+      ([reason, refusals]) => `${refusals.map(({ address }) => address).join(', ')}: ${reason}`,
+    );
     return {
       title: 'Members refuse client certificates',
       message: `${causes.join('; ')}. Find the client's pod, check its Secret, and restart it. This warning ends within ${REPORTED_FOR_MINUTES} minutes of the last refusal`,

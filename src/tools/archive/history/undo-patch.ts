@@ -70,9 +70,6 @@ export function formatUndoPatch(
     }))
     .find(({ patch }) => patch.length <= MAX_PATCH_LENGTH);
   if (found === undefined) return { obstacle: 'A patch would be too long' };
-  // The plugin also runs on Node.js 20, whose JSON rounds integers beyond 2^53.
-  if (!('rawJSON' in JSON) && /[:,[]-?\d{16}/.test(found.patch))
-    return { obstacle: 'This version of Node.js may round a large number in a patch' };
   return { command: formatPatchCommand(key, apiVersion, found.patch), lacksLastApplied: found.lacksLastApplied };
 }
 

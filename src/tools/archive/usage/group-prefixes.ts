@@ -1,5 +1,5 @@
 /** Chooses the prefixes that tell where the bytes are. Each key counts in exactly one. */
-import { addUp, groupShares, measureBytes, pickHeaviest, type Share } from './shares.ts';
+import { addUp, measureBytes, pickHeaviest, type Share } from './shares.ts';
 
 /** Each takes a pass over the keys. */
 const MAX_SPLITS = 4;
@@ -27,7 +27,7 @@ function split(keys: readonly Share[]): Group[] {
   if (keys.length === 0) return [];
   const common = findCommonPrefix(keys);
   const separator = /[/:]/g;
-  const groups = groupShares(keys, (name) => {
+  const groups = Map.groupBy(keys, ({ name }) => {
     // A leading slash belongs to the first segment.
     separator.lastIndex = Math.max(1, common.length);
     return separator.test(name) ? name.slice(0, separator.lastIndex) : common;

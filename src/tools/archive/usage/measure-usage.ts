@@ -10,7 +10,7 @@ import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { UsageError } from '../flag-table.ts';
 import { groupByPrefix } from './group-prefixes.ts';
-import { addUp, type Counts, groupShares, measureBytes, pickHeaviest, type Share } from './shares.ts';
+import { addUp, type Counts, measureBytes, pickHeaviest, type Share } from './shares.ts';
 
 /** The heap of Node.js has room for these, also with a prefix for each. */
 const MAX_KEYS = 5_000_000;
@@ -53,10 +53,10 @@ export async function measureUsage(
   const { keys, etcdPrefixes } = await countKeys(history, revision, toBytes(prefix), signal);
   const selected = etcdPrefixes.filter((candidate) => keys.some(({ name }) => isBelowPrefix(candidate, name)));
   const parse = (key: string) => (selected.length === 1 ? parseObjectKey(selected[0]!, key) : undefined);
-  const byResource = groupShares(keys, (key) => parse(key)?.resource ?? '');
+  const byResource = Map.groupBy(keys, ({ name }) => parse(name)?.resource ?? '');
   const plain = byResource.get('') ?? [];
   byResource.delete('');
-  const byNamespace = groupShares([...byResource.values()].flat(), (key) => parse(key)!.namespace ?? '');
+  const byNamespace = Map.groupBy([...byResource.values()].flat(), ({ name }) => parse(name)!.namespace ?? '');
   const toShare = (name: string, some: readonly Share[]) => ({ name: toBytes(name), ...addUp(some) });
   return {
     oldestRevision: history.oldest,

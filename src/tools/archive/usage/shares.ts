@@ -1,6 +1,4 @@
-/**
- * What a key, or a group of keys, takes of a database. The plugin runs it on Node.js 20, which has no `Map.groupBy`.
- */
+/** What a key, or a group of keys, takes of a database. */
 
 export interface Counts {
   /** Names and values of the keys that exist. */
@@ -31,17 +29,6 @@ export function addUp(all: Iterable<Counts>): Counts {
     sum.writes += counts.writes;
   }
   return sum;
-}
-
-export function groupShares(all: readonly Share[], nameGroup: (name: string) => string): Map<string, Share[]> {
-  const groups = new Map<string, Share[]>();
-  for (const share of all) {
-    const name = nameGroup(share.name);
-    const group = groups.get(name);
-    if (group) group.push(share);
-    else groups.set(name, [share]);
-  }
-  return groups;
 }
 
 /** The heaviest first, without sorting all. Leaves out those without weight. */

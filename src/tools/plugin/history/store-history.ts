@@ -1,6 +1,5 @@
 /** Gets the history of a cluster from its snapshots and archived changes. The user's own rights open the store. */
 
-import zlib from 'node:zlib';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
@@ -126,8 +125,6 @@ async function findStore(session: Session, name: string): Promise<RaftSnapshotSt
   // a server.
   const found = storeFor('read', live && asChecked(live), ref, await session.visible(raftSnapshotStore));
   if (found.reason !== undefined) throw new Failure(found.message);
-  // That version also brought the list of trusted CAs, to which a private one is added.
-  if (!zlib.zstdDecompress) throw refuse('that needs Node.js 22.15 or newer');
   return found.store;
 }
 

@@ -209,7 +209,7 @@ test.each([
   ).toEqual({ obstacle: expect.stringContaining(obstacle) });
 });
 
-test('a large integer is exact in a patch, and Node.js 20, which rounds it, prints no patch', () => {
+test('a large integer is exact in a patch', () => {
   const decoded = (size: number | bigint) => ({
     object: { apiVersion: 'shop.test/v1', kind: 'Widget', metadata: { name: 'a' }, spec: { size } },
     unknownFields: [],
@@ -225,14 +225,4 @@ test('a large integer is exact in a patch, and Node.js 20, which rounds it, prin
       later,
     );
   expect(undo(9007199254740993n)).toMatchObject({ command: expect.stringContaining(':9007199254740993}') });
-  const rawJSON = Object.getOwnPropertyDescriptor(JSON, 'rawJSON')!;
-  Reflect.deleteProperty(JSON, 'rawJSON');
-  try {
-    expect([undo(2 ** 53), undo(2)]).toMatchObject([
-      { obstacle: expect.stringContaining('round') },
-      { command: expect.stringContaining(':2}') },
-    ]);
-  } finally {
-    Object.defineProperty(JSON, 'rawJSON', rawJSON);
-  }
 });

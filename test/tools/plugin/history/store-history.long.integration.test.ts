@@ -14,7 +14,6 @@ import { until } from '../../../setup/until.ts';
 import { placeFor, s3Server, startMember, useStore } from '../../changes/following.ts';
 import { jobsOf } from '../../jobs/store-jobs.ts';
 import { launchWith } from '../launch.ts';
-import { asNode20 } from '../old-node.ts';
 
 let server: Plane;
 let here: Place;
@@ -86,8 +85,14 @@ test('changes and undelete list what the members have compacted, up to their las
 
   expect((await plugin('usage live --store bucket')).stdout).toMatch(/include archived changes.*\nDeployment /s);
 
-  const old = await plugin('changes live --since 3', asNode20());
-  expect(old).toMatchObject({ code: 0, listed: ['put both', 'delete new'], stderr: expect.stringContaining('22.15') });
+  const useStore = (storeName: string) => server.client.patch(kinds.policy, here.ref('live'), { spec: { storeName } });
+  await useStore('near');
+  expect(await plugin('changes live --since 3')).toMatchObject({
+    code: 0,
+    listed: ['put both', 'delete new'],
+    stderr: expect.stringMatching(/only pods can\s+mount/),
+  });
+  await useStore('bucket');
   expect(await plugin('changes live --store near')).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/only pods can\s+mount/),
