@@ -24,7 +24,6 @@ const unchecked: Readonly<Record<string, string>> = {
   false: 'the shell’s own',
   nomad: 'test/e2e/products.long.test.ts types its commands',
   consul: 'test/e2e/products.long.test.ts types its commands',
-  'back-up-etcd': 'test/e2e/backup-timer.ts types it',
   systemctl: 'no program of ours',
   cat: 'no program of ours',
   sed: 'no program of ours',

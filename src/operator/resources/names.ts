@@ -87,14 +87,6 @@ export function schemeOf({ spec }: Pick<RaftCluster, 'spec'>): 'http' | 'https' 
 }
 
 /**
- * The key of a snapshot's archive in its store. It contains the object's UID. So a snapshot never overwrites the
- * archive of another one, even if that had the same name.
- */
-export function archiveKey(snapshot: { namespace: string; cluster: string; name: string; uid: string }): string {
-  return `${snapshot.namespace}/${snapshot.cluster}/${snapshot.name}-${snapshot.uid.slice(0, 8)}.snap`;
-}
-
-/**
  * The names of the Jobs of a snapshot or restore. The API limits the names of these to 52 characters, so that a Job's
  * name fits into a label of its pods.
  */

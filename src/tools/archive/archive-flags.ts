@@ -1,5 +1,6 @@
 /** Turns the arguments of `raftsman archive` into a command. */
 import { products } from '../../api/external.ts';
+import { archiveKey } from '../../archives/contract/archive-key.ts';
 import { type SourceKind, sourceKinds } from '../../archives/format/sources/source.ts';
 import { type Compression, compressions } from '../../archives/format/types.ts';
 import { type FlagValues, isVerb, parseFlags, parseOutput, parseVerb, UsageError, type Verb } from './flag-table.ts';
@@ -21,6 +22,7 @@ import { type KubeadmCommand, parseKubeadm } from './kubeadm-flags.ts';
 import {
   type HistorySource,
   type MembersNamed,
+  parseCluster,
   parseClusterId,
   parseMembers,
   parsePlace,
@@ -123,9 +125,21 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
   }
 }
 
+/** Without `--key`, an archive in a store gets a key that restores find, in the folder of `--cluster`. */
+function parseSaveTarget(values: FlagValues, rest: readonly string[]): Pick<SaveCommand, 'place' | 'cluster'> {
+  const { store, key, cluster: typed } = values;
+  if (store === undefined || key !== undefined || rest.length > 0)
+    return { place: parsePlace('save', values, rest), cluster: typed ?? '' };
+  if (typed === undefined) throw new UsageError('--store needs --cluster NAMESPACE/NAME, or --key');
+  const { namespace, cluster } = parseCluster(typed);
+  const name = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
+  const chosen = archiveKey({ namespace, cluster, name, uid: crypto.randomUUID() });
+  return { place: { kind: 'store', key: chosen, ...parseStoreFile(store, values) }, cluster };
+}
+
 function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
-  const place = parsePlace('save', values, rest);
-  const { endpoints = '', cluster = '', force = false, stale: isStale = false } = values;
+  const target = parseSaveTarget(values, rest);
+  const { endpoints = '', force = false, stale: isStale = false } = values;
   const typed = values.engine?.toLowerCase();
   const isOpenBao = typed === 'openbao' || typed === 'bao';
   const product = isOpenBao ? 'Vault' : products.find((product) => product.toLowerCase() === typed);
@@ -141,9 +155,8 @@ function parseSave(values: FlagValues, rest: readonly string[]): SaveCommand {
   if (isStale && !product) throw new UsageError('--stale is only for --engine Nomad and --engine Consul: leave it out');
   return {
     verb: 'save',
-    place,
+    ...target,
     ...parseMembers(values),
-    cluster,
     engine,
     force,
     isOpenBao,

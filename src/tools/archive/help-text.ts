@@ -10,9 +10,11 @@ const verbs: Readonly<Record<Verb, { readonly usage: readonly string[]; readonly
   save: {
     usage: [
       'raftsman archive save    --endpoints URL[,URL...] FILE',
+      'raftsman archive save    --endpoints URL[,URL...] --store store.yaml --cluster NAMESPACE/NAME',
       'raftsman archive save    --engine Vault|OpenBao|Nomad|Consul [--stale] FILE',
     ],
-    help: `  save      take a snapshot of a cluster, and write it to a new archive`,
+    help: `  save      take a snapshot of a cluster, and write it to a new archive. With --store and --cluster, it chooses a key that
+            restores of that cluster find`,
   },
   inspect: {
     usage: ['raftsman archive inspect FILE'],

@@ -93,7 +93,13 @@ export function parseSource(verb: string, values: FlagValues, files: readonly st
   }
   if (!store) throw new UsageError('--cluster needs --store, the manifest of the RaftSnapshotStore with its archives');
   if (key !== undefined || files.length > 0) throw new UsageError(`${verb} reads the archives of --cluster, or --key`);
-  if (!/^[^/]+\/[^/]+$/.test(cluster))
-    throw new UsageError(`--cluster is "${cluster}": use NAMESPACE/NAME, such as default/${cluster}`);
+  parseCluster(cluster);
   return { kind: 'cluster', ...parseStoreFile(store, values), cluster, clusterId };
+}
+
+export function parseCluster(typed: string): { readonly namespace: string; readonly cluster: string } {
+  const [, namespace, cluster] = /^([^/]+)\/([^/]+)$/.exec(typed) ?? [];
+  if (namespace === undefined || cluster === undefined)
+    throw new UsageError(`--cluster is "${typed}": use NAMESPACE/NAME, such as default/${typed}`);
+  return { namespace, cluster };
 }

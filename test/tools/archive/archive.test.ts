@@ -81,6 +81,22 @@ describe('raftsman archive', () => {
     expect(await readdir(folder)).toEqual(['a.tar.gz']);
   });
 
+  test('chooses new keys in a store, which list and export find by the cluster', async () => {
+    const manifest = join(folder, 'store.yaml');
+    await writeFile(manifest, 'kind: RaftSnapshotStore\nspec: {volume: {claimName: c}}\n');
+    const place = ['--store', manifest, '--mount', folder, '--cluster', 'shop/demo'];
+    for (let night = 0; night < 2; night++)
+      expect(await archive('save', '--endpoints', member.url, ...place)).toMatchObject({ status: 0, err: '' });
+    const names = await readdir(join(folder, 'shop/demo'));
+    expect(names).toHaveLength(2);
+    const { out } = await archive('list', ...place);
+    for (const name of names) expect(out).toContain(name);
+    expect(await archive('export', ...place, '--to', join(folder, 'a.db'))).toMatchObject({
+      status: 0,
+      out: expect.stringContaining('5 keys'),
+    });
+  });
+
   test('works with a store in the same way, named by its manifest', async () => {
     const manifest = join(folder, 'store.yaml');
     await writeFile(
@@ -229,6 +245,8 @@ describe('raftsman archive', () => {
       [['restore'], 'unknown command "restore"'],
       [['save', 'x'], 'save needs --endpoints'],
       [['save', '--endpoints', 'http://a'], 'save needs a FILE'],
+      [['save', '--local', '--store', 's'], '--store needs --cluster NAMESPACE/NAME, or --key'],
+      [['save', '--local', '--store', 's', '--cluster', 'demo'], 'use NAMESPACE/NAME, such as default/demo'],
       [['verify', '--nonsense', 'x'], 'unknown flag --nonsense'],
       [['save', '--endpoint', 'http://a', 'x'], 'unknown flag --endpoint: did you mean --endpoints?'],
       [['verify', '--force', 'x'], 'verify does not take --force'],

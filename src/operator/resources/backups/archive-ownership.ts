@@ -3,12 +3,12 @@ import { raftSnapshot } from '../../../api/kinds.ts';
 import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import { archiveKey } from '../../../archives/contract/archive-key.ts';
 import { parseStoredArchive, type StoredArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { provenOutcome } from '../conditions/outcome.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { EXPIRED, FOUND_BY, INHERITED_IN, isFromVelero, KEEP_ARCHIVE } from '../labels.ts';
-import { archiveKey } from '../names.ts';
 import type { PodSettings } from '../pods/restricted.ts';
 import { isSingleToDelete } from '../stores/expired-snapshots.ts';
 
