@@ -1,8 +1,6 @@
 /** Filters and order of a read, and conditions of a transaction. Independent of the store's structure. */
 import type { Compare, KeyRange, KeyRecord, KvOperation, RangeOperation } from './types.ts';
 
-const nothing = new Uint8Array(0);
-
 export function compareValues(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -72,11 +70,6 @@ export function filterRecords<T extends KeyRecord>(records: T[], operation: Rang
       (maxCreateRevision === 0 || createRevision <= maxCreateRevision) &&
       (minCreateRevision === 0 || createRevision >= minCreateRevision),
   );
-}
-
-export function withoutValue(record: KeyRecord): KeyRecord {
-  const { key, createRevision, modRevision, version, lease } = record;
-  return { key, createRevision, modRevision, version, lease, value: nothing };
 }
 
 function matches(compare: Compare, record: KeyRecord | undefined): boolean {

@@ -3,14 +3,7 @@
  * steps: the history keeps that revision until a compaction passes it, and then the read fails.
  */
 import type { Change } from './history.ts';
-import {
-  compareRecords,
-  compareValues,
-  countNeeded,
-  filterRecords,
-  isConditionMet,
-  withoutValue,
-} from './operations.ts';
+import { compareRecords, compareValues, countNeeded, filterRecords, isConditionMet } from './operations.ts';
 import type { PageCounts } from './page-counts.ts';
 import { SortedRuns } from './sorted-runs.ts';
 import type { Compare, Key, KeyRange, KeyRecord, RangeOperation, RangeResult } from './types.ts';
@@ -70,9 +63,9 @@ export class Reading {
   }
 
   *range(operation: RangeOperation): ReadSteps<RangeResult> {
-    const { range, limit } = operation;
+    const { range, limit, keysOnly } = operation;
     const place: Place = { range, at: operation.revision > 0 ? operation.revision : this.#revision };
-    const head = { kind: 'range', revision: this.#revision } as const;
+    const head = { kind: 'range', revision: this.#revision, keysOnly } as const;
     if (operation.countOnly) {
       this.#source.expectKept(place.at);
       const count = this.#source.knownCount(range, place.at) ?? (yield* this.#countRest(place));
@@ -96,7 +89,6 @@ export class Reading {
     const records = yield* choice.finish();
     const more = limit > 0 && records.length > limit;
     if (more) records.length = limit;
-    if (operation.keysOnly) yield* this.#dropValues(records);
     return { ...head, records, count, more };
   }
 
@@ -164,13 +156,6 @@ export class Reading {
     const count = known ?? counts.recall(span, page) ?? page.length + (yield* this.#countRest(place));
     counts.remember(span, page, count);
     return count;
-  }
-
-  *#dropValues(records: KeyRecord[]): ReadSteps<void> {
-    for (let at = 0; at < records.length;) {
-      records[at] = withoutValue(records[at]!);
-      if (++at % this.#sliceKeys === 0) yield;
-    }
   }
 }
 

@@ -96,6 +96,8 @@ export interface RangeResult {
   readonly kind: 'range';
   /** The store's revision at the time of the operation, not the one that was read. */
   readonly revision: number;
+  /** The answer leaves out the values. The records have them, since a copy of each would cost more than the read. */
+  readonly keysOnly: boolean;
   readonly records: readonly KeyRecord[];
   /** Keys in the range, whatever the limit and the bounds. */
   readonly count: number;

@@ -150,19 +150,22 @@ export function isSerializable(request: TxnRequest): boolean {
   return request.success.every(readsLocally) && request.failure.every(readsLocally);
 }
 
-function keyValue(record: KeyRecord): KeyValue {
+const noValue = new Uint8Array(0);
+
+function keyValue(record: KeyRecord, keysOnly = false): KeyValue {
   return {
     key: Buffer.from(record.key, 'latin1'),
     createRevision: record.createRevision,
     modRevision: record.modRevision,
     version: record.version,
-    value: record.value,
+    value: keysOnly ? noValue : record.value,
     lease: record.lease,
   };
 }
 
 export function rangeResponse(header: ResponseHeader, result: RangeResult): RangeResponse {
-  return { header, kvs: result.records.map(keyValue), more: result.more, count: result.count };
+  const kvs = result.records.map((record) => keyValue(record, result.keysOnly));
+  return { header, kvs, more: result.more, count: result.count };
 }
 
 export function putResponse(header: ResponseHeader, result: PutResult): PutResponse {
@@ -170,7 +173,7 @@ export function putResponse(header: ResponseHeader, result: PutResult): PutRespo
 }
 
 export function deleteResponse(header: ResponseHeader, result: DeleteResult): DeleteRangeResponse {
-  return { header, deleted: result.deleted, prevKvs: result.previous.map(keyValue) };
+  return { header, deleted: result.deleted, prevKvs: result.previous.map((record) => keyValue(record)) };
 }
 
 /** Headers inside a transaction hold nothing but the revision, and those of nested transactions nothing at all. */

@@ -88,7 +88,7 @@ export class Model {
     const at = operation.revision > 0 ? operation.revision : current;
     if (at < this.compactRevision) throw new MvccError('MVCC_COMPACTED', '');
     const found = this.#select(at === current ? this.#now() : this.states[at]!, operation.range);
-    const base = { kind: 'range' as const, revision: current, count: found.length };
+    const base = { kind: 'range' as const, revision: current, keysOnly: operation.keysOnly, count: found.length };
     if (operation.countOnly) return { ...base, records: [], more: false };
     const { limit, sortOrder, sortTarget } = operation;
     const bounds = [
@@ -119,7 +119,6 @@ export class Model {
     records = [...records].sort((a, b) => (rank(a) < rank(b) ? -sign : rank(a) > rank(b) ? sign : 0));
     const more = limit > 0 && records.length > limit;
     if (more) records = records.slice(0, limit);
-    if (operation.keysOnly) records = records.map((record) => ({ ...record, value: new Uint8Array(0) }));
     return { ...base, records, more };
   }
 

@@ -21,13 +21,26 @@ import { hasValue, recordSize, sized, writeNumber, writeRecord } from './record-
 /** About a millisecond of work. */
 const RECORDS_PER_TURN = 2_048;
 const BYTES_PER_TURN = 1 << 20;
+/** The records of one part fit into the processor's cache. */
+const RECORDS_PER_PART = 256;
+/** A part that is written early has no reservation yet. So it may take only about the memory of its records. */
+const MAX_EARLY_BYTES = 128 * RECORDS_PER_PART;
 
 const recordTags = { range: 18, put: 18, delete: 26 } as const;
 const responsesTag = 26;
 const responseTags = { range: 10, put: 18, delete: 26, txn: 34 } as const;
 
 /** A stretch of a message: finished bytes, or records under one tag. */
-type Part = Uint8Array | { readonly tag: number; readonly records: readonly KeyRecord[]; readonly length: number };
+type Part = Uint8Array | RecordsPart;
+
+interface RecordsPart {
+  readonly tag: number;
+  readonly records: readonly KeyRecord[];
+  readonly keysOnly: boolean;
+  readonly length: number;
+}
+
+const isKeysOnly = (result: Result): boolean => result.kind === 'range' && result.keysOnly;
 
 function listRecords(result: Exclude<Result, { kind: 'txn' }>): readonly KeyRecord[] {
   if (result.kind === 'put') return result.previous === undefined ? [] : [result.previous];
@@ -41,7 +54,7 @@ export function isQuick(result: Result, spent = { records: 0, bytes: 0, reads: 0
   if (result.kind === 'txn') return result.results.every((inner) => isQuick(inner, spent));
   for (const record of listRecords(result)) {
     if (++spent.records > RECORDS_PER_TURN) return false;
-    if (!hasValue(record)) continue;
+    if (isKeysOnly(result) || !hasValue(record)) continue;
     spent.bytes += record.size;
     const { stored } = record.slab;
     if (stored && (++spent.reads > 1 || record.size > MAX_QUICK_BYTES || stored.isSlow)) return false;
@@ -65,27 +78,46 @@ async function pause(caller: Caller): Promise<void> {
   expectWaiting(caller);
 }
 
+/**
+ * Fetching records from all over the heap costs more than encoding them. So short keys without values are written at
+ * once, while their records are in the processor's cache.
+ */
+async function layOutRecords(result: Exclude<Result, { kind: 'txn' }>, caller: Caller): Promise<Part[]> {
+  const all = listRecords(result);
+  const tag = recordTags[result.kind];
+  const keysOnly = isKeysOnly(result);
+  const parts: Part[] = [];
+  for (let from = 0; from < all.length; from += RECORDS_PER_PART) {
+    if (from > 0 && from % RECORDS_PER_TURN === 0) await pause(caller);
+    const records = all.slice(from, from + RECORDS_PER_PART);
+    const length = records.reduce((sum, record) => sum + sized(recordSize(record, keysOnly)), 0);
+    if (keysOnly && length <= MAX_EARLY_BYTES) {
+      const bytes = Buffer.allocUnsafe(length);
+      let at = 0;
+      for (const record of records) at = writeRecord(bytes, at, tag, record, undefined);
+      parts.push(bytes);
+    } else parts.push({ tag, records, keysOnly, length });
+  }
+  return parts;
+}
+
 async function layOut(header: ResponseHeader | undefined, result: Result, caller: Caller): Promise<Part[]> {
   if (result.kind === 'txn') {
-    const parts: Part[] = [TxnResponse.encode({ header, succeeded: result.succeeded, responses: [] }).finish()];
+    const parts: Part[][] = [[TxnResponse.encode({ header, succeeded: result.succeeded, responses: [] }).finish()]];
     for (const inner of result.results)
       parts.push(
-        ...nest(responsesTag, nest(responseTags[inner.kind], await layOut(innerHeader(inner.revision), inner, caller))),
+        nest(responsesTag, nest(responseTags[inner.kind], await layOut(innerHeader(inner.revision), inner, caller))),
       );
-    return parts;
+    return parts.flat();
   }
-  const part = { tag: recordTags[result.kind], records: listRecords(result), length: 0 };
-  for (let n = 0; n < part.records.length;) {
-    part.length += sized(recordSize(part.records[n]!));
-    if (++n % RECORDS_PER_TURN === 0) await pause(caller);
-  }
+  const records = await layOutRecords(result, caller);
   switch (result.kind) {
     case 'put':
-      return [PutResponse.encode({ header, prevKv: undefined }).finish(), part];
+      return [PutResponse.encode({ header, prevKv: undefined }).finish(), ...records];
     case 'delete':
-      return [DeleteRangeResponse.encode({ header, deleted: result.deleted, prevKvs: [] }).finish(), part];
+      return [DeleteRangeResponse.encode({ header, deleted: result.deleted, prevKvs: [] }).finish(), ...records];
     case 'range':
-      return [encodeRangeFields(header), part, encodeRangeFields(undefined, result.more, result.count)];
+      return [encodeRangeFields(header), ...records, encodeRangeFields(undefined, result.more, result.count)];
   }
 }
 
@@ -105,7 +137,7 @@ async function fill(bytes: Buffer, parts: readonly Part[], caller: Caller): Prom
       continue;
     }
     for (const record of part.records) {
-      at = writeRecord(bytes, at, part.tag, record, values);
+      at = writeRecord(bytes, at, part.tag, record, part.keysOnly ? undefined : values);
       if (++count < RECORDS_PER_TURN && at - pausedAt < BYTES_PER_TURN) continue;
       [count, pausedAt] = [0, at];
       await pause(caller);

@@ -16,7 +16,6 @@ import type { Caller, Route, StreamMethod } from '../../../etcd/routes.ts';
 import { serverStreaming } from '../../../etcd/server-streaming.ts';
 import { status } from '../../../etcd/status.ts';
 import { checkRange } from '../../../etcd/validate.ts';
-import { withoutValue } from '../../mvcc/operations.ts';
 import type { Key, KeyRecord, RangeOperation, RangeResult } from '../../mvcc/types.ts';
 import type { KeyValues } from '../../state/kv.ts';
 import { reading } from '../../state/kv-errors.ts';
@@ -73,7 +72,7 @@ function check(request: RangeRequest): void {
 /** The next records, from the key `from` on. Their values are read together, and make several pieces. */
 async function chooseBatch(
   { keyValues, memory }: RangeStreamParts,
-  { range, revision, limit, keysOnly }: RangeOperation,
+  { range, revision, limit }: RangeOperation,
   from: Key | undefined,
 ): Promise<KeyRecord[]> {
   const records: KeyRecord[] = [];
@@ -82,7 +81,7 @@ async function chooseBatch(
     const page = reading(() =>
       keyValues.store.page(from!, revision, Math.min(KEYS_PER_TURN, limit - records.length), end),
     );
-    records.push(...(keysOnly ? page.records.map(withoutValue) : page.records));
+    records.push(...page.records);
     end.maxBytes -= page.bytes;
     from = page.next;
   }

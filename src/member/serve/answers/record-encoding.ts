@@ -10,18 +10,17 @@ const tag = { key: 10, createRevision: 16, modRevision: 24, version: 32, value: 
 /** The size of a field with this many bytes in it. */
 export const sized = (bytes: number): number => 1 + varintSize(bytes) + bytes;
 
-/** The records for `keys_only` are copies without a value. */
 export const hasValue = (record: KeyRecord): record is Change => record instanceof Change && record.size > 0;
 
 /** For a deletion, clients get the key and the revision, and nothing else. */
-export function recordSize(record: KeyRecord): number {
+export function recordSize(record: KeyRecord, keysOnly = false): number {
   const size = sized(record.key.length) + 1 + varintSize(record.modRevision);
   if (record.version === 0) return size;
   return (
     size +
     (1 + varintSize(record.createRevision)) +
     (1 + varintSize(record.version)) +
-    (hasValue(record) ? sized(record.size) : 0) +
+    (!keysOnly && hasValue(record) ? sized(record.size) : 0) +
     (record.lease === noLease ? 0 : 1 + leaseSize(record.lease))
   );
 }
@@ -31,21 +30,22 @@ export function writeNumber(bytes: Uint8Array, at: number, field: number, value:
   return writeVarint(bytes, at + 1, value);
 }
 
+/** Without `values`, the record is written without its value. */
 export function writeRecord(
   bytes: Uint8Array,
   at: number,
   field: number,
   record: KeyRecord,
-  values: ValueCopier,
+  values: ValueCopier | undefined,
 ): number {
-  at = writeNumber(bytes, at, field, recordSize(record));
+  at = writeNumber(bytes, at, field, recordSize(record, !values));
   at = writeNumber(bytes, at, tag.key, record.key.length);
   at = writeKey(bytes, at, record.key);
   if (record.version === 0) return writeNumber(bytes, at, tag.modRevision, record.modRevision);
   at = writeNumber(bytes, at, tag.createRevision, record.createRevision);
   at = writeNumber(bytes, at, tag.modRevision, record.modRevision);
   at = writeNumber(bytes, at, tag.version, record.version);
-  if (hasValue(record)) {
+  if (values && hasValue(record)) {
     at = writeNumber(bytes, at, tag.value, record.size);
     values.add(record, at);
     at += record.size;

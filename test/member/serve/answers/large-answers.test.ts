@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { TxnResponse } from '../../../../src/etcd/gen/rpc.ts';
+import { RangeResponse, TxnResponse } from '../../../../src/etcd/gen/rpc.ts';
 import { jsonMethod } from '../../../../src/etcd/json.ts';
 import { jsonPieces } from '../../../../src/etcd/json-pieces.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
@@ -51,6 +51,15 @@ test('any answer has the bytes of the generated encoder, and the same JSON in pi
     }),
     { seed: 1, numRuns: 150 },
   );
+});
+
+test.each([10, 1_000])('a list of only the keys has no values, with names of %i bytes', async (length) => {
+  const { store } = newStore(64, false);
+  const keys = Array.from({ length: 2_500 }, (_, n) => `${n}`.padStart(length, '0'));
+  for (const key of keys) store.put(put(key, 'value'));
+  const { kvs, count } = RangeResponse.decode(await encode(store.range({ ...range(all), keysOnly: true })));
+  expect(count).toBe(keys.length);
+  expect(kvs.map(({ key, value }) => `${Buffer.from(key)}${Buffer.from(value)}`)).toEqual(keys);
 });
 
 /** 5 MB in a snapshot, written in another order than that of the keys. */
