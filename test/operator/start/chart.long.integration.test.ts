@@ -15,6 +15,7 @@ import {
   type Lease,
   leases,
   networkPolicies,
+  pods,
   statefulSets,
   storageClasses,
 } from '../../../src/kube/kinds.ts';
@@ -164,6 +165,7 @@ async function life(ground: Ground): Promise<void> {
     const { items } = await client.listAll(networkPolicies, { namespace });
     return items.every(({ metadata }) => !metadata.name.startsWith('c'));
   });
+  await until(async () => (await client.find(pods, { namespace, name: 'c-0' }))?.metadata.annotations?.['changed']);
   await client.delete(kinds.snapshot, { namespace, name: 'n' });
   await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
 }
