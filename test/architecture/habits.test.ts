@@ -42,5 +42,5 @@ test('the manual for users stays short', () => {
     .map((file) => readFileSync(join(root, file), 'utf8'))
     .filter((page) => !page.startsWith('<!-- Generated'));
   expect(written.length).toBeLessThanOrEqual(50);
-  expect(written.join('\n').split(/\s+/).length).toBeLessThanOrEqual(44_000);
+  expect(written.join('\n').split(/\s+/).length).toBeLessThanOrEqual(41_500);
 });
