@@ -22,11 +22,9 @@ afterAll(async () => {
 
 const embedded = { type: 'Embedded' };
 const engines = [embedded, { type: 'Etcd', version: versions.etcd }];
-const fromChanges = (count: number) => ({
+const fromChanges = (count: number, next: string) => ({
   reason: 'Succeeded',
-  message: expect.stringMatching(
-    `archive ".+" and ${count} archived changes after it. Users and roles are those of the archive`,
-  ),
+  message: expect.stringMatching(`archive ".+" and ${count} archived changes after it. ${next}`),
 });
 
 test.each(engines)(
@@ -39,7 +37,8 @@ test.each(engines)(
       await ground.client.patch(kinds.policy, { namespace: ground.namespace, name: 'p' }, { spec: { suspend: true } });
       await ground.condition(kinds.policy, 'p', 'ChangesArchived', { reason: 'Suspended' });
       expect(await restore(ground, 'oops', beforeDeletion('c'), { cluster: { name: 'c' } })).toMatchObject({
-        ...fromChanges(2),
+        // The cluster keeps its present users.
+        ...fromChanges(2, 'Applications that cache'),
         notInMembers: expect.any(String),
         moment: { revision: good.revision },
       });
@@ -65,7 +64,9 @@ test.each(engines)('$type: with only the store left, one manifest brings back th
     ]);
 
     const source = { moment: { ...last.moment, storeName: 'found' } };
-    expect(await restore(ground, 'last', source, newCluster('d', engine))).toMatchObject(fromChanges(4));
+    expect(await restore(ground, 'last', source, newCluster('d', engine))).toMatchObject(
+      fromChanges(4, 'Users and roles are those of the archive'),
+    );
     expect(await everythingOf(ground, 'd-0')).toEqual(bad.data);
 
     const newest = { newest: { clusterName: 'c', storeName: 'found' } };
