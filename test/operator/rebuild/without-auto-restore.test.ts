@@ -9,6 +9,7 @@ import { planCluster } from '../../../src/operator/clusters/managed/cluster-plan
 import { missedData } from '../../../src/operator/health/findings/histories.ts';
 import { dataOutlive } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
+import { checkHealth } from '../../../src/tools/plugin/check/present.ts';
 import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { clusterOf, condition, now, policyOf, snapshotOf, storeOf } from '../resources/objects.ts';
 import { type Answer, Rebuild } from './rebuild.ts';
@@ -100,6 +101,25 @@ test.each<[string, Answers, string]>([
   rebuild.annotations = acceptAll;
   expect([await outcome(151), rebuild.status?.autoRestore]).toEqual(['empty', undefined]);
 });
+
+test('check leads from its words to the choices for a silent store', async () => {
+  const { rebuild, settle } = begin({ s: 'absent' });
+  await settle(0);
+  await settle(150);
+  const related = { runs: [], policies: [], stores: rebuild.stores };
+  const details = clusterDetails(rebuild.observe().cluster, related, after(150).getTime());
+  expect(checkHealth({ details }, {})?.advice).toContain(`Your choices: To start empty: ${START_EMPTY}. To list`);
+});
+
+test.each(['absent', 'not ready', 'fails'] as const)(
+  'with autoRestore, no screen advises an empty start beside a store: %s',
+  async (answer) => {
+    const { rebuild, settle, readScreen } = begin({ s: answer }, [policy], { storeName: 's', mode: 'Automatic' });
+    for (const seconds of [0, 110, 150]) await settle(seconds);
+    expect(rebuild.status?.health?.state).toBe('NeedsYou');
+    expect(JSON.stringify([rebuild.status, readScreen(150)])).not.toContain('accept-loss');
+  },
+);
 
 test('the next step beside a backup is its restore, and no seed of the CA is kept', async () => {
   const { rebuild, settle, readScreen } = begin({ s: written });

@@ -48,7 +48,11 @@ function introduceCommand({ health, message, command, steps = [], needsWords }: 
     ...before.map((step) => step.words && `${step.words} ${step.command}`),
     steps[at]!.words,
   ];
-  return sentences.filter(Boolean).join('. ') || undefined;
+  const said = sentences.flatMap((sentence) => sentence || []);
+  const ended = said.map((sentence, at) =>
+    at === said.length - 1 || sentence.endsWith(':') ? sentence : `${sentence}.`,
+  );
+  return ended.join(' ') || undefined;
 }
 
 /** For a line that only reports findings which leave HEALTH as it is. */

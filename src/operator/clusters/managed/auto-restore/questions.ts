@@ -38,8 +38,9 @@ export function offerData(cluster: RaftCluster, why: string, offers: readonly Of
 export const offerShortcut = (cluster: RaftCluster, why: string, offer: Offer): Advised =>
   advise(`${why}. ${EARLIER}. To restore now`, restoreLastCommand(cluster, offer));
 
-/** For a silent store, while no other has a backup. */
+/** For a silent store, while no other has a backup. With `spec.autoRestore`, the user has asked for its data. */
 export function offerRepair(cluster: RaftCluster, why: string, { name, silence }: SilentStore): Advised {
+  if (cluster.spec.autoRestore) return { message: why };
   const named = namedAs(cluster);
   const look = {
     StoreNotFound: { words: 'To list the stores:', command: `kubectl get raftsnapshotstores -n ${named.namespace}` },
