@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
-import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { EXPIRED, POLICY } from '../../../src/operator/resources/labels.ts';
 import { installKinds, without } from '../../api/install-kinds.ts';
 import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
@@ -160,7 +160,7 @@ test('a policy for many clusters that has lost its selector keeps the policies t
   });
 });
 
-test('a snapshot with an unknown field keeps its archive when it is deleted', async () => {
+test('a snapshot with an unknown field keeps its archive when it is marked as expired', async () => {
   await newer();
   await server.on('held', async (on) => {
     const { client, namespace } = on;
@@ -173,7 +173,11 @@ test('a snapshot with an unknown field keeps its archive when it is deleted', as
     await on.create(kinds.policy, 'short', spec);
     await on.until(kinds.snapshot, 'free', (one) => one === undefined);
     expect((await on.get(kinds.snapshot, 'held'))?.metadata.deletionTimestamp).toBeUndefined();
-    await client.delete(kinds.snapshot, { namespace, name: 'held' });
+    await client.patch(
+      kinds.snapshot,
+      { namespace, name: 'held' },
+      { metadata: { annotations: { [EXPIRED]: 'true' } } },
+    );
     await on.condition(kinds.snapshot, 'held', 'Deleting', { reason: 'SpecNotKnown' });
     expect(archives(folder)).toHaveLength(2);
   });

@@ -69,15 +69,20 @@ async function copy({ page }: Tab, where: string): Promise<string> {
   return (await page.locator(`${where} code`).first().textContent())!.replace('kubectl raftsman ', '');
 }
 
-/** Resolves to the values of its keys, after a snapshot and later writes. */
+/** Resolves to the keys with their value. */
+async function write(on: Ground, keys: readonly string[], value: string): Promise<Record<string, string>> {
+  const client = clientOf(on, 'c', 1);
+  await Promise.all(keys.map((key) => put(client, key, value))).finally(() => client.close());
+  return Object.fromEntries(keys.map((key) => [key, value]));
+}
+
+const writeLater = (on: Ground) => write(on, numbered('/shop/', 350).slice(200), 'new');
+
+/** Resolves to the values of its keys, after a snapshot. */
 async function fill(on: Ground, engine: string, changes: boolean): Promise<Record<string, string>> {
   await Promise.all([createBucket(on), createCluster(on, 'c', { engine: { type: engine }, storage: { size: '1Gi' } })]);
-  const client = clientOf(on, 'c', 1);
-  const values: Record<string, string> = {};
-  const write = (keys: readonly string[], value: string) =>
-    Promise.all(keys.map((key) => put(client, key, Object.assign(values, { [key]: value })[key]!)));
   // Keys without a common beginning need two put-backs.
-  await write([...numbered('/shop/', 300), ...numbered('users/', 20), '/config'], 'old');
+  const values = await write(on, [...numbered('/shop/', 300), ...numbered('users/', 20), '/config'], 'old');
   const place = { clusterName: 'c', storeName: 'archives' };
   await on.create(kinds.policy, 'p', {
     ...place,
@@ -89,8 +94,6 @@ async function fill(on: Ground, engine: string, changes: boolean): Promise<Recor
     await on.create(kinds.snapshot, 'full', place, { labels: { [POLICY]: 'p' } });
     await on.condition(kinds.snapshot, 'full', 'Complete', { status: 'True' });
   }
-  await write(numbered('/shop/', 350).slice(200), 'new');
-  client.close();
   return values;
 }
 
@@ -103,7 +106,7 @@ test.concurrent.each([
   '%s, by a %s, with archived changes: %s. The notice appears, and its first command leads to all keys',
   (engine, by, changes) =>
     withPage(`${engine}-${by}`.toLowerCase(), async (on, open) => {
-      const values = await fill(on, engine, changes);
+      const saved = await fill(on, engine, changes);
       const tab = await open(`cluster/${on.namespace}/c`);
       const { page } = tab;
       const showsKeys = (count: number) =>
@@ -111,6 +114,9 @@ test.concurrent.each([
           .locator('.facts')
           .getByText(new RegExp(`^Keys\\s*${count}\\s*$`))
           .waitFor();
+      // The operator dates a drop only if it has a count from a time without deletions.
+      await showsKeys(321);
+      const values = { ...saved, ...(await writeLater(on)) };
       await showsKeys(371);
 
       const client = clientOf(on, 'c', 1);
@@ -168,7 +174,7 @@ test.concurrent.each([
 
 test('a missing right is no missing backup, no placeholder is copied, and a deleted cluster has a page with its restore', () =>
   withPage('rights', async (on, open) => {
-    const values = await fill(on, 'Embedded', true);
+    const values = { ...(await fill(on, 'Embedded', true)), ...(await writeLater(on)) };
     const narrow = await open(`cluster/${on.namespace}/c/snapshots`, ['raftclusters']);
     await narrow.page.getByText('You may not list RaftSnapshots').waitFor();
     await narrow.turnTo('Policies');
