@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
-import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { pods, type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { nodePackages } from '../../../clients/packages.ts';
 import { Reader, recipe } from '../../../e2e/pages.ts';
 import { until } from '../../../setup/until.ts';
@@ -109,8 +109,11 @@ describe.each(engines)('$type', (engine) => {
 
       const places = { '-n shop': `-n ${namespace}`, '-n data': `-n ${namespace}`, '/demo': '/c' };
       const reader = await Reader.of(server.kubeconfig, places);
+      const { uid } = (await ground.get(pods, 'c-0'))!.metadata;
       await reader.type(recipe('leaked-credentials'));
       await thief.waitFor('lose its watch', () => /permission denied|authentication failed/.test(thief.seen.errors));
+      // An embedded member ends the watch before its restart.
+      await ground.until(pods, 'c-0', (pod) => pod !== undefined && pod.metadata.uid !== uid);
       const renewed = (await ground.get(secrets, 'api'))!;
       await until(async () => (await rightsOf(ground, renewed, '/shop/pears')) === 'rw');
       expect(await rightsOf(ground, thief.secret, '/shop/pears')).toBe('--');
