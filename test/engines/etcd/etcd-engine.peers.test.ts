@@ -196,7 +196,6 @@ describe('etcd as an engine', () => {
     const { engine } = pods;
     const others = all(pods, members);
     pods.config['initial-cluster-state'] = 'existing';
-    pods.config['formed'] = 'true';
     expect(await pods.prepare('e-3')).toMatchObject({ status: 1, container: 'prepare' });
     const peerUrls = [pods.peerUrl('e-3')];
     // etcd accepts no new member until all members have been connected for five seconds.
@@ -322,7 +321,6 @@ describe('etcd as an engine', () => {
         await target.ready('e-1');
         // If a node restarts after that, its member neither fetches the archive nor restores it.
         target.config['initial-cluster-state'] = 'existing';
-        target.config['formed'] = 'true';
         rmSync(join(store, 'a.snap'));
         await target.kill('e-1');
         await target.start('e-1');

@@ -48,7 +48,6 @@ test.each([
     const profile = etcdProfile;
     const names = ['e-0', 'e-1', 'e-2'];
     await target.form(names.length);
-    target.config['formed'] = 'true';
     target.config['initial-cluster-state'] = 'existing';
     await Promise.all(names.map((name) => target.kill(name)));
     await Promise.all(names.map((name) => target.start(name)));
@@ -75,7 +74,6 @@ test('data of etcd 3.7 can start a cluster of 3.5, but no update could follow, a
     expect(etcdProfile.cannotRestore(seven, five)).toContain('could never be updated');
     await target.form(1);
     await target.kill('e-0');
-    target.config['formed'] = 'true';
     target.config['initial-cluster-state'] = 'existing';
     await target.change(six);
     await target.start('e-0');

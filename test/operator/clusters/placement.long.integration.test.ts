@@ -93,7 +93,11 @@ test.concurrent('hibernation: no pods, every disk, and a condition; afterwards t
       (one) => one?.status?.formed === true && one.status.clusterId !== undefined && one.status.leader !== undefined,
     );
     await write(ground, 'a', 'kept');
-    const config = await ground.until(configMaps, 'c-config', (one) => one?.data?.['formed'] === 'true');
+    const config = await ground.until(
+      configMaps,
+      'c-config',
+      (one) => one?.data?.['initial-cluster-state'] === 'existing',
+    );
 
     await change(ground, { replicas: 0 });
     const asleep = await ground.condition(kinds.cluster, 'c', 'Available', { reason: 'Hibernated' });

@@ -142,7 +142,6 @@ describe('a cluster that starts from an archive', () => {
     const look = async (target: Pods) => {
       await target.form(1);
       target.config['initial-cluster-state'] = 'existing';
-      target.config['formed'] = 'true';
       const peerUrls = [target.peerUrl('e-1')];
       const added = await target.engine.addMember([target.endpoint('e-0')], { peerUrls, learner: true });
       target.config['initial-cluster'] += `,e-1=${peerUrls[0]}`;
