@@ -10,6 +10,7 @@ import { listSearchedStores } from '../../../rebuild/searched-stores.ts';
 import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
 import { automaticName } from '../../../resources/backups/first-data.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
+import { isMember } from '../../../resources/labels.ts';
 import { podEnded } from '../../../resources/pods/pods.ts';
 
 export interface BackupsObserved extends SurveysObserved {
@@ -58,7 +59,7 @@ export async function observeBackups(
       store: views.stores.get(keyBeside(cluster, store.name)),
     })),
     jobs,
-    jobPods: views.pods.byIndex('cluster', keyOf(cluster)),
+    jobPods: views.pods.byIndex('cluster', keyOf(cluster)).filter((pod) => !isMember(pod)),
     restores: [...keys].flatMap((key) => views.restores.get(key) ?? []),
     deletedIds,
     policiesDueInMs: status?.firstStart ? 0 : policiesDueInMs,
