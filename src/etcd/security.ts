@@ -31,7 +31,7 @@ const keyExchanges = {
   status: 'X25519:P-256:P-384:P-521',
 } as const;
 
-/** The plugin runs on the user's own Node.js. Before OpenSSL 3.5, that refuses our list for data. */
+/** A distribution's Node.js may use the system's OpenSSL. Before 3.5, that refuses our list for data. */
 const isOlder = /^3\.[0-4]\./.test(process.versions.openssl);
 
 /** Fails with `ETCD_TLS_INVALID`. */

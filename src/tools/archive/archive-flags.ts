@@ -132,6 +132,8 @@ function parseSaveTarget(values: FlagValues, rest: readonly string[]): Pick<Save
     return { place: parsePlace('save', values, rest), cluster: typed ?? '' };
   if (typed === undefined) throw new UsageError('--store needs --cluster NAMESPACE/NAME, or --key');
   const { namespace, cluster } = parseCluster(typed);
+  if (![namespace, cluster].every((part) => /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(part)))
+    throw new UsageError(`--cluster is "${typed}": use names as in Kubernetes, of lower-case letters, digits and "-"`);
   const name = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   const chosen = archiveKey({ namespace, cluster, name, uid: crypto.randomUUID() });
   return { place: { kind: 'store', key: chosen, ...parseStoreFile(store, values) }, cluster };

@@ -100,6 +100,8 @@ export function parseSource(verb: string, values: FlagValues, files: readonly st
 export function parseCluster(typed: string): { readonly namespace: string; readonly cluster: string } {
   const [, namespace, cluster] = /^([^/]+)\/([^/]+)$/.exec(typed) ?? [];
   if (namespace === undefined || cluster === undefined)
-    throw new UsageError(`--cluster is "${typed}": use NAMESPACE/NAME, such as default/${typed}`);
+    throw new UsageError(
+      `--cluster is "${typed}": use NAMESPACE/NAME, such as default/${typed.includes('/') ? 'demo' : typed}`,
+    );
   return { namespace, cluster };
 }

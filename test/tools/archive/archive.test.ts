@@ -247,6 +247,8 @@ describe('raftsman archive', () => {
       [['save', '--endpoints', 'http://a'], 'save needs a FILE'],
       [['save', '--local', '--store', 's'], '--store needs --cluster NAMESPACE/NAME, or --key'],
       [['save', '--local', '--store', 's', '--cluster', 'demo'], 'use NAMESPACE/NAME, such as default/demo'],
+      [['save', '--local', '--store', 's', '--cluster', 'shop/a/'], 'such as default/demo'],
+      [['save', '--local', '--store', 's', '--cluster', 'shop.changes/demo'], 'use names as in Kubernetes'],
       [['verify', '--nonsense', 'x'], 'unknown flag --nonsense'],
       [['save', '--endpoint', 'http://a', 'x'], 'unknown flag --endpoint: did you mean --endpoints?'],
       [['verify', '--force', 'x'], 'verify does not take --force'],

@@ -1,6 +1,6 @@
 /**
  * Makes answers that are large, or that wait for the disk, between other work. The message is laid out first, and its
- * values are read straight into it. So it is in memory only once.
+ * values are read straight into it. So they are in memory only once.
  */
 
 import { turn } from '../../../base/turn.ts';
@@ -130,17 +130,20 @@ async function fill(bytes: Buffer, parts: readonly Part[], caller: Caller): Prom
   let at = 0;
   let count = 0;
   let pausedAt = 0;
+  const endTurn = () => {
+    [count, pausedAt] = [0, at];
+    return pause(caller);
+  };
   for (const part of parts) {
     if (!('records' in part)) {
       bytes.set(part, at);
       at += part.length;
+      if (at - pausedAt >= BYTES_PER_TURN) await endTurn();
       continue;
     }
     for (const record of part.records) {
       at = writeRecord(bytes, at, part.tag, record, part.keysOnly ? undefined : values);
-      if (++count < RECORDS_PER_TURN && at - pausedAt < BYTES_PER_TURN) continue;
-      [count, pausedAt] = [0, at];
-      await pause(caller);
+      if (++count >= RECORDS_PER_TURN || at - pausedAt >= BYTES_PER_TURN) await endTurn();
     }
   }
   await values.finish(() => expectWaiting(caller));
