@@ -53,9 +53,10 @@ export function planDefaultCompaction({ cluster, guarded, refused }: DefaultObse
     actions: [
       ...(refused === undefined ? [] : record(cluster, { tried: before?.tried, trouble: describeRefusal(refused) })),
       create,
+      // Before the status, whose write can meet the run's own lock.
+      { kind: 'event', event: note('CompactionScheduled', 'Schedule', story) },
       // If this write is lost, the open run still keeps a second one from starting.
       ...(refused === undefined ? record(cluster, { tried, trouble }) : []),
-      { kind: 'event', event: note('CompactionScheduled', 'Schedule', story) },
     ],
     requeueAfterMs,
   };

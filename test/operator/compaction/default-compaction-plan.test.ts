@@ -16,6 +16,7 @@ class Story {
   runs: Live<RaftCompaction>[] = [];
   created = 0;
   writes = 0;
+  kinds: string[] = [];
   outcome = 'Succeeded';
   refused: string | undefined;
   #ms = now.getTime();
@@ -30,6 +31,7 @@ class Story {
       for (const action of planDefaultCompaction({ cluster, guarded, refused }, new Date(this.#ms)).actions) {
         if (action.kind === 'create' && refused) break;
         this.writes++;
+        this.kinds.push(action.kind);
         if (action.kind === 'status') this.cluster = { ...cluster, status: action.status };
         if (action.kind === 'delete') this.runs = this.runs.filter((run) => run !== action.run);
         if (action.kind === 'create') this.#run(action.run);
@@ -61,6 +63,11 @@ test('nothing is written below 80 %. Then a run keeps five minutes, and belongs 
       spec: { clusterName: 'c', keepSeconds: 300, disarm: true, urgentBecause: expect.stringContaining('80 %') },
     },
   ]);
+});
+
+test('the event of a run comes before the status, whose write can fail', () => {
+  const story = new Story().pass(10, 80);
+  expect(story.kinds.slice(0, 3)).toEqual(['create', 'event', 'status']);
 });
 
 test('a run that cannot help is not repeated, and the health says so until there is room', () => {

@@ -1,7 +1,7 @@
 /** The CA outlives a RaftCluster wherever its data do. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { pods, type Secret, secrets, statefulSets } from '../../../src/kube/kinds.ts';
+import { persistentVolumeClaims, pods, type Secret, secrets, statefulSets } from '../../../src/kube/kinds.ts';
 import { CA_GENERATION, CA_SINCE } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
 import { put } from '../resources/data.ts';
@@ -177,6 +177,8 @@ test.concurrent.each(['ours', 'theirs'])(
       const { data, metadata } = await start(ground);
       await change(ground, { storage: storage('Delete') });
       await untilGone(ground, 'c-ca-seed');
+      // Another controller does this. A disk that stayed would start the next cluster at once.
+      await ground.until(persistentVolumeClaims, 'data-c-0', (claim) => !!claim?.metadata.ownerReferences?.length);
       await deleteCluster(ground);
       await create(ground, { autoRestore: { storeName: 'archives' } });
       await certificatesReady(ground, { status: 'True' });
