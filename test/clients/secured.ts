@@ -1,19 +1,23 @@
 /** Runs the libraries' stories as the operator sets a cluster up: with TLS, and with a certificate for each client. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from '@jest/globals';
-import { issue, newAuthority, type Subject } from '../../hack/kubernetes/certificates.ts';
 import { run } from '../../hack/kubernetes/command.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
+import { issueLeaf, newAuthority } from '../../src/operator/tls/x509.ts';
 import type { TestCluster } from '../member/members.ts';
-import { bundle, MountedSecret, serving } from '../member/tls-files.ts';
+import { bundle, MountedSecret } from '../member/tls-files.ts';
 import { electionFlags, quickElections } from '../setup/elections.ts';
 import { newFolder } from '../setup/folder.ts';
 import { startMembers, tried } from './engines.ts';
 import { describeLibraries, type Setting } from './libraries.ts';
 
-const authority = newAuthority('clients');
+// The operator's own certificates, since Python refuses one without the identifiers of keys.
+const lifetime = { notBefore: Date.now() - 3600_000, notAfter: Date.now() + 24 * 3600_000 };
+const authority = { name: 'clients', ...newAuthority('clients', lifetime) };
 const authorities = [authority];
-const root = issue(authority, { commonName: 'root' });
+const issue = (commonName: string | undefined, hosts: readonly string[] = []) =>
+  issueLeaf(authority, { commonName, hosts, usages: hosts.length > 0 ? ['client', 'server'] : ['client'] }, lifetime);
+const root = issue('root');
 const password = 'of the stories';
 /** The stories that take a snapshot, or compact. */
 const needRoot = ['snapshot', 'watch'];
@@ -45,7 +49,10 @@ export function describeSecured(authentication: 'Certificate' | 'Password', with
     let cluster: TestCluster;
     let files: MountedSecret;
     beforeAll(async () => {
-      const members = await MountedSecret.create(newFolder(), { pair: serving(authority), authorities });
+      const members = await MountedSecret.create(newFolder(), {
+        pair: issue('member', ['127.0.0.1', 'localhost']),
+        authorities,
+      });
       const flags = [...electionFlags(quickElections), '--bcrypt-cost=4'];
       // With its default tokens, etcd ends watches of a client that uses several members: one of them may not know the
       // token.
@@ -56,8 +63,8 @@ export function describeSecured(authentication: 'Certificate' | 'Password', with
       });
       if (hasPassword) await enableUsers(cluster);
       // With users, etcd refuses JSON from a certificate that has a common name.
-      const subject: Subject = { commonName: hasPassword ? undefined : 'app', organizations: ['stories'] };
-      files = await MountedSecret.create(newFolder(), { pair: issue(authority, subject), authorities });
+      const pair = issue(hasPassword ? undefined : 'app');
+      files = await MountedSecret.create(newFolder(), { pair, authorities });
     });
     afterAll(() => cluster?.end());
 
