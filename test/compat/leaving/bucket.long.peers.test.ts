@@ -34,7 +34,7 @@ test.each(engines)('a plain etcd serves the last moment of a lost cluster: %s', 
   const [, exporting = ''] = commandsOf(page, '1. Get a snapshot file');
   const own = exporting.replace('NAMESPACE', 'ns').replace('--store store.yaml', (await bucket.flags()).join(' '));
   expect(await user.type(own)).toContain(`: ${keys.length} keys at`);
-  const plain = await user.startEtcd(/add `(.*?)` to `etcdutl`/.exec(page)![1]);
+  const plain = await user.startEtcd();
   expect(await user.type(recipe('leave-count-keys'))).toBe(`"Count" : ${keys.length}\n`);
 
   expect(await readKeys(plain)).toEqual(keys);

@@ -40,8 +40,8 @@ export class Leaver {
     return run('bash', ['-euc', script], { cwd: this.folder, env: await this.#variables() });
   }
 
-  /** `more`: flags for etcdutl. Resolves to a client with root's certificate. */
-  async startEtcd(more = ''): Promise<EtcdClient> {
+  /** Resolves to a client with root's certificate. */
+  async startEtcd(): Promise<EtcdClient> {
     const block = recipe('leave-start-etcd');
     const addresses = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
     const machines = ['a', 'b', 'c'].map((name, at) => ({ name, clients: addresses[at]!, peers: addresses[at + 3]! }));
@@ -56,7 +56,7 @@ export class Leaver {
         .replaceAll('ADDRESS:2379', clients)
         .replaceAll('ADDRESS:2380', peers)
         .replace('MEMBERS', machines.map((one) => `${one.name}=https://${one.peers}`).join())
-        .replace('\netcd ', ` ${more}\nexec etcd `);
+        .replace('\netcd ', '\nexec etcd ');
       const child = spawn('bash', ['-euc', script], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
       child.stderr.on('data', (text) => (log += text));
       const ended = once(child, 'exit');
