@@ -29,6 +29,7 @@ import {
   parseSource,
   parseStoreFile,
   type StoreFile,
+  splitCluster,
   type TypedPlace,
 } from './source-flags.ts';
 
@@ -194,13 +195,13 @@ function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
 
 /** The other commands name a cluster as NAMESPACE/NAME, so people type that here too. */
 function parseListFilter({ namespace, cluster }: FlagValues) {
-  const [, named, name] = /^([^/]+)\/([^/]+)$/.exec(cluster ?? '') ?? [];
+  const named = splitCluster(cluster ?? '');
   if (named === undefined) return { namespace, cluster };
-  if (namespace !== undefined && namespace !== named)
+  if (namespace !== undefined && namespace !== named.namespace)
     throw new UsageError(
-      `--cluster names the namespace ${named}, and --namespace says ${namespace}: leave out --namespace`,
+      `--cluster names the namespace ${named.namespace}, and --namespace says ${namespace}: leave out --namespace`,
     );
-  return { namespace: named, cluster: name };
+  return named;
 }
 
 function parseDeleteChanges(values: FlagValues, rest: readonly string[]): DeleteChangesCommand {

@@ -97,11 +97,16 @@ export function parseSource(verb: string, values: FlagValues, files: readonly st
   return { kind: 'cluster', ...parseStoreFile(store, values), cluster, clusterId };
 }
 
-export function parseCluster(typed: string): { readonly namespace: string; readonly cluster: string } {
+/** Undefined unless the text is NAMESPACE/NAME. */
+export function splitCluster(typed: string): { readonly namespace: string; readonly cluster: string } | undefined {
   const [, namespace, cluster] = /^([^/]+)\/([^/]+)$/.exec(typed) ?? [];
-  if (namespace === undefined || cluster === undefined)
-    throw new UsageError(
-      `--cluster is "${typed}": use NAMESPACE/NAME, such as default/${typed.includes('/') ? 'demo' : typed}`,
-    );
-  return { namespace, cluster };
+  return namespace === undefined || cluster === undefined ? undefined : { namespace, cluster };
+}
+
+export function parseCluster(typed: string): { readonly namespace: string; readonly cluster: string } {
+  const named = splitCluster(typed);
+  if (named) return named;
+  throw new UsageError(
+    `--cluster is "${typed}": use NAMESPACE/NAME, such as default/${typed.includes('/') ? 'demo' : typed}`,
+  );
 }
