@@ -2,6 +2,7 @@
 import * as Type from 'typebox';
 import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
+import { DOMAIN, plainNamePattern } from './names.ts';
 import { choice, count, flag, immutable, listOf, mapOf, nameOf, rules, spelled, text, time } from './schema.ts';
 
 const namespaceName = (description: string) =>
@@ -9,10 +10,7 @@ const namespaceName = (description: string) =>
     description,
     minLength: 1,
     maxLength: 63,
-    ...spelled(
-      '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
-      'must be the name of one namespace: lower-case letters, digits and "-"',
-    ),
+    ...spelled(plainNamePattern, 'must be the name of one namespace: lower-case letters, digits and "-"'),
   });
 
 const right = {
@@ -46,7 +44,7 @@ const keyRules = (field: string) =>
       message: `spec.secretTemplate.${field} must not have the operator's own keys: app.kubernetes.io/managed-by, and those of raftsman.dev`,
     },
     {
-      rule: "self.all(key, !key.matches('^[^/]{254}') && key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",
+      rule: `self.all(key, !key.matches('^[^/]{254}') && key.matches('^(${DOMAIN}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))`,
       message: `spec.secretTemplate.${field} must have keys such as team or example.org/team, with at most 253 characters before the slash and 63 after it`,
     },
   );

@@ -3,6 +3,7 @@
  * `restricted` allows them.
  */
 import * as Type from 'typebox';
+import { plainNamePattern } from './names.ts';
 import {
   beginsWithNumber,
   CHEAP_RULE,
@@ -255,7 +256,7 @@ export const volumes = listOf(
         description: 'The name of the volume, for volumeMounts.',
         minLength: 1,
         maxLength: 63,
-        ...spelled('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', 'must be a name of lower-case letters, digits and "-"'),
+        ...spelled(plainNamePattern, 'must be a name of lower-case letters, digits and "-"'),
       }),
       ...optionalSources,
     },

@@ -12,6 +12,7 @@ import {
   type RaftCompactionPolicy,
 } from './compaction.ts';
 import { group, type Resource, servedVersion } from './meta.ts';
+import { plainNamePattern } from './names.ts';
 import { policySpec, policyStatus, type RaftSnapshotPolicy } from './policy.ts';
 import { type RaftRecovery, recoverySpec, recoveryStatus } from './recovery.ts';
 import { type RaftRestore, restoreSpec, restoreStatus } from './restore.ts';
@@ -91,7 +92,7 @@ const column = (
 });
 
 const namedLabel = (max: number, why: string): Rule => ({
-  rule: `self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$') && self.metadata.name.size() <= ${max}`,
+  rule: `self.metadata.name.matches('${plainNamePattern}') && self.metadata.name.size() <= ${max}`,
   message: `metadata.name must have at most ${max} lower-case letters, digits and hyphens: ${why}`,
 });
 

@@ -3,6 +3,7 @@
  */
 import * as Type from 'typebox';
 import { maxClusterName } from './cluster.ts';
+import { plainNamePattern } from './names.ts';
 import { choice, count, flag, listOf, nameOf, rules, spelled, text, time } from './schema.ts';
 
 const clusterName = nameOf('The RaftCluster that is written to. An external one needs spec.external.allowPutBack.', {
@@ -50,7 +51,7 @@ export const objectsTarget = Type.Object(
         description: 'The name of a namespace.',
         maxLength: 63,
         ...spelled(
-          '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
+          plainNamePattern,
           'must be the name of a namespace, such as shop: lower-case letters, digits and "-"',
         ),
       }),

@@ -4,6 +4,7 @@ import { archiveKey, checksum } from './archive.ts';
 import { clusterNamePattern, maxClusterName, newClusterSpec } from './cluster.ts';
 import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
+import { namespacePattern } from './names.ts';
 import { type KeysTarget, keysTarget, type ObjectsTarget, objectsTarget, putBack } from './put-back.ts';
 import { choice, count, exactlyOne, flag, integer, listOf, nameOf, rules, spelled, text, time } from './schema.ts';
 import { archiveFacts, progress } from './snapshot.ts';
@@ -18,8 +19,6 @@ const clusterId = Type.Optional(
     ...spelled('^[0-9A-Za-z]+(-[0-9]+)?$', 'must be an ID as a rejected restore lists it, such as 8e9e05c52164694d'),
   }),
 );
-
-export const namespacePattern = '^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$';
 
 const namespace = Type.Optional(
   Type.String({

@@ -7,6 +7,7 @@
  */
 import * as Type from 'typebox';
 import { isObject } from './is-object.ts';
+import { maxObjectName, objectNamePattern } from './names.ts';
 
 /** One CEL rule of a field. The message names the field and says what to do. */
 export interface Rule {
@@ -66,9 +67,9 @@ export const nameOf = (description: string, options: Record<string, unknown> = {
   Type.String({
     description,
     minLength: 1,
-    maxLength: 253,
+    maxLength: maxObjectName,
     ...spelled(
-      '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
+      objectNamePattern,
       'must be the name of an object, as kubectl prints it: lower-case letters, digits, "-" and "."',
     ),
     ...options,

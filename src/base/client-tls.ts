@@ -4,7 +4,13 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';
+import {
+  checkServerIdentity,
+  createSecureContext,
+  getCACertificates,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls';
 
 /** PEM. Without `ca` the public authorities that Node knows are trusted; `cert` and `key` go together. */
 export interface ClientCertificates {
@@ -13,6 +19,9 @@ export interface ClientCertificates {
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
 }
+
+/** Node trusts its own list of CAs. Programs in Go trust those of the machine, where a company puts its own. */
+export const readMachineAuthorities = (): string => [...getCACertificates(), ...getCACertificates('system')].join('\n');
 
 /** Throws if the certificates cannot be used. `ecdhCurve`: the groups for the key exchange. */
 export function createClientContext(given: ClientCertificates, ecdhCurve?: string): SecureContext {

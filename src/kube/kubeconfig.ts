@@ -1,6 +1,7 @@
 /** A connection that means what the kubeconfig means to kubectl. test/tools/plugin/like-kubectl compares the two. */
 import { existsSync, readFileSync } from 'node:fs';
 import tls from 'node:tls';
+import { readMachineAuthorities } from '../base/client-tls.ts';
 import { createProxyAgent, findProxy } from './api-proxy.ts';
 import type { RequestSettings } from './api-transport.ts';
 import { askAuthProvider } from './auth-provider.ts';
@@ -157,9 +158,6 @@ function readPem(choice: Choice, field: 'certificate-authority' | 'client-certif
     `${choice.source}: ${path ? `the ${field} ${path} is not PEM` : `${field}-data is not PEM in base64`}`,
   );
 }
-
-/** Node trusts its own list of CAs. kubectl trusts those of the machine, where a company puts its own. */
-const readMachineAuthorities = () => [...tls.getCACertificates(), ...tls.getCACertificates('system')].join('\n');
 
 function logIn(choice: Choice, options: KubeconfigOptions, run: LoginRun): Promise<Login> {
   const { exec } = choice.user;

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { faultIn } from '../../api/check-schema.ts';
 import { engineTypes } from '../../api/engine.ts';
+import { isNamespaceName, isObjectName } from '../../api/names.ts';
 import { type PodTemplate, podTemplate } from '../../api/pod.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
@@ -114,7 +115,7 @@ export function parseOperatorFlags(argv: readonly string[], env: Environment): O
   if (values.help) return 'help';
   const namespace = parseNamespaces(values['watch-namespace']);
   for (const flag of ['name', 'lease'] as const)
-    if (values[flag] !== undefined && !/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(values[flag]))
+    if (values[flag] !== undefined && !isObjectName(values[flag]))
       throw new OperatorUsageError(
         `--${flag}: ${JSON.stringify(values[flag])} is not a valid name: use lower-case letters, digits, "-" and "."`,
       );
@@ -175,14 +176,14 @@ export function parseOperatorFlags(argv: readonly string[], env: Environment): O
 function parseNamespaces(text: string | undefined): string | undefined {
   const names = [...new Set((text || undefined)?.split(',').map((name) => name.trim()))];
   for (const name of names)
-    if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
+    if (!isNamespaceName(name))
       throw new OperatorUsageError(`--watch-namespace: ${JSON.stringify(name)} is not the name of a namespace`);
   return names.length === 0 ? undefined : names.join(',');
 }
 
 function parseDomain(text: string | undefined): string | undefined {
   const clusterDomain = text?.toLowerCase().replace(/^\.|\.$/g, '') || undefined;
-  if (clusterDomain !== undefined && !/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(clusterDomain))
+  if (clusterDomain !== undefined && !isObjectName(clusterDomain))
     throw new OperatorUsageError(
       `--cluster-domain: ${JSON.stringify(clusterDomain)} is not a domain, such as cluster.local`,
     );

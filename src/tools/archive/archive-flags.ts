@@ -1,5 +1,6 @@
 /** Turns the arguments of `raftsman archive` into a command. */
 import { products } from '../../api/external.ts';
+import { isNamespaceName } from '../../api/names.ts';
 import { archiveKey } from '../../archives/contract/archive-key.ts';
 import { type SourceKind, sourceKinds } from '../../archives/format/sources/source.ts';
 import { type Compression, compressions } from '../../archives/format/types.ts';
@@ -133,7 +134,7 @@ function parseSaveTarget(values: FlagValues, rest: readonly string[]): Pick<Save
     return { place: parsePlace('save', values, rest), cluster: typed ?? '' };
   if (typed === undefined) throw new UsageError('--store needs --cluster NAMESPACE/NAME, or --key');
   const { namespace, cluster } = parseCluster(typed);
-  if (![namespace, cluster].every((part) => /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(part)))
+  if (![namespace, cluster].every(isNamespaceName))
     throw new UsageError(`--cluster is "${typed}": use names as in Kubernetes, of lower-case letters, digits and "-"`);
   const name = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   const chosen = archiveKey({ namespace, cluster, name, uid: crypto.randomUUID() });

@@ -1,10 +1,10 @@
 /** `raftsman archive save` for Vault, Nomad and Consul. It reaches their servers as their own commands do. */
 import { type ProxyEnv, validateHeaderName, validateHeaderValue } from 'node:http';
 import { unescape as decode } from 'node:querystring';
-import { getCACertificates } from 'node:tls';
 import type { Product } from '../../api/external.ts';
 import type { ArchiveWriting } from '../../archives/format/types.ts';
 import { proxyFrom } from '../../archives/stores/store-proxy.ts';
+import { readMachineAuthorities } from '../../base/client-tls.ts';
 import { accessIn, bareToken } from '../../engines/connection-credentials.ts';
 import { givenIn } from '../../engines/endpoints.ts';
 import { SOCKET_URL } from '../../engines/products/connections.ts';
@@ -37,8 +37,7 @@ export async function saveOfProduct<T>(
     isStale,
     urls,
     socketPath,
-    // Programs in Go trust the CAs of the machine, and those of SSL_CERT_FILE and SSL_CERT_DIR.
-    tls: { ca: tls?.ca ?? [...getCACertificates('default'), ...getCACertificates('system')].join('\n'), ...tls },
+    tls: { ca: tls?.ca ?? readMachineAuthorities(), ...tls },
     proxyEnv: own.proxyEnv ?? findProxy(env, urls[0]!),
     headers: { ...(login !== undefined && { authorization: formatBasic(login) }), ...headers },
     ...own,

@@ -9,7 +9,7 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../../api/kinds.ts';
-import { namespacePattern } from '../../../api/restore.ts';
+import { isNamespaceName } from '../../../api/names.ts';
 import { nearest } from '../../../base/did-you-mean.ts';
 import { flagFault } from '../../../base/flag-errors.ts';
 import { parseClusterId } from '../../archive/source-flags.ts';
@@ -414,7 +414,7 @@ function parseValues(
     if (given[flag] !== undefined) Object.assign(given, { [flag]: parseObjectName(given[flag], kind) });
   parseClusterId(given['cluster-id']);
   const { 'from-namespace': from } = given;
-  if (from !== undefined && !new RegExp(namespacePattern).test(from))
+  if (from !== undefined && !isNamespaceName(from))
     throw new UsageError(`--from-namespace is "${from}": use the name of a namespace`);
   if (output === undefined) return given;
   const known = formatsOf(verb);

@@ -1,5 +1,6 @@
 /** Reads what follows `undelete CLUSTER`. It uses the zone of this machine. */
 
+import { isNamespaceName } from '../../../api/names.ts';
 import type { ObjectsTarget } from '../../../api/put-back.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { matchesKind, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
@@ -87,7 +88,7 @@ function parseObjects(words: readonly string[]): { kinds: string[]; objects: [ki
 }
 
 function checkNamespace(name: string): string {
-  if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name)) return name;
+  if (isNamespaceName(name)) return name;
   throw new UsageError(`"${name}" is not the name of a namespace: use lower-case letters, digits and "-"`);
 }
 
