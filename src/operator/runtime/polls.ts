@@ -23,7 +23,7 @@ const HASTY_MS = 1_000;
 export const SILENT_AFTER = 2;
 
 export interface Question<T> {
-  /** Unique within its group, such as a pod's name. */
+  /** Such as a pod's name. Of a group's questions with the same ID, only the last is asked. */
   readonly id: string;
   /** When it changes, the question is another one: earlier answers do not count. */
   readonly of: string;
@@ -95,10 +95,11 @@ export class Polls<T> {
   ask(group: Key, questions: readonly Question<T>[]): void {
     if (this.#closed) return;
     const before = this.#groups.get(group) ?? new Map<string, Entry<T>>();
-    this.#size += questions.length - before.size;
+    const unique = new Map(questions.map((question) => [question.id, question]));
+    this.#size += unique.size - before.size;
     const after = new Map<string, Entry<T>>();
     const due: Entry<T>[] = [];
-    for (const question of questions) {
+    for (const question of unique.values()) {
       const old = before.get(question.id);
       if (old && old.question.of === question.of) {
         if (old.question.again !== question.again) due.push(old);

@@ -29,6 +29,19 @@ describe('questions to members', () => {
     expect(clock.pending).toBe(0);
   });
 
+  test('with the same ID count as one, which keeps its answers', async () => {
+    const { clock, polls } = setup();
+    let asked = 0;
+    const twice = [0, 1].map(() => question('a', async () => `answer ${++asked}`));
+    polls.ask('g', twice);
+    await settle();
+    polls.ask('g', twice);
+    expect([asked, polls.answer('g', 'a')?.value]).toEqual([1, 'answer 1']);
+    await clock.advance(1_000);
+    expect(polls.answer('g', 'a')?.value).toBe('answer 2');
+    polls.close();
+  });
+
   test('are asked at common moments, whenever they began', async () => {
     const { clock, polls } = setup();
     const asked: number[] = [];
