@@ -84,6 +84,12 @@ func watched(ctx context.Context, t *teller) error {
 	if _, err := client.Compact(ctx, last.Header.Revision); err != nil {
 		return err
 	}
+	// The watch may reach any member. A linearizable read waits until that member has applied the compaction.
+	for _, endpoint := range t.endpoints {
+		if _, err := t.clientTo(endpoint).Get(ctx, "watched/a"); err != nil {
+			return err
+		}
+	}
 	old := <-client.Watch(ctx, "watched/a", from)
 	future := client.Watch(ctx, "watched/a", clientv3.WithRev(last.Header.Revision+2))
 	for _, value := range []string{"4", "5"} {
