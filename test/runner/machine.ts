@@ -1,6 +1,6 @@
 /** How to find out whether this machine has what a test file needs. */
 
-import { which } from '../../hack/kubernetes/command.ts';
+import { run, which } from '../../hack/kubernetes/command.ts';
 import { glibcComplaint, unpackDebian } from '../../hack/kubernetes/debian.ts';
 import { buildParts, installedGoComplaint } from '../../hack/kubernetes/go-build.ts';
 import { isBuilt } from '../../hack/kubernetes/go-settings.ts';
@@ -13,6 +13,17 @@ import type { Machine } from './needs.ts';
 
 const has = (...names: string[]): boolean => names.every((name) => which(name) !== undefined);
 const command = (name: string) => ({ words: name, isThere: () => has(name) });
+
+async function hasVersion(name: string, major: number, minor = 0): Promise<boolean> {
+  if (!has(name)) return false;
+  const [found = 0, foundMinor = 0] =
+    /\d+(\.\d+)?/
+      .exec(await run(name, ['--version']))?.[0]
+      .split('.')
+      .map(Number) ?? [];
+  return found > major || (found === major && foundMinor >= minor);
+}
+
 const quickParts = ['etcd', 'etcdctl', 'etcdutl', 'versitygw'] as const;
 
 export const thisMachine: Machine = {
@@ -45,5 +56,11 @@ export const thisMachine: Machine = {
   history: { words: 'git, tar and a clone with its whole history', isThere: () => has('git', 'tar') && isInHistory },
   linux: { words: 'Linux', isThere: () => process.platform === 'linux' },
   chromium: command('chromium'),
-  clients: { words: 'Python 3.15, Java 25 and Maven 3.10', isThere: () => has('python3', 'java', 'mvn') },
+  clients: {
+    words: 'Python 3.15, Java 25 and Maven 3.10',
+    isThere: async () =>
+      (await Promise.all([hasVersion('python3', 3, 15), hasVersion('javac', 25), hasVersion('mvn', 3, 10)])).every(
+        Boolean,
+      ),
+  },
 };
