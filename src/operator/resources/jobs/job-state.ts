@@ -124,7 +124,9 @@ export function readJob(
   }
   const failure = lastFailure(own)?.error.message ?? deathOf(own);
   if (failure === undefined) return { kind: 'starting' };
-  const retry = inShort(`the last try failed, and another one follows: ${failure}`);
+  // Kubernetes needs a moment to call the Job failed.
+  const isFinal = last !== undefined && isPointless(last);
+  const retry = inShort(`the last try failed${isFinal ? '' : ', and another one follows'}: ${failure}`);
   const idle = last && stages.at(-1) === 'idle' ? { idle: last } : {};
   return { kind: 'starting', obstacle: retry, failedBefore: true, ...idle };
 
@@ -206,8 +208,10 @@ export function lookAgainMs(
  */
 function isLastTry({ spec, status }: Live<Job>, pod: Live<Pod> | undefined, stage: Stage | undefined): boolean {
   if (!pod || stage !== 'idle' || pod.metadata.deletionTimestamp !== undefined) return false;
-  return POINTLESS.includes(terminated(pod)!.exitCode) || (status?.failed ?? 0) >= (spec.backoffLimit ?? 0);
+  return isPointless(pod) || (status?.failed ?? 0) >= (spec.backoffLimit ?? 0);
 }
+
+const isPointless = (pod: Live<Pod>) => POINTLESS.includes(terminated(pod)?.exitCode ?? 0);
 
 function conditionOf({ status }: Live<Job>, type: string) {
   return status?.conditions?.find((condition) => condition.type === type && condition.status === 'True');
