@@ -4,14 +4,17 @@
 const MIN_WORDS = 7;
 const ABOVE = 'as above';
 
+const opensBracket = (words: string) => words.lastIndexOf('(') > words.lastIndexOf(')');
+
 /** The function gives each text of a screen, from the top, without the sentences that an earlier text had. */
 export function sayOnce(): (text: string) => string {
   const said = new Set<string>();
   return (text) => {
     const kept: { words: string; end: string }[] = [];
-    for (const [, sentence = '', end = ''] of text.matchAll(/(.+?)(\)?[.:;] |\)?[.:]?$)/gs)) {
+    for (const [, words = '', after = ''] of text.matchAll(/(.+?)(\)?[.:;] |\)?[.:]?$)/gs)) {
+      const [sentence, end] = opensBracket(words) && after[0] === ')' ? [`${words})`, after.slice(1)] : [words, after];
       const gist = sentence.toLowerCase();
-      const isRepeat = said.has(gist) && sentence.split(' ').length >= MIN_WORDS;
+      const isRepeat = said.has(gist) && sentence.split(' ').length >= MIN_WORDS && !opensBracket(sentence);
       said.add(gist);
       if (isRepeat && kept.at(-1)?.words === ABOVE) kept.pop();
       kept.push({ words: isRepeat ? ABOVE : sentence, end });

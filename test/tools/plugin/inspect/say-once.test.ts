@@ -15,6 +15,15 @@ test.each([
   expect(once(text)).toBe(shown);
 });
 
+test.each([
+  [`${long} (1 of 3)`, 'as above'],
+  [`${long} (c-0: it is down)`, `${long} (c-0: it is down)`],
+])('a repeat of "%s" leaves no single bracket', (text, shown) => {
+  const once = sayOnce();
+  once(text);
+  expect(once(text)).toBe(shown);
+});
+
 test('a text without a long repeat stays as it is', () => {
   const chance = new Chance(1);
   for (let round = 0; round < 2000; round++) {
