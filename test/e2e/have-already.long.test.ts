@@ -177,11 +177,13 @@ async function kamaji(): Promise<void> {
   const written = await writeData(theirs.target, '/tenant-a/registry/configmaps', 200);
   await withReader(theirs, page, async (reader) => {
     await restore(reader, kubectl, written);
+    // Soon after the deletion, the policy takes another snapshot.
+    const { name } = (await kubectl.get('raftcluster', 'theirs'))!.status!['lastSnapshot'] as { name: string };
     const client = patientClient({ endpoints: [theirs.target.url], tls: theirs.target.tls });
     await client.deleteRange({ key: Buffer.from('/tenant-a/'), rangeEnd: Buffer.from('/tenant-a0') });
     client.close();
     const user = await newPluginUser(kubectl);
-    const putBack = () => user.type('restore theirs newest backup --prefix /tenant-a/ --yes');
+    const putBack = () => user.type(`restore theirs snapshot ${name} --prefix /tenant-a/ --yes`);
     await expect(putBack()).rejects.toThrow('allowPutBack');
     await reader.type(recipe('allow-put-back'));
     await putBack();
