@@ -115,7 +115,7 @@ function checkPlaces(
     const needed = Math.ceil(voters.length / spare);
     const seen = facts.hidden.has(nodeKind.plural)
       ? 'If they have enough,'
-      : `They can run ${preposition} ${usable.size}. Add more, then`;
+      : `They can use only ${usable.size}. Add more, then`;
     const spread = kind === 'node' ? adviseSpread(facts) : '';
     return {
       result: 'Problem',

@@ -314,7 +314,7 @@ const rows: Row[] = [
     'the free node is tainted',
     { on: ['a1', 'a1', 'b1'], free: ['c1'], node: { c1: { taints: [{ key: 'k', effect: 'NoSchedule' }] } } },
     'node',
-    /need 3 nodes. They can run on 2/,
+    /need 3 nodes. They can use only 2/,
   ],
   ['a single node', { on: ['a1', 'a1', 'a1'] }, 'node', /autoscaler.*topologySpreadConstraints.*need 3 nodes/],
   [
