@@ -125,7 +125,7 @@ export function readJob(
   const failure = lastFailure(own)?.error.message ?? deathOf(own);
   if (failure === undefined) return { kind: 'starting' };
   // Kubernetes needs a moment to call the Job failed.
-  const isFinal = last !== undefined && isPointless(last);
+  const isFinal = own.some(isPointless) || own.filter(podEnded).length > (job.spec.backoffLimit ?? 0);
   const retry = inShort(`the last try failed${isFinal ? '' : ', and another one follows'}: ${failure}`);
   const idle = last && stages.at(-1) === 'idle' ? { idle: last } : {};
   return { kind: 'starting', obstacle: retry, failedBefore: true, ...idle };

@@ -188,7 +188,7 @@ describe('taking a snapshot', () => {
   });
 
   test('between two tries it shows how the last one ended', () => {
-    const job = jobOf('n-save', owner);
+    const job = jobOf('n-save', owner, {}, { backoffLimit: 2 });
     const error = { code: 'STORE_UNREACHABLE', message: 'no answer from s3.example', permanent: false };
     const observed = look({ jobs: [job], pods: [endedPod(job, JSON.stringify({ error }), 1)] });
     expect(complete(observed)).toMatchObject({

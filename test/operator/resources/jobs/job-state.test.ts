@@ -47,6 +47,19 @@ const beside = (job: Live<Job>, exitCode: number, message: string, seconds = 60,
   return { ...pod, metadata: { ...pod.metadata, ...more } };
 };
 
+test.each([
+  [[1], 'the last try failed, and another one follows: no room'],
+  [[1, 1, 1], 'the last try failed: no room'],
+  [[2], 'the last try failed: no room'],
+])('after the exit statuses %j, a Job that is not yet called failed says: %s', (exitCodes, obstacle) => {
+  const job = live(made());
+  const pods = exitCodes.map((exitCode) => {
+    const state = { terminated: { exitCode, message: failure() } };
+    return jobPod(job, { phase: 'Failed', containerStatuses: [{ name: 'job', state }] });
+  });
+  expect(readJob(job, pods, now)).toMatchObject({ kind: 'starting', obstacle });
+});
+
 describe('a Job whose node is gone', () => {
   const job = live(made());
 
