@@ -4,7 +4,7 @@
 const MIN_WORDS = 7;
 const ABOVE = 'as above';
 
-const opensBracket = (words: string) => words.lastIndexOf('(') > words.lastIndexOf(')');
+const countOpenBrackets = (words: string) => words.split('(').length - words.split(')').length;
 
 /** The function gives each text of a screen, from the top, without the sentences that an earlier text had. */
 export function sayOnce(): (text: string) => string {
@@ -12,9 +12,10 @@ export function sayOnce(): (text: string) => string {
   return (text) => {
     const kept: { words: string; end: string }[] = [];
     for (const [, words = '', after = ''] of text.matchAll(/(.+?)(\)?[.:;] |\)?[.:]?$)/gs)) {
-      const [sentence, end] = opensBracket(words) && after[0] === ')' ? [`${words})`, after.slice(1)] : [words, after];
+      const isClosedAfter = countOpenBrackets(words) > 0 && after.startsWith(')');
+      const [sentence, end] = isClosedAfter ? [`${words})`, after.slice(1)] : [words, after];
       const gist = sentence.toLowerCase();
-      const isRepeat = said.has(gist) && sentence.split(' ').length >= MIN_WORDS && !opensBracket(sentence);
+      const isRepeat = said.has(gist) && sentence.split(' ').length >= MIN_WORDS && countOpenBrackets(sentence) === 0;
       said.add(gist);
       if (isRepeat && kept.at(-1)?.words === ABOVE) kept.pop();
       kept.push({ words: isRepeat ? ABOVE : sentence, end });

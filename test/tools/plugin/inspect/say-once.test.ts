@@ -18,6 +18,7 @@ test.each([
 test.each([
   [`${long} (1 of 3)`, 'as above'],
   [`${long} (c-0: it is down)`, `${long} (c-0: it is down)`],
+  [`c-0 is lost (c-1: no answer), and ${long}`, `c-0 is lost (c-1: no answer), and ${long}`],
 ])('a repeat of "%s" leaves no single bracket', (text, shown) => {
   const once = sayOnce();
   once(text);
