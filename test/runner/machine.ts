@@ -15,12 +15,8 @@ const has = (...names: string[]): boolean => names.every((name) => which(name) !
 const command = (name: string) => ({ words: name, isThere: () => has(name) });
 
 async function hasVersion(name: string, major: number, minor = 0): Promise<boolean> {
-  if (!has(name)) return false;
-  const [found = 0, foundMinor = 0] =
-    /\d+(\.\d+)?/
-      .exec(await run(name, ['--version']))?.[0]
-      .split('.')
-      .map(Number) ?? [];
+  const said = await run(name, ['--version']).catch(() => '');
+  const [found = 0, foundMinor = 0] = /\d+(\.\d+)?/.exec(said)?.[0].split('.').map(Number) ?? [];
   return found > major || (found === major && foundMinor >= minor);
 }
 
