@@ -135,7 +135,9 @@ function parseSaveTarget(values: FlagValues, rest: readonly string[]): Pick<Save
   if (typed === undefined) throw new UsageError('--store needs --cluster NAMESPACE/NAME, or --key');
   const { namespace, cluster } = parseCluster(typed);
   if (![namespace, cluster].every(isNamespaceName))
-    throw new UsageError(`--cluster is "${typed}": use names as in Kubernetes, of lower-case letters, digits and "-"`);
+    throw new UsageError(
+      `--cluster is "${typed}": use names as in Kubernetes, of at most 63 lower-case letters, digits and "-"`,
+    );
   const name = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   const chosen = archiveKey({ namespace, cluster, name, uid: crypto.randomUUID() });
   return { place: { kind: 'store', key: chosen, ...parseStoreFile(store, values) }, cluster };
