@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../src/api/policy.ts';
 import { S3Store } from '../../src/archives/stores/s3/s3.ts';
+import { INTERIM } from '../../src/operator/resources/labels.ts';
 import type { S3Server } from '../archives/stores/s3/versitygw.ts';
 import { startReceiver } from '../operator/heartbeat/receiver.ts';
 import { freePort } from '../setup/ports.ts';
@@ -12,7 +13,7 @@ import { mainFile } from '../setup/program.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { policyWithChanges, untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
-import type { Kubectl } from './kubectl.ts';
+import { condition, type Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig } from './namespace.ts';
 import { withoutOperator } from './operator.ts';
@@ -85,8 +86,11 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
   });
 
   test('a drop of keys is accepted, and a renamed policy takes over the snapshots', async () => {
+    // The drop causes an interim snapshot, which does not count for retention.
     const ofPolicy = async (name: string) =>
-      (await kubectl.list('raftsnapshots', `--selector=raftsman.dev/policy=${name}`)).map((one) => one.metadata.name);
+      (await kubectl.list('raftsnapshots', `--selector=raftsman.dev/policy=${name}`))
+        .filter((one) => !one.metadata.annotations?.[INTERIM] && condition(one, 'Complete')?.status === 'True')
+        .map((one) => one.metadata.name);
     const policy = { clusterName: 'demo', storeName: 'backups', retention: { last: 2 } };
     await write('/queue', 1_000);
     await create('RaftSnapshotPolicy', 'nightly', { ...policy, schedule: '* * * * *' });
@@ -95,6 +99,7 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     const [drop] = await until('the drop', async () => (await readPolicy('nightly')).keyDrops, { everyMs: 1_000 });
     await type(recipe('accept-key-drop').replace('2027-01-12T02:00:09Z', drop!.time));
     await until('the end of the hold', async () => !(await readPolicy('nightly')).keyDrops?.length);
+    await until('a second scheduled snapshot', async () => (await ofPolicy('nightly')).length > 1, { everyMs: 1_000 });
 
     await kubectl.run(['delete', 'raftsnapshotpolicy', 'nightly']);
     await create('RaftSnapshotPolicy', 'renamed', { ...policy, retention: { last: 1 }, schedule: '0 0 29 2 *' });
