@@ -146,8 +146,8 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
     expect(await isCompacted(target, revision - 1)).toBe(true);
     expect(await kubectl.run(['get', 'raftsnapshots', '--output=name'])).toBe(snapshots);
 
-    // Only pods reach this store, so the plugin cannot list the deletion. It must say how to go on.
-    expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/are compacted\. .*looks in the archived changes/);
+    // Only pods reach this store, so the plugin reads it through the Job that archives changes.
+    expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/Namespace +- +e2e-later-shop +deleted/);
     const told = await user.type(`undelete ${CONTROL_PLANE} namespace/${laterShop} --yes`);
     expect(told).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
     expect(await readShop(later)).toEqual(opened);
