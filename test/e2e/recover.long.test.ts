@@ -158,7 +158,8 @@ test('only the bucket is left: the commands of the page bring clusters of both e
     expect(await isStored(key)).toBe(true);
     await reader.type(recipe('own-earlier-archives'));
     await there.untilCondition('raftsnapshot', 'etcd-first', { type: 'Complete', status: 'True' }, 120_000);
-    await there.run(['delete', 'raftsnapshot', 'etcd-first']);
+    await there.run(['annotate', 'raftsnapshot', 'etcd-first', 'raftsman.dev/expired=true']);
+    await there.run(['wait', '--for=delete', 'raftsnapshot/etcd-first', '--timeout=2m']);
     expect(await isStored(key)).toBe(false);
   } finally {
     reader.leave();
