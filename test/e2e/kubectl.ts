@@ -16,6 +16,7 @@ export interface Printed {
     readonly namespace?: string;
     readonly uid: string;
     readonly finalizers?: readonly string[];
+    readonly annotations?: Record<string, string>;
     readonly labels?: Record<string, string>;
   };
   readonly spec?: Record<string, unknown>;
