@@ -10,7 +10,7 @@ import { listArchiving } from './compaction-observe.ts';
 import type { DefaultObserved } from './default-compaction-plan.ts';
 import { describePressure, LOOK_EVERY_MS, type SpaceObserved } from './near-quota-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
-import type { SampleSource } from './revision-sampler.ts';
+import { type SampleSource, secondsToSample } from './revision-sampler.ts';
 
 export const guardOf = (views: Pick<Views, 'compactionPolicies'>, cluster: AnyCluster): QuotaGuard | undefined =>
   findQuotaGuard(cluster, views.compactionPolicies.cache.byIndex('cluster', keyOf(cluster)));
@@ -99,6 +99,6 @@ export async function watchQuotas(
       for (const policy of views.compactionPolicies.cache.byIndex('cluster', key)) wake.policy(keyOf(policy));
     }
     before = states;
-    await pause(clock, LOOK_EVERY_MS, signal);
+    await pause(clock, Math.max(LOOK_EVERY_MS, secondsToSample(states.size) * 1000), signal);
   }
 }

@@ -23,7 +23,9 @@ export interface SampleSource {
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
 }
 
-/** More clusters than this are sampled less often than once a second. Their members are asked less often, too. */
+/** The time between two readings of all clusters' answers. With many clusters, members are asked less often too. */
+export const secondsToSample = (clusters: number): number => Math.max(1, Math.ceil(clusters / CLUSTERS_A_SECOND));
+
 const CLUSTERS_A_SECOND = 100;
 /** Times are rounded up to seconds, so samples are taken shortly before a second ends. */
 const BEFORE_SECOND_MS = 100;
@@ -72,7 +74,7 @@ export class RevisionSampler {
       saving ??= this.#saveDue(signal).finally(() => {
         saving = undefined;
       });
-      const seconds = Math.max(1, Math.ceil(this.#savings.size / CLUSTERS_A_SECOND));
+      const seconds = secondsToSample(this.#savings.size);
       await pause(clock, seconds * 1000 - ((clock.now() + BEFORE_SECOND_MS) % 1000), signal);
     }
     await saving;

@@ -2,7 +2,6 @@
 
 import { fillChangesDefaults } from '../../api/changes.ts';
 import { awaitsData, isExternal, type RaftCluster } from '../../api/cluster.ts';
-import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import {
@@ -28,7 +27,7 @@ import { OwnedJobs, type OwnerAction } from '../resources/jobs/owned-jobs.ts';
 import { ARCHIVE_SERVER, CLUSTER, isMember, RESTORE } from '../resources/labels.ts';
 import { jobNames } from '../resources/names.ts';
 import { holdsLock, REPLACING_FINALIZER, writeLock } from '../resources/replacement/lock.ts';
-import { isReadable } from '../resources/stores/store-readiness.ts';
+import { changesUse, isReadable } from '../resources/stores/store-readiness.ts';
 import { messageOf } from '../runtime/event-words.ts';
 import { readAgain } from '../runtime/latest.ts';
 import {
@@ -350,10 +349,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
           .list()
           .filter(({ metadata, status }) => metadata.namespace === store.metadata.namespace && !status?.completionTime)
           .map(keyOf),
-      changed: (before, after) =>
-        before.metadata.generation !== after.metadata.generation ||
-        findCondition(before.status?.conditions, 'Ready')?.message !==
-          findCondition(after.status?.conditions, 'Ready')?.message,
+      changed: changesUse,
     }),
   ];
 }

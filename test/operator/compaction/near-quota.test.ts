@@ -209,8 +209,11 @@ test.each([
   expect([story.runs.length, story.trouble]).toEqual([runs, expect.stringContaining(words)]);
 });
 
-test('a hundred clusters that pass the threshold together wake each policy once, and none at rest', async () => {
-  const names = Array.from({ length: 100 }, (_, at) => `c${at}`);
+test.each([
+  [100, 2_000],
+  [1_000, 10_000],
+])('%d clusters that pass the threshold together wake each policy once, within %d ms', async (count, withinMs) => {
+  const names = Array.from({ length: count }, (_, at) => `c${at}`);
   const clock = manualClock(now.getTime());
   const policies = names.map((name) => policyOf({ clusterName: name }, name));
   const byIndex = (_: string, key: string) => policies.filter(({ spec }) => `default/${spec.clusterName}` === key);
@@ -219,22 +222,31 @@ test('a hundred clusters that pass the threshold together wake each policy once,
     compactionPolicies: { cache: { byIndex } },
   };
   let answers = using(10);
+  let reads = 0;
+  const members = () => {
+    reads++;
+    return answers;
+  };
   const woken: string[] = [];
   const stop = new AbortController();
   const watching = watchQuotas(
     fakeDependencies({ clock, views }),
-    { acts: () => true, members: () => answers },
+    { acts: () => true, members },
     { policy: (key) => woken.push(key), cluster: () => {} },
     stop.signal,
   );
   const wokenAt = async (percent: number) => {
     woken.length = 0;
     answers = using(percent);
-    await clock.advance(2_000);
-    await turn();
+    for (let ms = 0; ms < withinMs; ms += 1_000) {
+      await clock.advance(1_000);
+      await turn();
+    }
     return woken.length;
   };
-  expect([await wokenAt(79), await wokenAt(80), await wokenAt(81)]).toEqual([0, 100, 0]);
+  expect([await wokenAt(79), await wokenAt(80), await wokenAt(81)]).toEqual([0, count, 0]);
+  // Members answer no more often than this.
+  expect(reads).toBe(4 * count);
   stop.abort();
   await watching;
 });

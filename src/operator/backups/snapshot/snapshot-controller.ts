@@ -4,7 +4,6 @@ import { isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCluster, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
 import { jobs, pods } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
@@ -23,6 +22,7 @@ import { OwnedJobs } from '../../resources/jobs/owned-jobs.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { ARCHIVE_FINALIZER, isOnlyMarked } from '../../resources/stores/expired-snapshots.ts';
+import { changesUse } from '../../resources/stores/store-readiness.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -197,7 +197,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
         views.snapshots.cache
           .byIndex('store', keyOf(store))
           .flatMap((snapshot) => [keyOf(snapshot), ...copiesAround(views, snapshot)]),
-      changed: (before, after) => usable(before) !== usable(after),
+      changed: changesUse,
     }),
   ];
 }
@@ -226,9 +226,4 @@ function summarizeReadiness({ metadata, status }: Live<RaftCluster>): string {
     compacts,
     status?.pastRestores?.at(-1)?.uid,
   ].join(' ');
-}
-
-function usable({ metadata, status }: Live<RaftSnapshotStore>): string {
-  const ready = findCondition(status?.conditions, 'Ready');
-  return [metadata.deletionTimestamp, metadata.generation, ready?.status, ready?.message].join(' ');
 }

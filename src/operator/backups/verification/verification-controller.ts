@@ -1,4 +1,4 @@
-import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { isTrue } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { countKeys } from '../../../engines/count-keys.ts';
@@ -15,6 +15,7 @@ import {
 import { OwnedJobs } from '../../resources/jobs/owned-jobs.ts';
 import { isMember, POLICY, VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
 import { verificationName } from '../../resources/names.ts';
+import { changesUse } from '../../resources/stores/store-readiness.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { Polls } from '../../runtime/polls.ts';
@@ -203,11 +204,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
           .byIndex('store', keyOf(store))
           .filter(({ status }) => status?.verification?.running !== undefined)
           .map(keyOf),
-      changed: (before, after) =>
-        before.metadata.deletionTimestamp !== after.metadata.deletionTimestamp ||
-        before.metadata.generation !== after.metadata.generation ||
-        findCondition(before.status?.conditions, 'Ready')?.message !==
-          findCondition(after.status?.conditions, 'Ready')?.message,
+      changed: changesUse,
     }),
   ];
 }

@@ -41,6 +41,7 @@ import { actForOwner } from '../../resources/jobs/owned-jobs.ts';
 import { ARCHIVE_SERVER, CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
 import { waitsForLock } from '../../resources/replacement/lock.ts';
 import { PodRefusals, shortOfPods, withoutPods } from '../../resources/scheduling/refused-pods.ts';
+import { changesUse } from '../../resources/stores/store-readiness.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -202,6 +203,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
         ...views.clusters.cache.byIndex('store', keyOf(store)).map((cluster) => keyOf(cluster)),
         ...listAsking(store),
       ],
+      changed: changesUse,
     }),
     watch({
       kind: raftSnapshot,

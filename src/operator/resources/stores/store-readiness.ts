@@ -137,6 +137,18 @@ export function withSecretName(store: RaftSnapshotStore, message: string): strin
   return name === undefined ? message : message.replace(unnamed, nameSecret(store, name));
 }
 
+/**
+ * Whether those who use a store have to react to this change of it. Its counts change with each snapshot, and would
+ * wake all of them each time.
+ */
+export function changesUse(before: RaftSnapshotStore, after: RaftSnapshotStore): boolean {
+  const summarize = ({ metadata, status }: RaftSnapshotStore) => {
+    const ready = findCondition(status?.conditions, 'Ready');
+    return [metadata.deletionTimestamp, metadata.generation, ready?.status, ready?.message, status?.accessMode].join();
+  };
+  return summarize(before) !== summarize(after);
+}
+
 /** Whether the store has no room left. It is checked again when an archive was deleted. */
 export function isFull({ status }: RaftSnapshotStore): boolean {
   return findCondition(status?.conditions, 'Ready')?.reason === 'Full';

@@ -1,11 +1,12 @@
 /** What happens to a plan when the members or the API server have another state than it assumes. */
 import { beforeEach, expect, test } from '@jest/globals';
+import { raftSnapshotStore } from '../../../../src/api/kinds.ts';
 import { ApiError } from '../../../../src/kube/errors.ts';
 import type { KubeObject, ObjectRef } from '../../../../src/kube/objects.ts';
-import { act } from '../../../../src/operator/clusters/managed/cluster-controller.ts';
+import { act, clusterController } from '../../../../src/operator/clusters/managed/cluster-controller.ts';
 import type { ClusterAction } from '../../../../src/operator/clusters/managed/cluster-plan.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
-import { clusterOf, formedStatus, listOf, memberPod, meta, view, viewsOf } from '../../resources/objects.ts';
+import { clusterOf, formedStatus, listOf, memberPod, meta, storeOf, view, viewsOf } from '../../resources/objects.ts';
 
 let written: string[];
 beforeEach(() => {
@@ -47,4 +48,22 @@ test('a disk that changed meanwhile is left for the next reconcile, and the othe
     ({ kind: 'ownDisk', name, uid: 'u', resourceVersion: '1', ownerReferences: [] }) as const;
   await perform(owned('data-c-0'), owned('data-c-1'), owned('data-c-2'));
   expect(written).toEqual(['data-c-0', 'data-c-2']);
+});
+
+const store = storeOf();
+const withStatus = (status: object) => ({ ...store, status: { ...store.status, ...status } });
+
+test.each([
+  ['has counted another archive', withStatus({ archives: { count: 2, bytes: 9 } }), false],
+  ['has noted another snapshot', withStatus({ records: { since: '2026-11-22T00:00:00Z' } }), false],
+  ['has failed', storeOf('s', false), true],
+  ['was edited', { ...store, metadata: { ...store.metadata, generation: 7 } }, true],
+  ['is being deleted', { ...store, metadata: { ...store.metadata, deletionTimestamp: '2026-11-22T00:00:00Z' } }, true],
+  ['has found that its claim attaches to one node', withStatus({ accessMode: 'ReadWriteOnce' }), true],
+])('whether the clusters that would restore from a store are reconciled when it %s', (_, after, isWoken) => {
+  const { watches = [] } = clusterController(fakeDependencies({ views: { clusters: view(cluster) } })).definition;
+  const woken = watches
+    .filter(({ kind, changed }) => kind === raftSnapshotStore && (changed?.(store, after) ?? true))
+    .flatMap(({ keys }) => keys(after));
+  expect(woken).toEqual(isWoken ? ['default/c'] : []);
 });
