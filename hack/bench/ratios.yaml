@@ -1,18 +1,18 @@
 # The measured ratio of each regression in figures.ts. `make bench` fails if all its rounds are clearly worse.
 # A new ratio here is a new limit: take it from a run on a quiet machine, beside the default version of etcd.
 
-etcdctl snapshot save, JSON, embedded to etcd: 1.1
-etcdctl snapshot save, hardly compresses, embedded to etcd: 1.25
-speed of gzip write, JSON, to raft-snapshot: 3.55
-speed of zstd write, JSON, to raft-snapshot: 6.6
-speed of gzip verify, JSON, to raft-snapshot: 1.22
-speed of zstd verify, JSON, to raft-snapshot: 1.25
-speed of gzip write, hardly compresses, to raft-snapshot: 7.21
-speed of zstd write, hardly compresses, to raft-snapshot: 13.1
-speed of gzip verify, hardly compresses, to raft-snapshot: 4.32
-speed of zstd verify, hardly compresses, to raft-snapshot: 4.52
+etcdctl snapshot save, JSON, embedded to etcd: 1.44
+etcdctl snapshot save, hardly compresses, embedded to etcd: 1.33
+speed of gzip write, JSON, to raft-snapshot: 3.22
+speed of zstd write, JSON, to raft-snapshot: 5.67
+speed of gzip verify, JSON, to raft-snapshot: 1.09
+speed of zstd verify, JSON, to raft-snapshot: 1.33
+speed of gzip write, hardly compresses, to raft-snapshot: 2.14
+speed of zstd write, hardly compresses, to raft-snapshot: 4.03
+speed of gzip verify, hardly compresses, to raft-snapshot: 0.445
+speed of zstd verify, hardly compresses, to raft-snapshot: 0.474
 
-conversion of 2 GB, to etcdutl and sha256sum: 1.62
+conversion of 2 GB, to etcdutl and sha256sum: 1.51
 
 CPU time, external to own: 0.92
 resident memory, external to own: 1.07
@@ -21,12 +21,12 @@ requests to members, external to own: 0.87
 CPU time, Vaults to external etcds: 1.17
 resident memory, Vaults to external etcds: 0.94
 
-embedded, apply to three Ready, to bare embedded: 1.5
-embedded, deleted follower back, to bare embedded: 1.46
-"embedded, outage: `kill -9` of the leader, to bare etcd": 0.0514
-etcd, apply to three Ready, to bare etcd: 2.52
-etcd, deleted follower back, to bare etcd: 1.75
-"etcd, outage: `kill -9` of the leader, to bare etcd": 1.11
+embedded, apply to three Ready, to bare embedded: 2.08
+embedded, deleted follower back, to bare embedded: 1.48
+"embedded, outage: `kill -9` of the leader, to bare etcd": 0.0385
+etcd, apply to three Ready, to bare etcd: 2.6
+etcd, deleted follower back, to bare etcd: 2.01
+"etcd, outage: `kill -9` of the leader, to bare etcd": 0.991
 
 memory, new member, to etcd: 2.33
 memory, 250,000 puts of 256 bytes to 100,000 keys, to etcd: 1.52
