@@ -80,9 +80,9 @@ function checkOperation({ request }: RequestOp, max: number): void {
 }
 
 interface Deletion {
-  readonly from: Buffer;
-  /** Exclusive; undefined: only `from`. */
-  readonly to: Buffer | undefined;
+  readonly from: string;
+  /** Exclusive; empty: only `from`. */
+  readonly to: string;
 }
 
 interface Written {
@@ -90,11 +90,11 @@ interface Written {
   readonly deletions: Deletion[];
 }
 
+/** One character for each byte, so such texts have the order of their bytes. */
+const asText = (key: Uint8Array): string => asBuffer(key).toString('latin1');
+
 /** `range_end` of one zero byte covers nothing here: etcd compares it as a plain end, and so do we. */
-function deletes(deletion: Deletion, key: Buffer): boolean {
-  const order = key.compare(deletion.from);
-  return deletion.to === undefined ? order === 0 : order >= 0 && key.compare(deletion.to) < 0;
-}
+const deletes = ({ from, to }: Deletion, key: string): boolean => (to === '' ? key === from : key >= from && key < to);
 
 /**
  * One list of operations must not put a key twice, nor put and delete it. The two branches of a nested transaction may,
@@ -105,13 +105,12 @@ function checkOverlap(operations: readonly RequestOp[]): Written {
   const deletions: Deletion[] = [];
   const take = (key: string, exclusive: ReadonlySet<string> | undefined): void => {
     if (puts.has(key) && !exclusive?.has(key)) throw etcdError('ETCD_DUPLICATE_KEY');
-    const bytes = Buffer.from(key, 'latin1');
-    if (deletions.some((deletion) => deletes(deletion, bytes))) throw etcdError('ETCD_DUPLICATE_KEY');
+    if (deletions.some((deletion) => deletes(deletion, key))) throw etcdError('ETCD_DUPLICATE_KEY');
   };
   for (const { request } of operations) {
     if (request?.$case !== 'requestDeleteRange') continue;
     const { key, rangeEnd } = request.value;
-    deletions.push({ from: asBuffer(key), to: rangeEnd.length === 0 ? undefined : asBuffer(rangeEnd) });
+    deletions.push({ from: asText(key), to: asText(rangeEnd) });
   }
   for (const { request } of operations) {
     if (request?.$case !== 'requestTxn') continue;
@@ -129,7 +128,7 @@ function checkOverlap(operations: readonly RequestOp[]): Written {
   }
   for (const { request } of operations) {
     if (request?.$case !== 'requestPut') continue;
-    const key = asBuffer(request.value.key).toString('latin1');
+    const key = asText(request.value.key);
     take(key, undefined);
     puts.add(key);
   }
