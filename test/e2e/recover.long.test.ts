@@ -154,12 +154,15 @@ test('only the bucket is left: the commands of the page bring clusters of both e
     expect(saidOfEtcd).toMatch(/^demo-of-etcd +demo-of-etcd +True +True +Succeeded/m);
 
     const key = (await there.get('raftsnapshot', 'etcd-first'))!.status!['key'] as string;
-    await there.run(['delete', 'raftsnapshot', 'etcd-first']);
+    const expire = async () => {
+      await reader.type(recipe('expire-snapshot').replace('NAME', 'etcd-first'));
+      await there.run(['wait', '--for=delete', 'raftsnapshot/etcd-first', '--timeout=2m']);
+    };
+    await expire();
     expect(await isStored(key)).toBe(true);
     await reader.type(recipe('own-earlier-archives'));
     await there.untilCondition('raftsnapshot', 'etcd-first', { type: 'Complete', status: 'True' }, 120_000);
-    await there.run(['annotate', 'raftsnapshot', 'etcd-first', 'raftsman.dev/expired=true']);
-    await there.run(['wait', '--for=delete', 'raftsnapshot/etcd-first', '--timeout=2m']);
+    await expire();
     expect(await isStored(key)).toBe(false);
   } finally {
     reader.leave();
