@@ -3,6 +3,7 @@
  * both engines.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { version } from '../../src/base/version.ts';
 import { patienceMs } from '../setup/until.ts';
 import { install, operatorReady } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -26,7 +27,8 @@ beforeAll(async () => {
 afterAll(() => kubectl && removeNamespace(kubectl));
 
 test(`an upgrade from ${released.version} loses no acknowledged write of either engine while all members are replaced, and the old snapshots are restored with the same data`, async () => {
-  const reader = await Reader.of(kubeconfig(), { TAG: image.split(':')[1]! });
+  const reader = await Reader.of(kubeconfig(), { TAG: image.split(':')[1]!, '~/.local/bin': 'bin' });
+  const pluginVersion = () => reader.type('bin/kubectl-raftsman --version');
   const images = { from: old.image, to: image };
   const clusters = await Promise.all(['Embedded', 'Etcd'].map((engine) => Upgraded.of(kubectl, engine, images)));
   const each = <T>(step: (cluster: Upgraded) => Promise<T>) => Promise.all(clusters.map(step));
@@ -34,11 +36,15 @@ test(`an upgrade from ${released.version} loses no acknowledged write of either 
     await each((one) => one.begin());
     expect(await operatorImage()).toBe(old.image);
     expect((await each((one) => one.images())).flat()).toEqual(Array(6).fill(expect.arrayContaining([old.image])));
+    await reader.type(recipe('copy-plugin'));
+    expect(await pluginVersion()).toContain(released.version);
 
     await reader.type(withoutBuild(recipe('upgrade-with-docker')));
     await operatorReady(kubectl, patienceMs);
     expect(await operatorImage()).toBe(image);
     await each((one) => one.becomeNew());
+    await reader.type(recipe('update-plugin'));
+    expect(await pluginVersion()).toContain(version);
 
     await each((one) => one.compare());
     await each((one) => one.restore());
