@@ -155,7 +155,7 @@ test('only the bucket is left: the commands of the page bring clusters of both e
 
     const key = (await there.get('raftsnapshot', 'etcd-first'))!.status!['key'] as string;
     const expire = async () => {
-      await reader.type(recipe('expire-snapshot').replace('NAME', 'etcd-first'));
+      await reader.type(recipe('expire-snapshot').replace('NAME', 'etcd-first -n "$ns"'));
       await there.run(['wait', '--for=delete', 'raftsnapshot/etcd-first', '--timeout=2m']);
     };
     await expire();
