@@ -10,6 +10,7 @@ import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { jobs, type Pod, persistentVolumeClaims, pods, secrets } from '../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../src/kube/objects.ts';
+import { checkName } from '../../../src/operator/backups/store/store-check.ts';
 import { CHECK } from '../../../src/operator/resources/labels.ts';
 import { isReadable } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { mountDisk } from '../../setup/mounts.ts';
@@ -113,6 +114,9 @@ describe('a store with earlier archives', () => {
       );
       await ground.until(kinds.snapshot, 'by-hand', (one) => one === undefined);
       expect(readdirSync(folder)).not.toContain('by-hand-0badcafe.snap');
+      // A check that ran beside the deletion may still have counted the archive.
+      const check = checkName((await ground.get(kinds.store, 'archives'))!, '');
+      await ground.until(jobs, check, (job) => job === undefined);
       // The operator has updated the number itself, since the next count is hours away.
       await ground.until(kinds.store, 'archives', (one) => one?.status?.archives?.count === 1);
       await client.patch(kinds.store, { namespace, name: 'archives' }, { spec: { earlierArchives: 'Kept' } });

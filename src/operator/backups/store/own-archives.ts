@@ -40,12 +40,15 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   goesWithObject(snapshot, store) &&
   !findCondition(snapshot.status?.conditions, 'Deleting');
 
+const hasArchive = ({ status }: Live<RaftSnapshot>): boolean =>
+  isTrue(status?.conditions, 'Complete') && status?.key !== undefined;
+
 /** `snapshots`: those of this store. */
 function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, status = {} } = snapshot;
-      if (!isTrue(status.conditions, 'Complete') || status.key === undefined) return [];
+      if (!hasArchive(snapshot)) return [];
       // The count has left it out already.
       if (isMarkedMissing(snapshot)) return [[metadata.uid, { isNew: false, sizeBytes: 0, takenAt: 0, stays: true }]];
       if (isAboutToGo(snapshot, store)) return [];
@@ -84,6 +87,8 @@ export class StoreTotals {
   readonly #views: Views;
   /** What each store held at the last look, and the count that this is based on. */
   readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();
+  /** The UIDs of the snapshots that had an archive when each store's last Job was created. */
+  readonly #atJobStart = new Map<Key, ReadonlySet<string>>();
 
   constructor(views: Views) {
     this.#views = views;
@@ -105,8 +110,35 @@ export class StoreTotals {
     return sums;
   }
 
+  noteJobStart(key: Key): void {
+    const complete = this.#views.snapshots.byIndex('store', key).filter(hasArchive);
+    this.#atJobStart.set(key, new Set(complete.map(({ metadata }) => metadata.uid)));
+  }
+
+  /**
+   * A Job may or may not have counted an archive that came or went while it ran. If those explain how its count differs
+   * from the running total, that total stands.
+   */
+  acceptJobCount(key: Key, store: Live<RaftSnapshotStore>, found: Sums): Counted {
+    const own = this.own(key, store);
+    const uids = new Set(Object.keys(own));
+    const changes = this.#atJobStart.get(key)?.symmetricDifference(uids).size ?? 0;
+    const total = changes > 0 ? this.now(key, store) : undefined;
+    return { sums: total && Math.abs(found.count - total.count) <= changes ? total : found, own };
+  }
+
+  /** `snapshot`: as it was last. It may have expired since the last look, which then still expects its archive to stay. */
+  noteDeleted(key: Key, snapshot: Live<RaftSnapshot>): void {
+    const { uid } = snapshot.metadata;
+    const [store, last] = [this.#views.stores.get(key), this.#last.get(key)];
+    const archive = last?.own[uid];
+    if (!store || !archive || isMarkedMissing(snapshot) || !goesWithObject(snapshot, store)) return;
+    this.#last.set(key, { ...last, own: { ...last.own, [uid]: { ...archive, stays: false } } });
+  }
+
   forget(key: Key): void {
     this.#last.delete(key);
+    this.#atJobStart.delete(key);
   }
 }
 

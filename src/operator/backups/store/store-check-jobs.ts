@@ -19,6 +19,7 @@ import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-ty
 import { deleteCascading } from '../../runtime/writes.ts';
 import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
+import type { StoreTotals } from './own-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
 import { notesOn } from './store-look.ts';
 import { jobPace, type KeyQuestion, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
@@ -65,15 +66,17 @@ export interface JobInputs {
 export class StoreCheckJobs {
   readonly #deps: Dependencies;
   readonly #waiters: StoreWaiters;
+  readonly #totals: StoreTotals;
   readonly #report: Report;
   readonly #refusedPods: PodRefusals;
   readonly #looked = new Map<Key, LookedByJob>();
   /** Stores that were doubted after their last Job was created. That Job may have looked too early. */
   readonly #stale = new Set<Key>();
 
-  constructor(deps: Dependencies, controller: string, waiters: StoreWaiters, report: Report) {
+  constructor(deps: Dependencies, controller: string, waiters: StoreWaiters, totals: StoreTotals, report: Report) {
     this.#deps = deps;
     this.#waiters = waiters;
+    this.#totals = totals;
     this.#report = report;
     this.#refusedPods = new PodRefusals(deps, controller);
   }
@@ -109,6 +112,7 @@ export class StoreCheckJobs {
         return { requeueAfterMs: waitMs };
       }
       this.#stale.delete(key);
+      this.#totals.noteJobStart(key);
       try {
         const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keyQuestion);
         await createJob(this.#deps, store, wanted, context.signal);

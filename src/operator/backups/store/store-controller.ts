@@ -90,7 +90,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const waiters = new StoreWaiters(views);
   const totals = new StoreTotals(views);
   const contents = new ContentsPolls(deps, secrets, totals, wake);
-  const byJob = new StoreCheckJobs(deps, STORE_CONTROLLER, waiters, reportJob);
+  const byJob = new StoreCheckJobs(deps, STORE_CONTROLLER, waiters, totals, reportJob);
   const keys = new KeyChecks(deps, secrets, wake);
   const countAgain = (key: Key) => {
     byJob.markStale(key);
@@ -99,7 +99,10 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   };
   const rewinds = new Rewinds(deps, countAgain);
   const unsubscribe = views.snapshots.cache.subscribe((before, after) => {
-    if (before && !after && leavesArchiveByHand(before)) countAgain(keyBeside(before, before.spec.storeName));
+    if (!before || after) return;
+    const key = keyBeside(before, before.spec.storeName);
+    totals.noteDeleted(key, before);
+    if (leavesArchiveByHand(before)) countAgain(key);
   });
   /**
    * The version of each store, and of the objects that it names, at the last check. After a change, earlier results do
@@ -350,7 +353,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const found = finding.kind === 'ready' ? finding.contents : undefined;
     if (!found) return report(store, finding, next, context);
     // The result of a Job is reported more than once, but counted only at the first time.
-    const count = countedByJob.get(found) ?? { sums: found, own: totals.own(key, store) };
+    const count = countedByJob.get(found) ?? totals.acceptJobCount(key, store, found);
     countedByJob.set(found, count);
     const sums = totals.now(key, store, count);
     return report(store, { ...finding, contents: { ...found, ...sums } } as StoreFinding, next, context);

@@ -4,8 +4,9 @@ import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { StoreTotals } from '../../../../src/operator/backups/store/own-archives.ts';
 import { keyOfArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
+import { asDeletedIfExpired } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
-import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
+import { condition, snapshotOf, storeOf, view } from '../../resources/objects.ts';
 
 const at = (hour: number) => new Date(Date.UTC(2026, 10, 22, hour));
 
@@ -92,6 +93,52 @@ describe('two archives were counted, and since then', () => {
   ])('%s', (_, expected, then, steps) => {
     expect(after(then, ...steps)).toEqual(expected);
   });
+});
+
+const expired = { 'raftsman.dev/expired': 'true' };
+const missing = {
+  conditions: [condition('Complete', 'True', 'Succeeded'), condition('Stored', 'False', 'ArchiveMissing')],
+};
+
+test.each<[string, number, object, object]>([
+  ['has expired', 1, expired, {}],
+  ['was only deleted', 2, {}, {}],
+  ['has expired, and its archive is kept', 2, { ...expired, 'raftsman.dev/keep-archive': 'true' }, {}],
+  ['has expired, and its archive belongs to another', 2, expired, { key: 'default/c/b-0badcafe.snap' }],
+  ['has expired, and its archive was missing at the count', 2, expired, missing],
+])('a snapshot that %s is gone before the next look: the store holds %d', (_, count, annotations, status) => {
+  const snapshotWith = (annotations: object) =>
+    taken('b', 2, { metadata: { labels: { 'raftsman.dev/policy': 'p' }, annotations }, status });
+  let records: Records = [a, snapshotWith({})];
+  const store = storeOf();
+  const key = keyOf(store);
+  const views = { snapshots: { byIndex: () => records }, stores: view(store) };
+  const held = new StoreTotals(fakeDependencies({ views }).views);
+  held.now(key, store, { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) });
+  records = [a];
+  held.noteDeleted(key, asDeletedIfExpired(snapshotWith(annotations)));
+  expect(held.now(key, store)).toMatchObject({ count, bytes: 10 * count });
+});
+
+test.each<[string, Records, Records, number, number]>([
+  ['saw an archive that was then deleted', [a, b], [a], 2, 1],
+  ['saw an archive that was already being deleted', [a, going], [a], 2, 1],
+  ['saw an archive that is still being deleted', [a, going], [a, going], 2, 1],
+  ['came after a deletion', [a, b], [a], 1, 1],
+  ['missed an archive that was then written', [a, b], [a, b, c], 2, 3],
+  ['found an archive of another program', [a, b], [a, b], 3, 3],
+  ['found more than a deletion explains', [a, b], [a], 7, 7],
+])('the count of a Job that %s', (_, atStart, atEnd, count, expected) => {
+  let records: Records = [a, b];
+  const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
+  const store = storeOf();
+  const key = keyOf(store);
+  held.now(key, store, { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) });
+  records = atStart;
+  held.noteJobStart(key);
+  records = atEnd;
+  const counted = held.acceptJobCount(key, store, { count, bytes: 10 * count, newest: at(2) });
+  expect(held.now(key, store, counted)).toMatchObject({ count: expected, bytes: 10 * expected });
 });
 
 test('an operator that starts continues from the status that the last one wrote', () => {
