@@ -127,7 +127,7 @@ export class StoreTotals {
     return { sums: total && Math.abs(found.count - total.count) <= changes ? total : found, own };
   }
 
-  /** `snapshot`: as it was last. It may have expired since the last look, which then still expects its archive to stay. */
+  /** `snapshot`: as it was last. The last look may not have seen that it expired, and expects its archive to stay. */
   noteDeleted(key: Key, snapshot: Live<RaftSnapshot>): void {
     const { uid } = snapshot.metadata;
     const [store, last] = [this.#views.stores.get(key), this.#last.get(key)];
