@@ -2,12 +2,12 @@
  * What a store holds now: the result of the last count, corrected by the RaftSnapshots that were completed and deleted
  * since. So it is right at once, without a request to the store.
  */
-import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/backups/archive-ownership.ts';
-import { isMarkedMissing } from '../../resources/backups/restorable.ts';
+import { isMarkedMissing, isWritten } from '../../resources/backups/restorable.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { losesArchive } from '../../resources/stores/expired-snapshots.ts';
 import type { Sums } from './store-plan.ts';
@@ -19,7 +19,7 @@ interface Own {
   readonly sizeBytes: number;
   readonly takenAt: number;
   /** The archive stays in the store when its RaftSnapshot is deleted. */
-  readonly stays: boolean;
+  stays: boolean;
 }
 
 /** By the UIDs of their RaftSnapshots. */
@@ -40,15 +40,12 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   goesWithObject(snapshot, store) &&
   !findCondition(snapshot.status?.conditions, 'Deleting');
 
-const hasArchive = ({ status }: Live<RaftSnapshot>): boolean =>
-  isTrue(status?.conditions, 'Complete') && status?.key !== undefined;
-
 /** `snapshots`: those of this store. */
 function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, status = {} } = snapshot;
-      if (!hasArchive(snapshot)) return [];
+      if (!isWritten(snapshot)) return [];
       // The count has left it out already.
       if (isMarkedMissing(snapshot)) return [[metadata.uid, { isNew: false, sizeBytes: 0, takenAt: 0, stays: true }]];
       if (isAboutToGo(snapshot, store)) return [];
@@ -111,7 +108,7 @@ export class StoreTotals {
   }
 
   noteJobStart(key: Key): void {
-    const complete = this.#views.snapshots.byIndex('store', key).filter(hasArchive);
+    const complete = this.#views.snapshots.byIndex('store', key).filter(isWritten);
     this.#atJobStart.set(key, new Set(complete.map(({ metadata }) => metadata.uid)));
   }
 
@@ -129,11 +126,9 @@ export class StoreTotals {
 
   /** `snapshot`: as it was last. The last look may not have seen that it expired, and expects its archive to stay. */
   noteDeleted(key: Key, snapshot: Live<RaftSnapshot>): void {
-    const { uid } = snapshot.metadata;
-    const [store, last] = [this.#views.stores.get(key), this.#last.get(key)];
-    const archive = last?.own[uid];
-    if (!store || !archive || isMarkedMissing(snapshot) || !goesWithObject(snapshot, store)) return;
-    this.#last.set(key, { ...last, own: { ...last.own, [uid]: { ...archive, stays: false } } });
+    const store = this.#views.stores.get(key);
+    const archive = this.#last.get(key)?.own[snapshot.metadata.uid];
+    if (store && archive && !isMarkedMissing(snapshot) && goesWithObject(snapshot, store)) archive.stays = false;
   }
 
   forget(key: Key): void {

@@ -1,19 +1,18 @@
 /** The status of a RaftSnapshot, as far as it is about verifications. */
-import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
+import { type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { SnapshotVerification, VerificationMode } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { isWritten } from '../../resources/backups/restorable.ts';
 
 export const VERIFIED = 'Verified';
 
 export type Running = NonNullable<SnapshotVerification['running']>;
 
 /** Whether the snapshot has an archive that can be proven. */
-export function hasArchive({ metadata, status }: Live<RaftSnapshot>): boolean {
-  return (
-    metadata.deletionTimestamp === undefined && isTrue(status?.conditions, 'Complete') && status?.key !== undefined
-  );
+export function hasArchive(snapshot: Live<RaftSnapshot>): boolean {
+  return snapshot.metadata.deletionTimestamp === undefined && isWritten(snapshot);
 }
 
 type VerifiedCondition = Omit<Observation, 'type' | 'observedGeneration'>;

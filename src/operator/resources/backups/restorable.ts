@@ -122,6 +122,10 @@ export const isOutvoted = ({ status }: RaftSnapshot): boolean =>
 export const isMarkedMissing = ({ status }: RaftSnapshot): boolean =>
   findCondition(status?.conditions, STORED)?.reason === 'ArchiveMissing';
 
+/** Whether the snapshot's archive was written, whatever has become of it since. */
+export const isWritten = ({ status }: RaftSnapshot): boolean =>
+  isTrue(status?.conditions, 'Complete') && status?.key !== undefined;
+
 /** Whether the snapshot's own archive restores. */
 export const isSound = (snapshot: RaftSnapshot): boolean => usesOf(snapshot).restores;
 
