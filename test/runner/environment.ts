@@ -2,6 +2,7 @@
 import { chmodSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
+import v8 from 'node:v8';
 import vm from 'node:vm';
 import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environment';
 import type { Circus } from '@jest/types';
@@ -16,6 +17,13 @@ const { TestEnvironment } = createRequire(import.meta.url)(
 
 // Test files and the processes that they start inherit this, so none of them uses a cloud login of this machine.
 process.env['RAFTSMAN_LOGIN_ENDPOINT'] = 'none';
+
+// Raftsman's programs tune V8 for their whole process. Here that is a worker, which runs many files. The later ones
+// would run without the optimizing compiler, or collect garbage most of their time.
+const { setFlagsFromString } = v8;
+v8.setFlagsFromString = (flag) => {
+  if (flag.endsWith('-expose-gc')) setFlagsFromString(flag);
+};
 
 export default class Environment extends TestEnvironment {
   readonly #folder = newFolder();

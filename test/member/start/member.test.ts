@@ -1,7 +1,6 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, jest, test } from '@jest/globals';
 import { createLog } from '../../../src/base/log.ts';
+import { collectGarbage } from '../../../src/base/release-memory.ts';
 import { parseFlags } from '../../../src/member/flags/node-options.ts';
 import { RunningMember } from '../../../src/member/start/member.ts';
 import { Wal } from '../../../src/member/storage/wal.ts';
@@ -10,8 +9,6 @@ import { newFolder } from '../../setup/folder.ts';
 import { freePorts } from '../../setup/ports.ts';
 
 test('a member that runs does not keep the entries that it has read at its start', async () => {
-  setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as () => void;
   const folder = newFolder();
   const [client, peer, metrics] = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
   const { options } = parseFlags(
@@ -44,7 +41,7 @@ test('a member that runs does not keep the entries that it has read at its start
     spy.mockRestore();
     await member.joined;
     await new Promise((resolve) => setImmediate(resolve));
-    gc();
+    collectGarbage();
     expect(read!.deref()).toBeUndefined();
   } finally {
     etcd.close();

@@ -4,10 +4,9 @@
  */
 import { closeSync, openSync, readdirSync, readlinkSync, writeSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import { collectGarbage } from '../../../src/base/release-memory.ts';
 import { SlabReader } from '../../../src/member/mvcc/slabs.ts';
 import type { DiskSize } from '../../../src/member/storage/disk.ts';
 import { computeMaxBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
@@ -102,13 +101,11 @@ test('leaves as much free space as log and snapshots need', () => {
 });
 
 test('uses the space of values again that are no longer referenced', async () => {
-  setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as () => void;
   // The disk has room for one value.
   const { file } = await newFile(() => ({ free: 16 * 4096, total: 16 * 4096 }));
   expect(await file.write(random(4000, 1))).toBeDefined();
   while ((await file.write(random(4000, 2))) === undefined) {
-    gc();
+    collectGarbage();
     await new Promise((resolve) => setImmediate(resolve));
   }
   await file.close();
