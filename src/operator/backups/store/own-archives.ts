@@ -4,7 +4,7 @@
  */
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/backups/archive-ownership.ts';
 import { isMarkedMissing, isWritten } from '../../resources/backups/restorable.ts';
@@ -29,6 +29,8 @@ export interface Counted {
   readonly sums: Sums;
   /** The archives of RaftSnapshots that existed then. */
   readonly own: OwnArchives;
+  /** Where a Job has counted. */
+  readonly location?: string;
 }
 
 const goesWithObject = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore>): boolean =>
@@ -39,6 +41,10 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   snapshot.metadata.deletionTimestamp !== undefined &&
   goesWithObject(snapshot, store) &&
   !findCondition(snapshot.status?.conditions, 'Deleting');
+
+/** Its archive may be in the store already. */
+const isBeingWritten = ({ status }: RaftSnapshot): boolean =>
+  status?.startTime !== undefined && status.completionTime === undefined;
 
 /** `snapshots`: those of this store. */
 function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
@@ -57,12 +63,16 @@ function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<Ra
   );
 }
 
-/** What the store holds now. `own`: the archives of today's RaftSnapshots. `going`: the UIDs of those about to go. */
-function countStoredNow({ sums, own: before }: Counted, own: OwnArchives, going: ReadonlySet<string>): Sums {
-  const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid));
-  const went = Object.entries(before).filter(
-    ([uid, { stays }]) => (!stays || going.has(uid)) && !Object.hasOwn(own, uid),
-  );
+type Changes = Readonly<Record<'came' | 'went', readonly [string, Own][]>>;
+
+/** `going`: the UIDs of the snapshots whose archives are about to go. */
+const findChanges = (before: OwnArchives, own: OwnArchives, going: ReadonlySet<string>): Changes => ({
+  came: Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid)),
+  went: Object.entries(before).filter(([uid, { stays }]) => (!stays || going.has(uid)) && !Object.hasOwn(own, uid)),
+});
+
+/** What the store holds now. `own`: the archives of today's RaftSnapshots. */
+function countStoredNow(sums: Sums, { came, went }: Changes, own: OwnArchives): Sums {
   const total = (some: readonly [string, Own][]) => some.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);
   const count = Math.max(0, sums.count + came.length - went.length);
   if (count === 0) return { count, bytes: 0 };
@@ -84,8 +94,8 @@ export class StoreTotals {
   readonly #views: Views;
   /** What each store held at the last look, and the count that this is based on. */
   readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();
-  /** The UIDs of the snapshots that had an archive when each store's last Job was created. */
-  readonly #atJobStart = new Map<Key, ReadonlySet<string>>();
+  /** How many archives came and went since each store's last Job was created. */
+  readonly #sinceJobStart = new Map<Key, { came: number; went: number }>();
 
   constructor(views: Views) {
     this.#views = views;
@@ -101,27 +111,36 @@ export class StoreTotals {
     const last = this.#last.get(key) ?? readRecordedCounts(store, own);
     const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
     if (!before) return undefined;
-    const going = this.#views.snapshots.byIndex('store', key).filter((snapshot) => isAboutToGo(snapshot, store));
-    const sums = countStoredNow(before, own, new Set(going.map(({ metadata }) => metadata.uid)));
+    const changes = findChanges(before.own, own, this.#findGoing(key, store));
+    const since = this.#sinceJobStart.get(key);
+    if (since) {
+      since.came += changes.came.length;
+      since.went += changes.went.length;
+    }
+    const sums = countStoredNow(before.sums, changes, own);
     this.#last.set(key, { sums, own, from: counted ?? this.#last.get(key)?.from });
     return sums;
   }
 
-  noteJobStart(key: Key): void {
-    const complete = this.#views.snapshots.byIndex('store', key).filter(isWritten);
-    this.#atJobStart.set(key, new Set(complete.map(({ metadata }) => metadata.uid)));
+  noteJobStart(key: Key, store: Live<RaftSnapshotStore>): void {
+    this.now(key, store);
+    this.#sinceJobStart.set(key, { came: 0, went: this.#findGoing(key, store).size });
   }
 
   /**
-   * A Job may or may not have counted an archive that came or went while it ran. If those explain how its count differs
-   * from the running total, that total stands.
+   * A Job may have missed an archive that came while it ran. It may have counted one that went, or that is being
+   * written. If those explain how its count differs from the running total, that total stands.
    */
   acceptJobCount(key: Key, store: Live<RaftSnapshotStore>, found: Sums): Counted {
-    const own = this.own(key, store);
-    const uids = new Set(Object.keys(own));
-    const changes = this.#atJobStart.get(key)?.symmetricDifference(uids).size ?? 0;
-    const total = changes > 0 ? this.now(key, store) : undefined;
-    return { sums: total && Math.abs(found.count - total.count) <= changes ? total : found, own };
+    const location = locationOf(store);
+    const counted = { sums: found, own: this.own(key, store), location };
+    const total = this.now(key, store);
+    if (!total || (this.#last.get(key)?.from?.location ?? location) !== location) return counted;
+    const { came = 0, went = 0 } = this.#sinceJobStart.get(key) ?? {};
+    const maxSurplus = went + this.#views.snapshots.byIndex('store', key).filter(isBeingWritten).length;
+    const surplus = found.count - total.count;
+    const isExplained = came + maxSurplus > 0 && surplus >= -came && surplus <= maxSurplus;
+    return isExplained ? { ...counted, sums: total } : counted;
   }
 
   /** `snapshot`: as it was last. The last look may not have seen that it expired, and expects its archive to stay. */
@@ -133,7 +152,12 @@ export class StoreTotals {
 
   forget(key: Key): void {
     this.#last.delete(key);
-    this.#atJobStart.delete(key);
+    this.#sinceJobStart.delete(key);
+  }
+
+  #findGoing(key: Key, store: Live<RaftSnapshotStore>): ReadonlySet<string> {
+    const going = this.#views.snapshots.byIndex('store', key).filter((snapshot) => isAboutToGo(snapshot, store));
+    return new Set(going.map(({ metadata }) => metadata.uid));
   }
 }
 

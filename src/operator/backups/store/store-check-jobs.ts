@@ -112,7 +112,7 @@ export class StoreCheckJobs {
         return { requeueAfterMs: waitMs };
       }
       this.#stale.delete(key);
-      this.#totals.noteJobStart(key);
+      this.#totals.noteJobStart(key, store);
       try {
         const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keyQuestion);
         await createJob(this.#deps, store, wanted, context.signal);

@@ -31,6 +31,7 @@ function taken(name: string, hour: number, more: { spec?: object; metadata?: obj
 const [a, b, c] = [taken('a', 1), taken('b', 2), taken('c', 3)];
 const retained = taken('r', 4, { spec: { deletionPolicy: 'Retain' } });
 const found = taken('f', 1, { status: { key: 'default/c/f-0badcafe.snap' } });
+const saving = snapshotOf('saving', {}, { startTime: at(5).toISOString() });
 const isGoing = { deletionTimestamp: at(5).toISOString() };
 const going = taken('b', 2, { metadata: isGoing });
 const locked = taken('b', 2, {
@@ -128,18 +129,32 @@ test.each<[string, Records, Records, number, number]>([
   ['missed an archive that was then written', [a, b], [a, b, c], 2, 3],
   ['found an archive of another program', [a, b], [a, b], 3, 3],
   ['found more than a deletion explains', [a, b], [a], 7, 7],
+  ['found that an archive is lost, beside a deletion', [a, b], [a], 0, 0],
+  ['found an archive of another program, beside a new one', [a, b], [a, b, c], 4, 4],
+  ['found an archive of another program, while a record came back', [a, b], [a, b, found], 3, 3],
+  ['saw an archive whose snapshot is not complete yet', [a, b], [a, b, saving], 3, 2],
+  ['found an archive of another program, while a snapshot waits', [a, b], [a, b, snapshotOf('n')], 3, 3],
 ])('the count of a Job that %s', (_, atStart, atEnd, count, expected) => {
+  expect(countByJob(atStart, atEnd, count)).toMatchObject({ count: expected, bytes: 10 * expected });
+});
+
+test('the count of a Job in another bucket replaces the total of the first', () => {
+  const moved = storeOf('s', true, { s3: { bucket: 'other' } });
+  expect(countByJob([a, b], [a], 2, moved)).toMatchObject({ count: 2, bytes: 20 });
+});
+
+/** The contents of a store that held `a` and `b`, after a Job has found `count` archives. */
+function countByJob(atStart: Records, atEnd: Records, count: number, store = storeOf()) {
   let records: Records = [a, b];
   const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
-  const store = storeOf();
   const key = keyOf(store);
-  held.now(key, store, { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) });
+  held.now(key, storeOf(), held.acceptJobCount(key, storeOf(), { count: 2, bytes: 20, newest: at(2) }));
   records = atStart;
-  held.noteJobStart(key);
+  held.noteJobStart(key, store);
   records = atEnd;
   const counted = held.acceptJobCount(key, store, { count, bytes: 10 * count, newest: at(2) });
-  expect(held.now(key, store, counted)).toMatchObject({ count: expected, bytes: 10 * expected });
-});
+  return held.now(key, store, counted);
+}
 
 test('an operator that starts continues from the status that the last one wrote', () => {
   let records: Records = [a, b];
