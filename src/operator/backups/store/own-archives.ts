@@ -8,6 +8,7 @@ import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../resources/backups/archive-ownership.ts';
 import { isMarkedMissing, isWritten } from '../../resources/backups/restorable.ts';
+import { isInProgress } from '../../resources/conditions/outcome.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { losesArchive } from '../../resources/stores/expired-snapshots.ts';
 import type { Sums } from './store-plan.ts';
@@ -41,10 +42,6 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   snapshot.metadata.deletionTimestamp !== undefined &&
   goesWithObject(snapshot, store) &&
   !findCondition(snapshot.status?.conditions, 'Deleting');
-
-/** Its archive may be in the store already. */
-const isBeingWritten = ({ status }: RaftSnapshot): boolean =>
-  status?.startTime !== undefined && status.completionTime === undefined;
 
 /** `snapshots`: those of this store. */
 function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
@@ -137,7 +134,7 @@ export class StoreTotals {
     const total = this.now(key, store);
     if (!total || (this.#last.get(key)?.from?.location ?? location) !== location) return counted;
     const { came = 0, went = 0 } = this.#sinceJobStart.get(key) ?? {};
-    const maxSurplus = went + this.#views.snapshots.byIndex('store', key).filter(isBeingWritten).length;
+    const maxSurplus = went + this.#views.snapshots.byIndex('store', key).filter(isInProgress).length;
     const surplus = found.count - total.count;
     const isExplained = came + maxSurplus > 0 && surplus >= -came && surplus <= maxSurplus;
     return isExplained ? { ...counted, sums: total } : counted;

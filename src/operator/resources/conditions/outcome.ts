@@ -63,14 +63,16 @@ function withEnd(status: RunStatus): RunStatus {
   return { ...status, conditions: [...conditions] };
 }
 
+export const isInProgress = ({ status }: { readonly status?: Pick<RunStatus, 'startTime' | 'completionTime'> }) =>
+  status?.startTime !== undefined && status.completionTime === undefined;
+
 /**
  * Whether a snapshot or restore is reading data, so that these must stay. While Kubernetes refuses its Job it reads
  * nothing, and may wait for days.
  */
 export function isReading({ metadata, status }: KubeObject & { readonly status?: RunStatus }): boolean {
-  if (status?.startTime === undefined || status.completionTime !== undefined || metadata.deletionTimestamp)
-    return false;
-  return findCondition(status.conditions, 'Complete')?.reason !== 'JobRefused';
+  if (!isInProgress({ status }) || metadata.deletionTimestamp) return false;
+  return findCondition(status?.conditions, 'Complete')?.reason !== 'JobRefused';
 }
 
 /** The final status that a record's annotation proves, as of the record's generation now. */

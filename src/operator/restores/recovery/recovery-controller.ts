@@ -9,7 +9,7 @@ import { isConflict } from '../../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
 import { type Pod, pods } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
-import { writeRecord } from '../../resources/conditions/outcome.ts';
+import { isInProgress, writeRecord } from '../../resources/conditions/outcome.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, isMember } from '../../resources/labels.ts';
 import { holdsLock, REPLACING_FINALIZER, releaseLock, writeLock } from '../../resources/replacement/lock.ts';
@@ -192,7 +192,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
 
 /** Whether the cluster may depend on this recovery to take writes again. */
 const isUnderway = ({ status }: Pick<RaftRecovery, 'status'>): boolean =>
-  status?.startTime !== undefined && status.state !== 'Growing' && status.completionTime === undefined;
+  isInProgress({ status }) && status?.state !== 'Growing';
 
 /** `listen` gets each state of a pod, with each recovery that it concerns. */
 function watchesOf({ namespace, views }: Dependencies, listen: (recovery: Key, pod: Live<Pod>) => void): Watch[] {
