@@ -7,8 +7,8 @@ ARG BUILDER=
 ARG RUNTIME=${BASE:-scratch}
 
 # The defaults are stages, because Dependabot updates only an image that a FROM line spells out.
-FROM docker.io/library/node:26.15.0-bookworm-slim AS public
-FROM --platform=${BUILDPLATFORM:-linux/amd64} docker.io/library/node:26.15.0-bookworm-slim AS public-builder
+FROM docker.io/library/node:26.15.1-bookworm-slim AS public
+FROM --platform=${BUILDPLATFORM:-linux/amd64} docker.io/library/node:26.15.1-bookworm-slim AS public-builder
 
 # Buildah 1.28 skips an unused stage only if the whole choice is on the FROM line.
 FROM ${DEBIAN:-${BASE:-public}} AS debian
@@ -42,7 +42,7 @@ FROM ${RUNTIME}
 COPY --from=pick /small/ /
 ARG BASE
 ARG DEBIAN
-ARG VERSION=0.11.0
+ARG VERSION=0.12.0
 ARG SOURCE=
 ARG REVISION=
 ARG CREATED=

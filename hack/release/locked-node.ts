@@ -25,7 +25,7 @@ export const hasNode = (platform: Platform): platform is WithNode => platform in
 
 export const readLock = (): Lock => JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
 
-/** The same for all platforms. */
+/** That of Linux, and so of the image. npm's package for macOS can be a patch behind. */
 export const lockedNodeVersion = (): string =>
   readLock().packages[`node_modules/${packageNames['linux-amd64']}`]!.version;
 

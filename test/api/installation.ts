@@ -29,6 +29,7 @@ const releases = [
   '1bf85c52',
   '48980d62',
   '4cd19480',
+  '6fe5b63e',
   released.commit,
 ];
 

@@ -10,7 +10,7 @@ import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
 import { localName, root } from './namespace.ts';
 
-export const released = { version: '0.10.0', commit: '6fe5b63e' } as const;
+export const released = { version: '0.11.0', commit: 'c01cdc09' } as const;
 
 /** The last release that does not try encryption keys on archives. */
 export const beforeKeyTrials = { version: '0.8.0', commit: '48980d62' } as const;

@@ -18,6 +18,7 @@ test.each([
   ['0.8.0', 'released-store-0.8.0.tar.gz'],
   ['0.9.0', 'released-store-0.9.0.tar.gz'],
   ['0.10.0', 'released-store-0.10.0.tar.gz'],
+  ['0.11.0', 'released-store-0.11.0.tar.gz'],
 ])('each moment in a store of %s has its data, by revision and by time', async (_, file) => {
   const folder = newFolder();
   execFileSync('tar', ['-xzf', join(import.meta.dirname, '../changes/testdata', file), '-C', folder]);
