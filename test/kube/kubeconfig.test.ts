@@ -113,17 +113,14 @@ test.each([
   expect(said).toMatch(runs ? 'Bearer t1' : /credentialPluginPolicy in .* does not allow login/);
 });
 
-test('what only client-node understands works too: token-file, and the auth-provider tokenFile', async () => {
+test('token-file, which only client-node understands, works too', async () => {
   write('token', 'filed');
   writeConfig({ 'token-file': join(home, 'token') });
   expect(await readToken(await connect({ env }))).toBe('Bearer filed');
-  write('other', 'provided');
-  writeConfig({ 'auth-provider': { name: 'tokenFile', config: { tokenFile: join(home, 'other') } } });
-  expect(await readToken(await connect({ env }))).toBe('Bearer provided');
 });
 
-test.each(['gcp', 'azure'])(
-  'the auth-provider %s, which kubectl has dropped, is refused with the cure',
+test.each(['gcp', 'azure', 'exec', 'tokenFile'])(
+  'the auth-provider %s, which kubectl does not know, is refused with the cure',
   async (name) => {
     writeConfig({ 'auth-provider': { name, config: { 'access-token': 'old' } } });
     await expect(connect({ env }).then(readToken)).rejects.toThrow(
