@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
@@ -102,6 +103,12 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
     expect({ sizeBytes, checksum }).toEqual({ sizeBytes: packed.length, checksum: checksumOf(sha256(packed)) });
     for (const cut of [1, 9, 4_000, packed.length >> 1])
       await expect(found(packed.subarray(0, -cut))).rejects.toThrow(ArchiveError);
+  });
+
+  test('packed by zstd have the same content', async () => {
+    const { foreign: form, state } = await found(zstdCompressSync(saved));
+    expect(form).toEqual({ form: 'etcd snapshot, zstd', sealed: true });
+    expect(state.equals(saved)).toBe(true);
   });
 
   test('from a data folder have no seal, which is reported, and get one', async () => {

@@ -28,14 +28,14 @@ export interface Form {
 
 interface Packing extends Required<Omit<Form, 'engine'>> {
   isOf(head: Buffer): boolean;
+  /** How many compressed bytes are enough. Default: 4,096, which may unpack to a thousand times as many. */
+  packedBytes?(head: Buffer): number;
   /** Unpacks the first bytes without the rest. Throws when they are damaged. */
   beginning(head: Buffer): Buffer;
 }
 
-/** How many of the first bytes `formOf` looks at. */
-export const headBytes = 80 * 1024;
-/** How many compressed bytes it looks at: they may unpack to a thousand times as many. */
-const packedBytes = 4096;
+/** How many of the first bytes `formOf` looks at. They hold the largest block of zstd, with its headers. */
+export const headBytes = 129 * 1024;
 
 const cut = { finishFlush: constants.Z_SYNC_FLUSH };
 const chunkSize = 64 * 1024;
@@ -72,22 +72,35 @@ const packings: readonly Packing[] = [
   {
     name: 'zstd',
     isOf: (head) => head.length > 4 && head.readUInt32LE(0) === 0xfd2fb528,
+    packedBytes: endOfFirstBlock,
     beginning: (head) => zstdDecompressSync(head, { finishFlush: constants.ZSTD_e_flush }),
     unpack: (source) => unpackBy(source, createZstdDecompress({ chunkSize })),
   },
 ];
+
+/** zstd unpacks only whole blocks (RFC 8878). The first is enough: all of `head` could unpack to gigabytes. */
+function endOfFirstBlock(head: Buffer): number {
+  const descriptor = head[4]!;
+  const hasWindow = (descriptor & 0x20) === 0;
+  const sizeBytes = [hasWindow ? 0 : 1, 2, 4, 8][descriptor >> 6]!;
+  const at = 5 + Number(hasWindow) + sizeBytes;
+  const block = head.readUIntLE(at, 3);
+  // A block of one repeated byte stores it once.
+  return at + 3 + ((block & 6) === 2 ? 1 : block >> 3);
+}
 
 /**
  * Undefined for an archive and for an unknown form. `ARCHIVE_SOURCE_UNKNOWN` for files that people mistake for a
  * snapshot.
  */
 export function formOf(head: Buffer): Form | undefined {
-  const whole = plainFormOf(head);
-  if (whole !== undefined) return whole;
   const packing = packings.find((each) => each.isOf(head));
   const plain = packing === undefined ? head : unpackBeginning(packing, head);
   const packed = packing && plainFormOf(plain);
   if (packed) return { ...packed, name: `${packed.name}, ${packing.name}`, unpack: packing.unpack };
+  // Only now: zstd may leave bbolt's magic number as it is, and where an unpacked file has it.
+  const whole = plainFormOf(head);
+  if (whole !== undefined) return whole;
   const description = describeOtherFile(plain);
   if (description === undefined) return undefined;
   throw new ArchiveError('ARCHIVE_SOURCE_UNKNOWN', `this is no snapshot, but ${description}`);
@@ -100,7 +113,7 @@ function plainFormOf(head: Buffer): Form | undefined {
 
 function unpackBeginning(packing: Packing, head: Buffer): Buffer {
   try {
-    return packing.beginning(head.subarray(0, packedBytes));
+    return packing.beginning(head.subarray(0, packing.packedBytes?.(head) ?? 4096));
   } catch {
     return Buffer.alloc(0);
   }
