@@ -215,8 +215,6 @@ export const families: Vocabulary['families'] = [
       ETCD_DEADLINE_EXCEEDED: 'The member did not answer in time.',
       ETCD_CANCELLED: 'The caller cancelled the call.',
       ETCD_UNIMPLEMENTED: 'The server does not offer this call.',
-      ETCD_MEMBER_TOO_OLD:
-        'A member runs a version that does not know this request. Finish the update of all members first.',
       ETCD_MALFORMED: 'A message cannot be decoded. Check that the other side speaks the protocol of etcd.',
       ETCD_ANSWER_TOO_LARGE: 'An answer is larger than allowed, or than memory holds. It was not read.',
       ETCD_SNAPSHOT_TRUNCATED: "A member's snapshot ended early. Take another.",

@@ -108,7 +108,6 @@ export type EtcdErrorCode =
   /** The server does not serve this call. */
   | 'ETCD_UNIMPLEMENTED'
   /** A member of the cluster runs a version that does not know this request, and would stop when it applies it. */
-  | 'ETCD_MEMBER_TOO_OLD'
   /** A message that cannot be decoded as its type. */
   | 'ETCD_MALFORMED'
   /** An answer that is larger than allowed for its kind, or than memory holds. It was not read. */

@@ -12,7 +12,6 @@ import { beforeAll, expect, test } from '@jest/globals';
 import { parseOutcome } from '../../src/archives/contract/job-result.ts';
 import { verifyAnyForm } from '../../src/archives/state/verify-any-form.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
-import { knownLevel } from '../../src/member/peers/member-level.ts';
 import type { KeyValues } from '../../src/member/state/kv.ts';
 import { runJob } from '../../src/tools/jobs/job-command.ts';
 import { startSingle } from '../etcd/single.ts';
@@ -53,7 +52,6 @@ function expectWritten(state: KeyValues): void {
 test('a data folder: every key, also those that are only in the log, and the hash that its own member had', async () => {
   const state = await releasedMember('again');
   expectWritten(state);
-  expect(state.directory.level).toBe(0);
   expect(await state.hash()).toEqual({ hash: released.hash, hashRevision: released.revision, compactRevision: 20 });
 });
 
@@ -66,7 +64,6 @@ test('an archive: restored with every key unchanged, at higher revisions', async
   expectWritten(state);
   expect(everyKey(state)).toEqual(everyKey(await releasedMember('source')));
   expect(state.revision).toBe(released.revision + 1e9);
-  expect(state.directory.level).toBe(knownLevel);
 });
 
 test('an archive in a store: its verification finds the hash that today’s members compare', async () => {

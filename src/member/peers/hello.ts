@@ -9,7 +9,6 @@ import { isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
 import { genesisFrom, type MemberIdentity, peerUrlsFrom } from './member-ids.ts';
-import { levelFrom } from './member-level.ts';
 import { type Found, NameLookups } from './name-lookups.ts';
 import { Channel, controlOf } from './peer-channel.ts';
 import { FrameError } from './peer-frames.ts';
@@ -57,10 +56,6 @@ const refusals: readonly Refusal[] = ['removed', 'unknown', 'started'];
 export interface Welcome {
   /** The replicated member list shows that the dialer has taken part before. */
   readonly knowsYou: boolean;
-  /** The level of the answering member: see member-level.ts. */
-  readonly level: number;
-  /** It accepts the purpose `urgent`. This is no level, because nothing stored depends on it. */
-  readonly takesUrgent: boolean;
   /** See `Party`. */
   readonly process: string;
 }
@@ -127,15 +122,7 @@ export async function dial(
   givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; welcome: Welcome }> {
   const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, lookups, givenUp);
-  return {
-    channel,
-    welcome: {
-      knowsYou: answer['knowsYou'] === true,
-      level: levelFrom(answer['level']),
-      takesUrgent: answer['takesUrgent'] === true,
-      process: processFrom(answer['process']),
-    },
-  };
+  return { channel, welcome: { knowsYou: answer['knowsYou'] === true, process: processFrom(answer['process']) } };
 }
 
 /** Asks a member of the cluster for this member's id. Rejects as `dial` does. */

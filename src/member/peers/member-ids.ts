@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import type { NodeOptions } from '../flags/node-options.ts';
 import { compareIds, isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
-import { knownLevel, levelFrom } from './member-level.ts';
 
 export interface ClusterMember {
   readonly id: MemberId;
@@ -16,8 +15,6 @@ export interface Genesis {
   readonly token: string;
   /** Its first voters, in the order of ids. */
   readonly members: readonly ClusterMember[];
-  /** The level that they had (member-level.ts). A stored genesis may have none. */
-  readonly level?: number;
 }
 
 export interface MemberIdentity {
@@ -60,7 +57,7 @@ export function identityOf(
   return {
     clusterId: clusterIdOf(members.map(({ id }) => id)),
     memberId: self.id,
-    genesis: { token, members, level: knownLevel },
+    genesis: { token, members },
   };
 }
 
@@ -74,14 +71,12 @@ export function peerUrlsFrom(value: unknown): string[] | undefined {
 
 /** Checks what a file or another member says; undefined if it is not valid. */
 export function genesisFrom(value: unknown): Genesis | undefined {
-  const { token, members, level } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  const { token, members } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof token !== 'string' || !Array.isArray(members) || members.length === 0) return undefined;
   const checked = members.map((member: unknown): ClusterMember | undefined => {
     const { id, name, peerUrls } = (member ?? {}) as Readonly<Record<string, unknown>>;
     const urls = peerUrlsFrom(peerUrls);
     return isId(id) && typeof name === 'string' && urls ? { id: asMemberId(id), name, peerUrls: urls } : undefined;
   });
-  return checked.includes(undefined)
-    ? undefined
-    : { token, members: checked as ClusterMember[], level: levelFrom(level) };
+  return checked.includes(undefined) ? undefined : { token, members: checked as ClusterMember[] };
 }

@@ -1,6 +1,6 @@
 /**
  * The two links on which this member sends to one other. On a narrow or lossy network, one entry can take longer than
- * an election timeout. So the messages that keep or elect a leader have a link of their own, if the peer offers that.
+ * an election timeout. So the messages that keep or elect a leader have a link of their own.
  */
 import type { WireMessage } from './message-codec.ts';
 import { Link, type LinkOptions } from './peer-link.ts';
@@ -25,10 +25,8 @@ export class Lanes {
     this.#main = new Link({
       ...options,
       onUp: (welcome) => {
-        if (welcome.takesUrgent) {
-          const urls = [this.url];
-          this.#urgent = new Link({ meeting: { ...meeting, purpose: 'urgent' }, urls, certificates, log, lookups });
-        }
+        const urls = [this.url];
+        this.#urgent = new Link({ meeting: { ...meeting, purpose: 'urgent' }, urls, certificates, log, lookups });
         options.onUp?.(welcome);
       },
       onDown: () => {

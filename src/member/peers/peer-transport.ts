@@ -21,7 +21,6 @@ import {
 import { type Caller, IdClaims } from './id-claims.ts';
 import type { Party } from './judge-claim.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
-import { knownLevel } from './member-level.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from './message-codec.ts';
 import { NameLookups } from './name-lookups.ts';
 import { OnceLog } from './once-log.ts';
@@ -183,22 +182,14 @@ export class PeerTransport {
     return [...this.#hearing.keys()].filter((id) => this.#welcomes.has(id));
   }
 
-  /** A member's level (member-level.ts); undefined while there is no connection to it. */
-  levelOf(id: MemberId): number | undefined {
-    return this.#welcomes.get(id)?.level;
-  }
-
   /** A connection of its own for one snapshot. */
   openSnapshotChannel(to: MemberId): Promise<Channel> {
     return this.#open(to, 'snapshot');
   }
 
-  /**
-   * A connection of its own for questions about leases. Throws for a member whose version may not understand the
-   * greeting.
-   */
+  /** A connection of its own for questions about leases. Fails at once for a member that is out of reach. */
   async openLeaseChannel(to: MemberId): Promise<Channel> {
-    if ((this.levelOf(to) ?? 0) < 1) throw new Error(`member ${to} is not known to know leases`);
+    if (!this.#welcomes.has(to)) throw new Error(`there is no connection to member ${to}`);
     return this.#open(to, 'leases');
   }
 
@@ -379,13 +370,9 @@ export class PeerTransport {
     };
     const onPayload = (payload: Buffer): void => this.#hear(payload, from);
     channel.handOver({ onClose, onPayload: purpose === 'messages' || purpose === 'urgent' ? onPayload : () => {} });
-    channel.sendControl({
-      ok: true,
-      knowsYou: this.#handlers.knows(from),
-      level: knownLevel,
-      takesUrgent: true,
-      process: this.#process,
-    } satisfies HelloAnswer);
+    const welcome: HelloAnswer = { ok: true, knowsYou: this.#handlers.knows(from), process: this.#process };
+    // Without these two, a member of 0.11.0 would refuse leases and users, and open no link for heartbeats.
+    channel.sendControl({ ...welcome, level: 3, takesUrgent: true });
     switch (purpose) {
       case 'messages':
         // A member has one connection for each purpose, so its earlier ones are of no use any more.

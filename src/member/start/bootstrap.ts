@@ -220,7 +220,7 @@ async function readOwner(
       const why = 'check --data-dir, --name, --initial-cluster and --initial-cluster-token';
       throw foreign(options, { clusterId, memberId }, `${flags}: ${why}`);
     }
-    return { identity: { ...named, genesis: { ...named.genesis, level: 0 } }, startedAs: options.name };
+    return { identity: named, startedAs: options.name };
   }
   const { name: startedAs = '', genesis: found } = parsed((await disk.read(paths.genesis)).toString());
   const genesis = genesisFrom(found);
@@ -263,11 +263,7 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
     const warn = (message: string, pairs: Record<string, unknown>): void => log.warn(message, pairs);
     const folder = paths.snapshots;
     const store = await openSnapshotFolder({ folder, retain: retainedSnapshots, now: Date.now, warn, disk });
-    const keyValues = new KeyValues({
-      genesis: identity.genesis.members,
-      level: identity.genesis.level,
-      process: open.process,
-    });
+    const keyValues = new KeyValues({ genesis: identity.genesis.members, process: open.process });
     if (open.values) keyValues.leaveValuesTo(open.values);
     const load = async (snapshot: UncheckedSnapshot): Promise<void> => {
       const { meta, path } = snapshot;

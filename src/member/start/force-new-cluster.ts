@@ -14,7 +14,6 @@ import type { Log } from '../../base/log.ts';
 import { dial } from '../peers/hello.ts';
 import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import { clusterIdOf, type MemberIdentity, memberIdOf } from '../peers/member-ids.ts';
-import { knownLevel } from '../peers/member-level.ts';
 import { configurationOf, isSoleVoter, quorumSize, votersOf } from '../raft/configuration.ts';
 import { decodeConfiguration } from '../raft/membership.ts';
 import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft/types.ts';
@@ -122,7 +121,7 @@ export function identityAlone(
   const peerUrls = [...(known.length > 0 ? known : flagUrls)].sort();
   const token = `${identity.genesis.token}/${identity.clusterId}/${keyValues.appliedIndex}`;
   const memberId = memberIdOf(peerUrls, token);
-  const genesis = { token, members: [{ id: memberId, name, peerUrls }], level: knownLevel };
+  const genesis = { token, members: [{ id: memberId, name, peerUrls }] };
   return { clusterId: clusterIdOf([memberId]), memberId, genesis };
 }
 
@@ -133,7 +132,7 @@ export async function seedAlone(
   place: { readonly snapshots: string; readonly disk: Disk; readonly log: Log },
 ): Promise<RestoredState> {
   const before = [...keyValues.directory.members.keys()];
-  keyValues.forgetMembers(genesis);
+  keyValues.forgetMembers(genesis.members);
   const meta = {
     index: asIndex(keyValues.appliedIndex),
     term: asTerm(keyValues.appliedTerm),

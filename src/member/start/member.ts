@@ -27,7 +27,6 @@ import { serveClients } from '../serve/serve-clients.ts';
 import { Services } from '../serve/services.ts';
 import { leastIndexToServe, StartGate } from '../serve/start-gate.ts';
 import type { AlarmAction } from '../state/alarms.ts';
-import { ClusterLevel } from '../state/cluster-level.ts';
 import { readDiskSize, realDisk } from '../storage/disk.ts';
 import { ValueFile } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
@@ -66,7 +65,6 @@ export class RunningMember {
   readonly #memberDriver: MemberDriver;
   readonly #firstElection: FirstElection;
   readonly #transport: PeerTransport;
-  readonly #level: ClusterLevel;
   readonly #membership: Membership;
   readonly #quota: Quota;
   readonly #diskSpace: DiskSpace;
@@ -199,12 +197,6 @@ export class RunningMember {
       },
       log,
     );
-    this.#level = new ClusterLevel({
-      self: memberId,
-      directory: () => keyValues.directory,
-      levelOf: (member) => this.#transport.levelOf(member),
-    });
-    keyValues.checkKinds((kind) => this.#level.expectKnown(kind));
     this.#membership = new Membership({
       driver: this.#memberDriver,
       keyValues,
@@ -361,22 +353,18 @@ export class RunningMember {
     this.#gate.look();
   }
 
-  /**
-   * Publishes the member's name and client URLs, and the level that all members have reached, unless they are known
-   * already.
-   */
+  /** Publishes the member's name and client URLs, unless they are known already. */
   async #publish(): Promise<void> {
     const { keyValues } = this.#opened;
     const { memberId } = this.identity;
     const { name, advertiseClientUrls: clientUrls } = this.#options;
     const known = keyValues.directory.members.get(memberId);
-    const raised = this.#level.raised;
     const isNamed = known?.name === name && known.clientUrls.join() === clientUrls.join();
     if (isNamed) this.#published.resolve();
-    if (this.#publishing || this.#stopping || (isNamed && raised === undefined)) return;
+    if (this.#publishing || this.#stopping || isNamed) return;
     this.#publishing = this.#hasSentName = true;
     try {
-      await keyValues.publish(this.#memberDriver, { memberId, name, clientUrls, ...(raised && { level: raised }) });
+      await keyValues.publish(this.#memberDriver, { memberId, name, clientUrls });
     } catch (error) {
       this.#log.warn('could not publish the client addresses yet', { error });
       if (!this.#stopping) this.#publishTimer = setTimeout(() => void this.#publish(), 1000);
@@ -385,9 +373,6 @@ export class RunningMember {
       this.#publishing = false;
     }
     this.#published.resolve();
-    if (raised !== undefined) this.#log.info('all members support what this version knows', { level: raised });
-    // The last member may have connected meanwhile.
-    if (this.#level.raised !== undefined) void this.#publish();
   }
 
   #onPeer(knowsUs: boolean): void {
@@ -405,7 +390,6 @@ export class RunningMember {
       return;
     }
     this.#firstElection.begin();
-    if (this.#driver.leader !== null) void this.#publish();
   }
 
   /**

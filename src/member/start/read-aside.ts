@@ -30,8 +30,8 @@ export async function readCommittedState(folder: string, values?: ValueFile): Pr
   const { contents } = await readLog(readOnlyDisk, paths.wal);
   // A stored folder may have no such file. Keys do not depend on the list of members.
   const written = (await existsOnDisk(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
-  const { members = [], level = 0 } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
-  const keyValues = new KeyValues({ genesis: members, level });
+  const { members = [] } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
+  const keyValues = new KeyValues({ genesis: members });
   if (values) keyValues.leaveValuesTo(values);
   const retain = Number.POSITIVE_INFINITY;
   const store = new FolderSnapshotStore({ folder: paths.snapshots, retain, now: Date.now, disk: readOnlyDisk });

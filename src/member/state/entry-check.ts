@@ -48,8 +48,8 @@ function isSound({ kind, payload }: KvEntry): boolean {
       CompactionRequest.decode(payload);
       return true;
     case 'attributes': {
-      const { memberId, name, clientUrls, level = 0 } = fieldsOf(payload);
-      return isId(memberId) && typeof name === 'string' && areStrings(clientUrls) && isCount(level);
+      const { memberId, name, clientUrls } = fieldsOf(payload);
+      return isId(memberId) && typeof name === 'string' && areStrings(clientUrls);
     }
     case 'peerUrls': {
       const { memberId, peerUrls } = fieldsOf(payload);

@@ -4,7 +4,6 @@
  */
 import { etcdError } from '../../etcd/errors.ts';
 import { type ClusterMember, peerUrlsFrom } from '../peers/member-ids.ts';
-import { levelFrom } from '../peers/member-level.ts';
 import { decodeConfiguration, isId } from '../raft/membership.ts';
 import { asMemberId, type Entry, type MemberId } from '../raft/types.ts';
 import { KvError } from './kv-errors.ts';
@@ -23,29 +22,28 @@ export type MembershipAction =
   | { readonly type: 'promote'; readonly id: MemberId }
   | { readonly type: 'remove'; readonly id: MemberId };
 
-/** What a snapshot keeps. A stored one may lack `removed` and `level`, and its members `peerUrls` and `toVote`. */
+/** What a snapshot keeps. A stored one may lack `removed`, and its members `peerUrls` and `toVote`. */
 interface Attachment {
   readonly members: Readonly<Record<string, KnownMember>>;
   readonly removed: readonly string[];
-  readonly level?: number;
+  /** Without it, a member of 0.11.0 that gets this snapshot would refuse leases and users while another is down. */
+  readonly level: 3;
 }
 
 export class MemberDirectory {
   readonly #members = new Map<MemberId, KnownMember>();
   readonly #removed = new Set<MemberId>();
-  #level = 0;
 
   /** The directory when a cluster begins: no member has started. */
-  static of(genesis: readonly ClusterMember[], level = 0): MemberDirectory {
+  static of(genesis: readonly ClusterMember[]): MemberDirectory {
     const directory = new MemberDirectory();
-    directory.#level = level;
     for (const { id, peerUrls } of genesis) directory.#members.set(id, unstarted(peerUrls, true));
     return directory;
   }
 
   /** Throws `KV_SNAPSHOT_ATTACHMENT`. */
   static from(attachment: unknown, genesis: readonly ClusterMember[]): MemberDirectory {
-    const { members, removed, level } = (attachment ?? {}) as Partial<Attachment>;
+    const { members, removed } = (attachment ?? {}) as Partial<Attachment>;
     if (typeof members !== 'object' || members === null) {
       throw new KvError('KV_SNAPSHOT_ATTACHMENT', 'the snapshot lists no members: it was not made by this program');
     }
@@ -56,7 +54,6 @@ export class MemberDirectory {
       directory.#members.set(asMemberId(id), { ...known, ...member });
     }
     for (const id of removed ?? []) directory.#removed.add(asMemberId(id));
-    directory.#level = levelFrom(level);
     return directory;
   }
 
@@ -66,17 +63,7 @@ export class MemberDirectory {
 
   get attachment(): Attachment {
     const sorted = [...this.#members].sort(([a], [b]) => (a < b ? -1 : 1));
-    const kept = { members: Object.fromEntries(sorted), removed: [...this.#removed].sort() };
-    return this.#level === 0 ? kept : { ...kept, level: this.#level };
-  }
-
-  /** The level that all members have once known together: see cluster-level.ts. */
-  get level(): number {
-    return this.#level;
-  }
-
-  raise(level: number): void {
-    this.#level = Math.max(this.#level, level);
+    return { members: Object.fromEntries(sorted), removed: [...this.#removed].sort(), level: 3 };
   }
 
   wasRemoved(id: MemberId): boolean {

@@ -52,8 +52,7 @@ export async function seed(
   fill: (writing: Pick<Taking, 'attachment' | 'path' | 'write' | 'count'>) => Promise<FirstState>,
 ): Promise<Seed> {
   // The new cluster does not need the old members. They could make it look like one that lost its data.
-  const { members, level } = genesis;
-  const { attachment } = new KeyValues({ genesis: members, level, isShut }).snapshot().header;
+  const { attachment } = new KeyValues({ genesis: genesis.members, isShut }).snapshot().header;
   const folder = await openSnapshotFolder({ folder: snapshots, retain: 1, now: Date.now });
   const index = asIndex(last.index);
   const term = asTerm(last.term);

@@ -8,14 +8,13 @@ import { isUrgent, Lanes } from '../../../src/member/peers/peer-lanes.ts';
 import { asMemberId } from '../../../src/member/raft/types.ts';
 import { until } from '../../setup/until.ts';
 
-test('heartbeats and votes have a connection of their own, for as long as the main one lasts and the peer offers it', async () => {
+test('heartbeats and votes have a connection of their own, for as long as the main one lasts', async () => {
   const greeted: { purpose: unknown; channel: Channel }[] = [];
-  let welcome: object = { ok: true, takesUrgent: true };
   const peer = createServer((socket) => {
     const channel: Channel = new Channel(socket, {
       onPayload: (payload) => {
         greeted.push({ purpose: controlOf(payload)?.['purpose'], channel });
-        channel.sendControl(welcome);
+        channel.sendControl({ ok: true });
       },
       onClose: () => {},
     });
@@ -43,12 +42,10 @@ test('heartbeats and votes have a connection of their own, for as long as the ma
     await until('it is dialled again', async () => greeted.length === 3 && overtaking().length > 0);
     expect(events).toEqual(['up']);
 
-    // The peer goes back to an earlier version.
-    welcome = { ok: true };
     greeted[0]!.channel.close();
-    await until('only the main one is back', async () => events.length === 3 && greeted[2]!.channel.isClosed);
-    expect(overtaking()).toEqual([]);
-    expect(greeted.map(({ purpose }) => purpose)).toEqual(['messages', 'urgent', 'urgent', 'messages']);
+    await until('both are back', async () => greeted[2]!.channel.isClosed && greeted.length === 5);
+    expect(events).toEqual(['up', 'down', 'up']);
+    expect(greeted.map(({ purpose }) => purpose)).toEqual(['messages', 'urgent', 'urgent', 'messages', 'urgent']);
   } finally {
     lanes.close();
     peer.close();

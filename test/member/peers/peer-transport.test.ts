@@ -4,7 +4,6 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { createLog } from '../../../src/base/log.ts';
 import { askToJoin, dial, type JoinRequest, type Meeting, protocolVersion } from '../../../src/member/peers/hello.ts';
 import type { ClusterMember } from '../../../src/member/peers/member-ids.ts';
-import { knownLevel } from '../../../src/member/peers/member-level.ts';
 import { encodeMessage, type WireMessage } from '../../../src/member/peers/message-codec.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
@@ -104,11 +103,13 @@ describe('two members', () => {
     expect(first.transport.counters.droppedMessages).toBe(2);
   });
 
-  test('get questions about leases only after they said that they understand them', async () => {
+  test('get questions about leases only while they are connected', async () => {
     const { members, make } = await twoMembers();
     const [first, second] = [make(members[0]!), make(members[1]!)];
     await first.start();
-    await expect(first.transport.openLeaseChannel(members[1]!.id)).rejects.toThrow('is not known to know leases');
+    await expect(first.transport.openLeaseChannel(members[1]!.id)).rejects.toThrow(
+      'there is no connection to member a1',
+    );
     await second.start();
     await until('the connection', async () => first.events.includes('up a1'));
     const channel = await first.transport.openLeaseChannel(members[1]!.id);
@@ -156,10 +157,18 @@ describe('two members', () => {
     const { members, make, ports } = await twoMembers();
     const dialled: number[] = [];
     const server = createServer((socket) => {
-      dialled.push(performance.now());
+      const at = performance.now();
       socket.on('error', () => {});
-      if (!answers) socket.destroy();
-      else socket.once('data', () => socket.end(frameOf(Buffer.from(JSON.stringify({ ok: true, knowsYou: true })))));
+      if (!answers) {
+        dialled.push(at);
+        socket.destroy();
+        return;
+      }
+      socket.once('data', (greeting) => {
+        // The link for heartbeats follows each main one.
+        if (!greeting.includes('"urgent"')) dialled.push(at);
+        socket.end(frameOf(Buffer.from(JSON.stringify({ ok: true, knowsYou: true }))));
+      });
     });
     await new Promise<void>((resolve) => server.listen(ports[1], '127.0.0.1', resolve));
     const first = make(members[0]!);
@@ -198,7 +207,7 @@ describe('two members', () => {
     await make(members[0]!).start();
     const { channel, welcome } = await dial(members[0]!.peerUrls[0]!, meeting('probe'), 1000);
     channel.close();
-    expect(welcome).toEqual({ knowsYou: true, level: knownLevel, takesUrgent: true, process: expect.any(String) });
+    expect(welcome).toEqual({ knowsYou: true, process: expect.any(String) });
     await expect(
       dial(members[0]!.peerUrls[0]!, { ...meeting('probe'), to: asMemberId('ff') }, 1000),
     ).rejects.toMatchObject({
@@ -285,7 +294,7 @@ describe('members that come and go', () => {
     expect(await askToJoin(members[0]!.peerUrls[0]!, request, 1000)).toEqual({
       clusterId: 'c1',
       memberId: 'a1',
-      genesis: { token: 't', members, level: 0 },
+      genesis: { token: 't', members },
     });
     expect(first.joins).toMatchObject([request]);
   });
